@@ -11,11 +11,13 @@
 //! | `name=error` | the operation at this point fails as on a full disk |
 //! | `name@file` | the process writes its id to `file.here` and waits until `file` exists |
 //! | `trace@file` | the name of each point that is reached is appended to `file`, one a line |
+//! | `haste` | each [`deadline`] is a fifth as long, for a test that waits for one to pass |
 //!
 //! Git commands that the program starts do not get the variable, so it does not affect the hooks of
 //! a remote.
 
 use std::io;
+use std::time::Duration;
 
 /// Marks a place where a test can kill or pause the process. To inject an error, use [`check`].
 #[inline(always)]
@@ -42,6 +44,15 @@ pub fn check(name: &'static str) -> io::Result<()> {
     Ok(())
 }
 
+/// Returns how long to wait for something that may never respond. A test can shorten that time.
+pub(crate) fn deadline(usual: Duration) -> Duration {
+    #[cfg(debug_assertions)]
+    if let Some(armed::Injection::Haste) = armed::injection() {
+        return usual / 5;
+    }
+    usual
+}
+
 #[cfg(debug_assertions)]
 mod armed {
     use std::fs::{self, OpenOptions};
@@ -56,22 +67,27 @@ mod armed {
     const MAX_WAIT: Duration = Duration::from_secs(300);
 
     /// What a test asked for.
-    enum Injection {
+    pub(super) enum Injection {
+        Haste,
         Trace(PathBuf),
         Kill { name: String, at: usize },
         Fail(String),
         Wait { name: String, file: PathBuf },
     }
 
-    pub(super) fn reach(name: &str) -> io::Result<()> {
+    pub(super) fn injection() -> Option<&'static Injection> {
         // Process-wide on purpose: the test that sets the variable starts a process of its own.
         static FAULT: OnceLock<Option<Injection>> = OnceLock::new();
-        static TIMES: AtomicUsize = AtomicUsize::new(0);
         let fault = FAULT.get_or_init(|| {
             let text = std::env::var("GIT_QUORUM_FAULT").ok()?;
             Some(parse(&text))
         });
-        match fault {
+        fault.as_ref()
+    }
+
+    pub(super) fn reach(name: &str) -> io::Result<()> {
+        static TIMES: AtomicUsize = AtomicUsize::new(0);
+        match injection() {
             Some(Injection::Trace(file)) => {
                 let mut file = OpenOptions::new().append(true).create(true).open(file)?;
                 writeln!(file, "{name}")
@@ -90,6 +106,9 @@ mod armed {
     }
 
     fn parse(text: &str) -> Injection {
+        if text == "haste" {
+            return Injection::Haste;
+        }
         if let Some((name, file)) = text.split_once('@') {
             let file = file.into();
             return if name == "trace" {

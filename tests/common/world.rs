@@ -356,6 +356,11 @@ impl Seat {
         seat
     }
 
+    /// Returns the same seat with shorter deadlines, for commands that wait for a frozen process.
+    pub fn in_haste(&self) -> Seat {
+        self.with("GIT_QUORUM_FAULT", "haste")
+    }
+
     /// Returns the same seat in another directory.
     pub fn at(&self, dir: PathBuf) -> Seat {
         Seat {

@@ -400,7 +400,7 @@ fn no_command_waits_long_for_a_frozen_service() {
                 let desk = Desk::new();
                 let author = author_of_service_at(&desk, listener);
                 let start = Instant::now();
-                author.no(1, "SERVICE_DOWN", command);
+                author.in_haste().no(1, "SERVICE_DOWN", command);
                 // Other remotes may stay silent for 120 seconds.
                 assert!(start.elapsed() < Duration::from_secs(80), "{command:?}");
             });

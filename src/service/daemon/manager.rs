@@ -13,6 +13,7 @@ use super::units::{self, LABEL, UNIT};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
 use crate::client::{Code, Error, NextStep, Note, Result};
+use crate::fault;
 use crate::http::{Token, is_silent};
 use crate::quote;
 use crate::service::reviewer::isolation::Host;
@@ -23,7 +24,9 @@ use crate::service::state::lock;
 const START_TIME: Duration = Duration::from_secs(30);
 
 /// How long the service or its manager may take to respond to a request or a signal.
-const RESPONSE_TIME: Duration = Duration::from_secs(15);
+fn response_time() -> Duration {
+    fault::deadline(Duration::from_secs(15))
+}
 
 /// The variables that a service manager passes on. A detached service inherits more.
 const PASSED: [&str; 4] = ["PATH", "TMPDIR", "XDG_CONFIG_HOME", "XDG_DATA_HOME"];
@@ -99,7 +102,7 @@ impl Service<'_> {
     /// the connection shows nothing about the service.
     pub fn is_frozen(&self) -> bool {
         self.listening()
-            .is_some_and(|it| is_silent(it.port, RESPONSE_TIME))
+            .is_some_and(|it| is_silent(it.port, response_time()))
     }
 
     /// Ends the service until the next `start`. Returns whether it ran.
@@ -127,7 +130,7 @@ impl Service<'_> {
     pub fn end_process(&self) -> Result<()> {
         for by_force in [false, true] {
             let mut is_sent = false;
-            let ended = wait_for(RESPONSE_TIME, || {
+            let ended = wait_for(response_time(), || {
                 if !is_sent && let Some(process) = self.listening().and_then(|it| it.process) {
                     is_sent = terminate(process, by_force);
                 }
@@ -267,7 +270,7 @@ impl Service<'_> {
                 "`{program} {}` did not end within {} seconds. When that command works again, \
                  repeat this one.",
                 args.join(" "),
-                RESPONSE_TIME.as_secs()
+                response_time().as_secs()
             );
             return Err(Error::new(Code::Io, message));
         };
@@ -318,7 +321,7 @@ fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T
 
 /// Returns a process when it has ended. Kills it and returns `None` if that takes too long.
 fn ended_in_time(mut child: Child) -> Option<Child> {
-    if wait_for(RESPONSE_TIME, || child.try_wait().transpose()).is_some() {
+    if wait_for(response_time(), || child.try_wait().transpose()).is_some() {
         return Some(child);
     }
     // This fails only if the process has just ended.

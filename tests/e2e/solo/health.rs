@@ -89,7 +89,8 @@ fn the_service_answers_start_only_after_it_has_recorded_the_health() {
 #[test]
 #[ignore = "takes long"]
 fn a_frozen_and_a_dead_service_are_shown_as_such() {
-    let solo = Solo::new();
+    let mut solo = Solo::new();
+    solo.app = solo.app.in_haste();
     solo.signal("STOP");
     let shown = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
         assert_shown(&solo, "service-frozen", "does not answer");

@@ -226,10 +226,11 @@ fn a_hung_systemctl_is_named_and_keeps_the_service_neither_up_nor_down() {
     solo.install("bin", "loginctl", "echo yes");
     solo.start(&PANEL[..1]);
     solo.install("bin", "systemctl", "exec sleep 600");
-    let stopped = solo.app.no(1, "IO", &["stop"]);
+    let hasty = solo.app.in_haste();
+    let stopped = hasty.no(1, "IO", &["stop"]);
     assert!(stopped.to_string().contains("did not end"), "{stopped}");
     solo.app.no(1, "SERVICE_DOWN", &["dashboard"]);
-    let started = solo.app.run(&["start"]);
+    let started = hasty.run(&["start"]);
     assert!(started.err.contains("did not end"), "{started:?}");
     solo.lands("one");
 }
@@ -238,11 +239,12 @@ fn a_hung_systemctl_is_named_and_keeps_the_service_neither_up_nor_down() {
 #[ignore = "takes long"]
 fn start_replaces_a_frozen_service_and_stop_ends_one() {
     let solo = Solo::new();
+    let hasty = solo.app.in_haste();
     solo.signal("STOP");
-    solo.app.ok(&["start"]);
+    hasty.ok(&["start"]);
     solo.lands("one");
     solo.signal("STOP");
-    assert_eq!(solo.app.ok(&["stop"])["ended"], true);
+    assert_eq!(hasty.ok(&["stop"])["ended"], true);
 }
 
 #[test]
