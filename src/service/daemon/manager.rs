@@ -1,7 +1,7 @@
 //! Starts, updates and ends the process of the service.
 
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -27,6 +27,9 @@ const START_TIME: Duration = Duration::from_secs(30);
 fn response_time() -> Duration {
     fault::deadline(Duration::from_secs(15))
 }
+
+/// How much of two programs is compared at a time.
+const BLOCK_BYTES: u64 = 128 * 1024;
 
 /// The variables that a service manager passes on. A detached service inherits more.
 const PASSED: [&str; 4] = ["PATH", "TMPDIR", "XDG_CONFIG_HOME", "XDG_DATA_HOME"];
@@ -61,7 +64,9 @@ impl Service<'_> {
                 .is_none_or(|it| ![0, it.port].contains(port))
         };
         let port = port.filter(is_elsewhere);
-        let is_outdated = !is_same_program(&self.host.program, &self.home.program());
+        // A copy that cannot be read is replaced, and `copy_program` reports a lasting error.
+        let is_outdated =
+            !is_same_program(&self.host.program, &self.home.program()).unwrap_or(false);
         if is_outdated || port.is_some() {
             // `register` meets the same manager, and reports it if it hangs.
             let _ = self.unregister();
@@ -303,9 +308,34 @@ impl Service<'_> {
 }
 
 /// Compares bytes and permissions. A restored backup can lack the right to execute.
-fn is_same_program(a: &Path, b: &Path) -> bool {
-    let read = |path| io::Result::Ok((fs::metadata(path)?.permissions(), fs::read(path)?));
-    matches!((read(a), read(b)), (Ok(a), Ok(b)) if a == b)
+fn is_same_program(a: &Path, b: &Path) -> io::Result<bool> {
+    let mut a = File::open(a)?;
+    let mut b = File::open(b)?;
+    let of_a = a.metadata()?;
+    let of_b = b.metadata()?;
+    if of_a.len() != of_b.len() || of_a.permissions() != of_b.permissions() {
+        return Ok(false);
+    }
+    // Reading both programs whole would spend most of its time on allocating memory.
+    let mut block_of_a = Vec::new();
+    let mut block_of_b = Vec::new();
+    loop {
+        read_block(&mut a, &mut block_of_a)?;
+        read_block(&mut b, &mut block_of_b)?;
+        if block_of_a != block_of_b {
+            return Ok(false);
+        }
+        if block_of_a.is_empty() {
+            return Ok(true);
+        }
+    }
+}
+
+/// Replaces `block` with the next bytes of a file. It is empty at the end of the file.
+fn read_block(file: &mut File, block: &mut Vec<u8>) -> io::Result<()> {
+    block.clear();
+    file.take(BLOCK_BYTES).read_to_end(block)?;
+    Ok(())
 }
 
 fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
@@ -343,4 +373,22 @@ fn terminate(process: u32, by_force: bool) -> bool {
     let signal = if by_force { Signal::KILL } else { Signal::TERM };
     let process = i32::try_from(process).ok().and_then(Pid::from_raw);
     process.is_some_and(|process| kill_process(process, signal).is_ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn programs_of_one_size_differ_if_their_last_byte_does() {
+        let directory = tempfile::tempdir().unwrap();
+        let [a, b] = ["a", "b"].map(|name| directory.path().join(name));
+        let mut bytes = vec![0; 2 * BLOCK_BYTES as usize + 1];
+        fs::write(&a, &bytes).unwrap();
+        fs::write(&b, &bytes).unwrap();
+        assert!(is_same_program(&a, &b).unwrap());
+        *bytes.last_mut().unwrap() = 1;
+        fs::write(&b, &bytes).unwrap();
+        assert!(!is_same_program(&a, &b).unwrap());
+    }
 }
