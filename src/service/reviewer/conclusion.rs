@@ -7,6 +7,7 @@ use super::material::Material;
 use super::no_result::{NoResult, RunResult};
 use super::prompt::Assignment;
 use crate::client::changes::finding_likeness::{is_same, repeats};
+use crate::client::changes::finding_state::TrackedFinding;
 use crate::client::changes::findings::Finding;
 
 /// How many findings are compared with the files. More than these never fit into a review.
@@ -25,7 +26,7 @@ pub(super) fn conclusion(
     material: &Material,
     files: &Path,
 ) -> RunResult<(bool, String)> {
-    let mut ids = Vec::from_iter(assignment.asked.iter().map(|it| it.id.clone()));
+    let ids = Vec::from_iter(assignment.asked.iter().map(|it| it.id.clone()));
     if assignment.is_dispute {
         return answer.on_dispute(&ids);
     }
@@ -48,7 +49,29 @@ pub(super) fn conclusion(
         }
         finding.what.insert_str(0, "(no such line) ");
     }
-    for version in assignment.asked.chunk_by(|a, b| a.change == b.change) {
+    let unreported = add_upheld(&mut findings, answer, &assignment.asked);
+    for dismissed in &assignment.dismissed {
+        findings.retain(|it| it.blocking || !is_same(it, &dismissed.finding));
+    }
+    // The start of the text is shown as the reason of a rejection.
+    let start = signed_text(&findings, &answer.summary);
+    let mut text = format!("{start}\n{}", answer.fixed(&unreported));
+    findings.retain(|it| it.blocking && !looks_dismissed(it, assignment));
+    if answer.is_blocking() && findings.is_empty() {
+        text += REPEATS_DISMISSED;
+    }
+    Ok((answer.is_blocking(), text.trim_end().to_owned()))
+}
+
+/// Adds the earlier findings that an answer upholds without repeating them. Returns the ids of those
+/// that it does not report again in the same words, because only these may count as fixed.
+fn add_upheld(
+    findings: &mut Vec<Finding>,
+    answer: &Answer,
+    asked: &[TrackedFinding],
+) -> Vec<String> {
+    let mut unreported = Vec::from_iter(asked.iter().map(|it| it.id.clone()));
+    for version in asked.chunk_by(|a, b| a.change == b.change) {
         // A reworded finding stands for only one finding of each earlier version.
         let mut new = findings.clone();
         new.retain(|it| it.blocking && !version.iter().any(|old| is_same(it, &old.finding)));
@@ -57,7 +80,7 @@ pub(super) fn conclusion(
                 .iter()
                 .any(|it| it.blocking && is_same(it, &old.finding))
             {
-                ids.retain(|it| *it != old.id);
+                unreported.retain(|it| *it != old.id);
             } else if let Some(index) = new.iter().position(|it| repeats(it, &old.finding)) {
                 new.remove(index);
             } else if answer.upholds(&old.id) {
@@ -65,17 +88,7 @@ pub(super) fn conclusion(
             }
         }
     }
-    for dismissed in &assignment.dismissed {
-        findings.retain(|it| it.blocking || !is_same(it, &dismissed.finding));
-    }
-    // The start of the text is shown as the reason of a rejection.
-    let start = signed_text(&findings, &answer.summary);
-    let mut text = format!("{start}\n{}", answer.fixed(&ids));
-    findings.retain(|it| it.blocking && !looks_dismissed(it, assignment));
-    if answer.is_blocking() && findings.is_empty() {
-        text += REPEATS_DISMISSED;
-    }
-    Ok((answer.is_blocking(), text.trim_end().to_owned()))
+    unreported
 }
 
 /// Returns whether a finding has the words or the line of a dismissed one, and repeats no open one.
@@ -85,4 +98,44 @@ fn looks_dismissed(finding: &Finding, assignment: &Assignment) -> bool {
     let has_place_of = |it: &Finding| it.file == finding.file && it.line == finding.line;
     dismissed.any(|it| it.what == finding.what || repeats(finding, it) || has_place_of(it))
         && !open.any(|it| repeats(finding, it))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::changes::finding_state::FindingState;
+
+    /// Returns the findings of a review that reports one finding, and upholds the `earlier` ones.
+    fn after_upholding(earlier: &[&str], reported: &str) -> Vec<String> {
+        let asked = Vec::from_iter(earlier.iter().enumerate().map(|(id, line)| TrackedFinding {
+            id: id.to_string(),
+            member: "a".parse().unwrap(),
+            finding: Finding::parse(line).unwrap(),
+            state: FindingState::Open,
+            change: "1".repeat(64).parse().unwrap(),
+            marks: Vec::new(),
+        }));
+        let output =
+            br#"{"words":["w"],"findings":[],"judgements":[{"id":"0","holds":true,"why":"Yes."}]}"#;
+        let answer = Answer::find(output, &["w".to_owned()]).unwrap();
+        let mut findings = vec![Finding::parse(reported).unwrap()];
+        add_upheld(&mut findings, &answer, &asked);
+        findings.iter().map(Finding::to_string).collect()
+    }
+
+    #[test]
+    fn an_upheld_finding_that_is_reworded_and_moved_is_listed_once() {
+        let earlier = "blocking: code:1: Eval of user input";
+        let reworded = "blocking: code:2: User input reaches eval";
+        assert_eq!(after_upholding(&[earlier], reworded), [reworded]);
+    }
+
+    #[test]
+    fn an_upheld_finding_does_not_merge_with_its_similar_sibling() {
+        let both = [
+            "blocking: code:1: Unchecked open",
+            "blocking: code:2: Unchecked close",
+        ];
+        assert_eq!(after_upholding(&both, both[1]), both);
+    }
 }

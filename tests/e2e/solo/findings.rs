@@ -256,22 +256,16 @@ fn a_finding_that_is_called_fixed_and_reported_again_stays_open_and_is_the_reaso
 
 #[test]
 #[ignore = "takes long"]
-fn colours_and_a_decorated_path_void_no_approval() {
+fn colours_a_decorated_path_and_a_name_that_git_quotes_void_no_approval() {
     let solo = Solo::new();
-    let note = r#"findings='{"blocking":false,"file":"`code:1`","line":1,"what":"A typo."}'"#;
-    solo.put("b", "before", &format!("{note}; printf '\\033[0m'"));
+    let notes = r#"findings='{"blocking":false,"file":"`code:1`","line":1,"what":"A typo."},
+        {"blocking":false,"file":"a\u200cb","line":1,"what":"A long line."}'"#;
+    solo.put("b", "before", &format!("{notes}; printf '\\033[0m'"));
     solo.write("code", "good\n");
-    assert_has(&solo.works("git quorum propose --wait"), "code:1 A typo.");
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_note_finds_a_file_whose_name_git_quotes() {
-    let solo = Solo::new();
-    let note = r#"findings='{"blocking":false,"file":"a\u200cb","line":1,"what":"A typo."}'"#;
-    solo.put("b", "before", note);
-    solo.write("a\u{200c}b", "good\n");
-    assert_has(&solo.works("git quorum propose --wait"), "A typo.");
+    solo.app.commit("a\u{200c}b", "good\n");
+    let landed = solo.works("git quorum propose --wait");
+    assert_has(&landed, "code:1 A typo.");
+    assert_has(&landed, "A long line.");
 }
 
 #[test]
@@ -597,21 +591,6 @@ fn a_bare_name_finds_the_one_changed_file_that_has_it() {
 
 #[test]
 #[ignore = "takes long"]
-fn an_upheld_finding_that_is_reworded_and_moved_reaches_the_author_once() {
-    let solo = Solo::with_one_objector();
-    solo.write("code", "eval\n");
-    solo.a_finds(true, 1, "Eval of user input");
-    solo.objected_edit("1a more");
-    solo.put("a", "holds", "true");
-    solo.a_finds(true, 2, "User input reaches eval");
-    solo.objected_edit("1i first");
-    let objected = solo.sh("git quorum propose --wait").out;
-    assert_has(&objected, "code:2 User input");
-    assert!(!objected.contains("code:1"), "{objected}");
-}
-
-#[test]
-#[ignore = "takes long"]
 fn a_change_that_waits_holds_no_other_one_up() {
     let solo = Solo::new();
     solo.put("a", "before", "case $prompt in *+first*) sleep 600; esac");
@@ -661,19 +640,4 @@ fn a_dismissed_note_does_not_come_back() {
     solo.a_finds(false, 5, "Another typo.");
     solo.write("code", "1\n2\n3\n4\n5\n");
     assert_has(&solo.works("git quorum propose --wait"), "Another typo.");
-}
-
-#[test]
-#[ignore = "takes long"]
-fn an_upheld_finding_does_not_merge_with_its_similar_sibling() {
-    let solo = Solo::with_one_objector();
-    solo.write("code", "1\n2\n");
-    let both = r#"findings='{"blocking":true,"file":"code","line":1,"what":"Unchecked open"},
-        {"blocking":true,"file":"code","line":2,"what":"Unchecked close"}'"#;
-    solo.put("a", "before", both);
-    solo.objected_edit("2a 3");
-    solo.put("a", "holds", "true");
-    solo.a_finds(true, 2, "Unchecked close");
-    solo.objected_edit("3a 4");
-    assert_has(&solo.sh("git quorum propose --wait").out, "Unchecked open");
 }
