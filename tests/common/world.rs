@@ -90,16 +90,19 @@ impl World {
             std::fs::create_dir_all(world.path(directory)).unwrap();
         }
         let config = "[user]\nname = Test\nemail = test@example.org\n[init]\ndefaultBranch = main\n[advice]\ndetachedHead = false\n";
-        std::fs::write(world.path("gitconfig"), format!("{config}[gc]\nauto = 0\n")).unwrap();
+        // Git would start a process after each commit and push, only to find nothing to tidy up.
+        let housekeeping =
+            "[gc]\nauto = 0\n[maintenance]\nauto = false\n[receive]\nautogc = false\n";
+        std::fs::write(world.path("gitconfig"), format!("{config}{housekeeping}")).unwrap();
         // Every clone counts the pushes that it tries, and every server counts the pushes that it
-        // accepts.
+        // accepts. These hooks run very often, so they start no further process.
         world.script(
             "template/hooks/pre-push",
-            "cat >/dev/null; echo try >> \"$(dirname \"$0\")/../tried\"",
+            r#"while read -r _; do :; done; echo try >> "${0%/*}/../tried""#,
         );
         world.script(
             "template/hooks/post-receive",
-            "cat >/dev/null; echo push >> accepted",
+            "while read -r _; do :; done; echo push >> accepted",
         );
         Arc::new(world)
     }

@@ -1,4 +1,5 @@
 # What the cases share. A case runs with `set -eu` in an empty directory, and KIND names its step.
+# PYTHON is the path of an interpreter.
 
 W=$PWD
 
@@ -9,7 +10,7 @@ fail() {
 
 # field PATH: prints a field of the last response, such as data.id. Prints nothing for null.
 field() {
-    python3 -c '
+    "$PYTHON" -I -S -c '
 import json, sys
 value = json.load(open(sys.argv[1]))
 for name in sys.argv[2].split("."):

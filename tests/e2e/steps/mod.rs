@@ -3,9 +3,13 @@
 //! The case of a kind is the shell function of that name, in a script beside this file. `lib.sh` has
 //! what they share. A new kind does not compile until it has a row here.
 
+use std::process::Command;
+use std::sync::LazyLock;
+
 use git_quorum::client::NextStep;
 
 use super::solo::REVIEWER;
+use crate::needs::present;
 use crate::world::World;
 
 macro_rules! cases {
@@ -52,6 +56,14 @@ cases! {
         OwnerStarts TakeLedgerBack AskOwner Forge Rule Pause LogIn Dismiss;
 }
 
+/// The interpreter itself. `python3` may be the shim of a version manager, which takes ten times as
+/// long to start.
+static PYTHON: LazyLock<String> = LazyLock::new(|| {
+    let code = "import sys; print(sys.executable, end='')";
+    let output = Command::new("python3").args(["-c", code]).output();
+    String::from_utf8(present(output.ok(), "python3").stdout).unwrap()
+});
+
 fn follow(script: &str, kind: &str) {
     let world = World::new();
     world.script("review.sh", REVIEWER);
@@ -63,6 +75,7 @@ fn follow(script: &str, kind: &str) {
     };
     let mut command = world.command("sh", &world.path(""));
     command.env("PATH", world.path_with_program());
+    command.env("PYTHON", &*PYTHON);
     command.env("KIND", kind).env("START_OPTIONS", options);
     let output = command.args(["-euc", &text]).output().unwrap();
     let printed = [output.stdout, output.stderr].concat();
