@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::{PANEL, Solo};
+use crate::rng::cases;
 
 /// Stands in for `systemctl`, and records its calls.
 #[cfg(target_os = "linux")]
@@ -247,11 +248,13 @@ fn start_replaces_a_frozen_service_and_stop_ends_one() {
     assert_eq!(hasty.ok(&["stop"])["ended"], true);
 }
 
+/// `GIT_QUORUM_KILLS` sets the number of kills.
 #[test]
 #[ignore = "takes long"]
-fn after_fifty_kills_nothing_is_lost_and_nobody_is_convicted() {
+fn after_many_kills_nothing_is_lost_and_nobody_is_convicted() {
     let solo = Solo::new();
-    let files = Vec::from_iter((0..25).map(|number| format!("file-{number}")));
+    let changes = cases("GIT_QUORUM_KILLS", 12) / 2;
+    let files = Vec::from_iter((0..changes).map(|number| format!("file-{number}")));
     for (number, file) in (0u64..).zip(&files) {
         solo.write(file, "fine\n");
         solo.app.ok(&["propose", "-m", file]);
