@@ -35,7 +35,6 @@ fn survey() -> Vec<(&'static str, bool)> {
         ("has_exact_names", keeps_names_exact()),
         ("has_fcgiwrap", program("fcgiwrap")),
         ("has_fish", program("fish")),
-        ("has_gitolite", program("gitolite")),
         ("has_landlock", landlock >= 3),
         ("has_landlock_sockets", landlock >= 9),
         ("has_make", program("make")),

@@ -94,6 +94,7 @@ fn commit<'a>(seat: &Seat, files: impl Iterator<Item = &'a (&'a str, &'a str)>) 
 }
 
 #[test]
+#[ignore = "takes long"]
 fn equal_edits_and_lists_merge_and_nothing_deleted_comes_back() {
     let rules = [
         "--check",

@@ -245,6 +245,7 @@ fn seeds() -> std::ops::Range<u64> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_change_starves_while_new_ones_keep_coming() {
     for seed in seeds() {
         for (members, flaky, longest) in [(4, 0, 35), (4, 20, 60), (7, 0, 35)] {

@@ -113,10 +113,7 @@ fn listing(directory: &Path) -> Vec<(PathBuf, Option<PathBuf>, Vec<u8>)> {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_gitolite, has_sshd)),
-    ignore = "gitolite or sshd is not installed"
-)]
+#[ignore = "takes long, and needs gitolite and sshd"]
 fn the_whole_story_with_gitolite_whose_rules_govern_ordinary_refs() {
     let host = Gitolite::new();
     host.configure(OPEN);

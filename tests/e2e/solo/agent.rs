@@ -8,7 +8,6 @@ use super::Solo;
 const WAIT: [&str; 2] = ["propose", "--wait"];
 
 #[test]
-#[ignore = "takes long"]
 fn an_agent_that_follows_the_output_lands_its_change() {
     let solo = Solo::new();
     let app = &solo.app;

@@ -46,7 +46,6 @@ fn a_failed_start_changes_neither_the_clone_nor_the_forge_and_the_next_one_takes
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_pull_from_a_forge_of_any_name_brings_what_has_landed_and_nothing_else() {
     let solo = started_after("git remote rename origin gitlab");
     assert_has(&solo.works("git status -sb"), "main...gitlab/main");

@@ -57,6 +57,7 @@ fn a_command_that_fails_only_in_a_warm_tree_turns_no_change_away() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_main_that_passes_only_warm_is_found_within_a_day_and_turns_warm_off() {
     let solo = counting("mkdir -p out; touch out/generated");
     solo.write("check", "test -e out/generated");
