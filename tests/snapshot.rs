@@ -279,7 +279,7 @@ fn told(loaded: &Loaded) -> String {
     format!("{said}{:?}\n{:?}\n", loaded.tips, loaded.problems)
 }
 
-/// `SNAPSHOT_CASES=50 cargo test --test search snapshot::` runs more cases.
+/// `SNAPSHOT_CASES` sets the number of cases.
 #[test]
 #[ignore = "takes long"]
 fn the_snapshot_changes_no_result_however_the_refs_move() {

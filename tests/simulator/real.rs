@@ -309,7 +309,7 @@ fn no_promise_breaks_in_real_repositories() {
     let start = cases("SIMULATOR_REAL_START", 0);
     for seed in start..start + cases("SIMULATOR_REAL", if has_time() { 2 } else { 1 }) {
         println!(
-            "SIMULATOR_REAL_START={seed} SIMULATOR_REAL=1 cargo test --test search real_repositories"
+            "SIMULATOR_REAL_START={seed} SIMULATOR_REAL=1 cargo test --test search real_repositories -- --include-ignored"
         );
         let mut real = Real::new(seed);
         let steps = 8 + real.rng.below(10) as u64;

@@ -1,8 +1,7 @@
 //! Compares the second verifier with the program, on the ledgers of schedules.
 //!
-//! `SIMULATOR_LEDGERS=2000 SIMULATOR_START=5000 cargo test --profile search --test search
-//! simulator::second` checks more ledgers, from another seed. Needs the same tools as
-//! `tests/second_verifier.rs`.
+//! `SIMULATOR_LEDGERS` sets the number of ledgers, and `SIMULATOR_START` the first seed. Needs the
+//! same tools as `tests/second_verifier.rs`.
 
 use std::ops::Range;
 use std::path::Path;
