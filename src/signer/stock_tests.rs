@@ -7,7 +7,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::net::UnixListener;
 use std::path::Path;
 use std::process::Stdio;
-use std::thread::JoinHandle;
+use std::sync::mpsc::{self, Receiver};
+use std::time::Duration;
 
 use ed25519_dalek::{Signer as _, SigningKey};
 use ssh_key::{Algorithm, HashAlg, LineEnding, Signature, SshSig};
@@ -378,9 +379,11 @@ fn a_stock_agent_signs_beside_keys_of_other_types() {
     ));
 }
 
-/// An agent that answers `replies` in turn, one connection each, whatever it is asked.
-fn false_agent(socket: &Path, replies: Vec<Vec<u8>>) -> JoinHandle<()> {
+/// An agent that answers `replies` in turn, one connection each, whatever it is asked. The channel
+/// gets a message after the last reply.
+fn false_agent(socket: &Path, replies: Vec<Vec<u8>>) -> Receiver<()> {
     let listener = UnixListener::bind(socket).unwrap();
+    let (done, is_done) = mpsc::channel();
     std::thread::spawn(move || {
         for reply in replies {
             let mut stream = listener.accept().unwrap().0;
@@ -390,7 +393,9 @@ fn false_agent(socket: &Path, replies: Vec<Vec<u8>>) -> JoinHandle<()> {
             stream.read_exact(&mut request).unwrap();
             stream.write_all(&string(&reply)).unwrap();
         }
-    })
+        done.send(())
+    });
+    is_done
 }
 
 fn string(bytes: &[u8]) -> Vec<u8> {
@@ -428,7 +433,7 @@ fn a_bad_signature_from_a_false_agent_is_refused() {
         vec![],
     ];
     let socket = dir.path().join("sock");
-    let running = false_agent(&socket, replies);
+    let is_done = false_agent(&socket, replies);
     let signer = AgentKey::at(&socket, public).map(Signer::Agent).unwrap();
     assert_eq!(signer.sign_entry(MESSAGE).unwrap(), good);
     assert!(matches!(
@@ -442,5 +447,5 @@ fn a_bad_signature_from_a_false_agent_is_refused() {
             "{refused:?}"
         );
     }
-    running.join().unwrap();
+    is_done.recv_timeout(Duration::from_secs(60)).unwrap();
 }

@@ -1,20 +1,20 @@
 //! The help of every command, as a snapshot.
 
-use std::process::Command;
-
 use insta::assert_snapshot;
+
+use crate::world::World;
 
 fn help(path: &[&str]) -> String {
     help_in_columns(path, "--help", 100)
 }
 
 fn help_in_columns(path: &[&str], flag: &str, columns: usize) -> String {
-    let output = Command::new(env!("CARGO_BIN_EXE_git-quorum"))
+    let world = World::new();
+    let output = world
+        .command(env!("CARGO_BIN_EXE_git-quorum"), &world.path(""))
         .args(path)
         .arg(flag)
         .env("COLUMNS", columns.to_string())
-        .env_remove("GIT_QUORUM_MEMBER")
-        .env_remove("GIT_QUORUM_KEY")
         .output()
         .unwrap();
     assert!(output.status.success(), "{path:?}: {output:?}");

@@ -18,8 +18,8 @@ use tempfile::TempDir;
 
 use crate::rng::cases;
 
-/// How long a test may take to fail by itself after its processes were killed.
-const GRACE: Duration = Duration::from_secs(30);
+/// How long an overdue test may take to fail by itself, before the whole run ends.
+const GRACE_SECONDS: u32 = 30;
 
 /// A directory that is removed when the value is dropped.
 ///
@@ -117,16 +117,20 @@ impl Watch {
             return;
         }
         self.is_overdue.store(true, Ordering::SeqCst);
-        for process in processes(&self.directory) {
-            eprintln!("killed after {limit:?}: {}", process.command);
-            // The process may have ended meanwhile.
-            let _ = Command::new("kill").args(["-KILL", &process.id]).output();
+        // The test may go on to start further processes.
+        for _ in 0..GRACE_SECONDS {
+            for process in processes(&self.directory) {
+                eprintln!("killed after {limit:?}: {}", process.command);
+                // The process may have ended meanwhile.
+                let _ = Command::new("kill").args(["-KILL", &process.id]).output();
+            }
+            if self.ends_within(Duration::from_secs(1)) {
+                return;
+            }
         }
-        if !self.ends_within(GRACE) {
-            // The test runner captures what `eprintln!` prints, and would never show it.
-            let _ = writeln!(std::io::stderr(), "{} hangs", self.test);
-            std::process::exit(101);
-        }
+        // The test runner captures what `eprintln!` prints, and would never show it.
+        let _ = writeln!(std::io::stderr(), "{} hangs", self.test);
+        std::process::exit(101);
     }
 
     fn ends_within(&self, time: Duration) -> bool {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 use crate::needs;
+use crate::test_dir::TestDir;
 
 /// The path of the verifier.
 pub const VERIFIER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/ledger-spec/verify.py");
@@ -22,7 +23,9 @@ pub fn python() -> String {
 /// Lets a verifier check the vectors in these directories. Returns whether all agree, and the
 /// output.
 pub fn check(python: &str, verifier: &Path, directories: &[PathBuf]) -> (bool, String) {
+    let scratch = TestDir::new();
     let output = Command::new(python)
+        .env("TMPDIR", scratch.path())
         .arg(verifier)
         .arg("--vectors")
         .args(directories)

@@ -1,6 +1,6 @@
 //! Reads the program's man pages, and turns their sections into Markdown.
 
-use std::process::Command;
+use crate::world::World;
 
 /// The man page of a command.
 pub struct ManPage {
@@ -10,10 +10,11 @@ pub struct ManPage {
 impl ManPage {
     /// Asks the program for a page. The empty path means the program itself.
     pub fn of(path: &[String]) -> Self {
-        let output = Command::new(env!("CARGO_BIN_EXE_git-quorum"))
+        let world = World::new();
+        let output = world
+            .command(env!("CARGO_BIN_EXE_git-quorum"), &world.path(""))
             .arg("man")
             .args(path)
-            .env_clear()
             .output()
             .unwrap();
         assert!(output.status.success(), "{path:?}: {output:?}");

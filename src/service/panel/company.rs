@@ -101,7 +101,13 @@ mod tests {
 
     #[test]
     fn a_run_alone_waits_for_the_others_and_later_ones_wait_for_it() {
-        let (checks, stop) = (&Checks::new(), &AtomicBool::new(false));
+        static IS_OVERDUE: AtomicBool = AtomicBool::new(false);
+        std::thread::spawn(|| {
+            std::thread::sleep(Duration::from_secs(60));
+            IS_OVERDUE.store(true, Ordering::Relaxed);
+        });
+        let checks = &Checks::new();
+        let stop = &IS_OVERDUE;
         let first = checks.enter(Company::Any, stop);
         assert!(first.was_alone());
         assert!(!checks.enter(Company::Any, stop).was_alone());
@@ -109,6 +115,7 @@ mod tests {
         std::thread::scope(|scope| {
             let solitary = scope.spawn(|| checks.enter(Company::Alone, stop));
             while checks.counts().solitary == 0 {
+                assert!(!IS_OVERDUE.load(Ordering::Relaxed));
                 std::thread::yield_now();
             }
             let later = scope.spawn(|| checks.enter(Company::Any, stop).was_alone());
@@ -119,5 +126,6 @@ mod tests {
             drop(solitary);
             assert!(later.join().unwrap());
         });
+        assert!(!IS_OVERDUE.load(Ordering::Relaxed));
     }
 }
