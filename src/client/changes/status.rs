@@ -408,7 +408,8 @@ impl Session {
         report: &ProposalReport,
         standing: &RefStanding<'_>,
     ) -> Status {
-        let (tally, id) = (&self.loaded.tally, proposal.id);
+        let tally = &self.loaded.tally;
+        let id = proposal.id;
         let state = self.proposal_state(id, report.state, standing);
         let mut status = Status::in_ledger(tally, proposal, report, state);
         match state {

@@ -87,35 +87,36 @@ impl Run {
 ///
 /// The second run happens even if the first one was cold and alone, because a test may be flaky.
 pub(super) fn on_proposal(commit: Oid, base: Option<Base>, runs: &[Ended]) -> Next<ProposalResult> {
-    let end = |outcome, base_passed| {
-        Next::Done(ProposalResult {
-            outcome,
-            base_passed,
-        })
-    };
     match runs {
         [] => Next::Run(Run::warm(commit)),
-        [first] if first.outcome.passed => end(Ok(first.outcome.clone()), None),
+        [first] if first.outcome.passed => done(Ok(first.outcome.clone()), None),
         [_] => Next::Run(Run::cold_and_alone(commit)),
         [first, second] if second.outcome.passed => {
-            end(Ok(passed_again(first.outcome.clone())), None)
+            done(Ok(passed_again(first.outcome.clone())), None)
         }
         [_, second, on_base @ ..] => {
             let Some(base) = base else {
-                return end(Err(unconfirmed_failure(None)), None);
+                return done(Err(unconfirmed_failure(None)), None);
             };
             if on_base.is_empty() && base.has_passed_lately {
-                return end(Ok(second.outcome.clone()), None);
+                return done(Ok(second.outcome.clone()), None);
             }
             match on_landed(base.commit, on_base) {
                 Next::Run(run) => Next::Run(run),
                 Next::Done(outcome) if outcome.passed => {
-                    end(Ok(second.outcome.clone()), Some(true))
+                    done(Ok(second.outcome.clone()), Some(true))
                 }
-                Next::Done(_) => end(Err(unconfirmed_failure(Some(base.commit))), Some(false)),
+                Next::Done(_) => done(Err(unconfirmed_failure(Some(base.commit))), Some(false)),
             }
         }
     }
+}
+
+fn done(outcome: Result<CheckOutcome>, base_passed: Option<bool>) -> Next<ProposalResult> {
+    Next::Done(ProposalResult {
+        outcome,
+        base_passed,
+    })
 }
 
 /// Tests a commit that has landed: the main branch, or the base of a proposal.

@@ -83,8 +83,10 @@ impl Survey {
         }
         order_changes(tally, &mut changes, |older, newer| {
             // If they cannot be compared, the newer change just does not wait.
-            let compare = || conflicts_after(session, older, newer).unwrap_or(false);
-            *self.conflicts.entry((older, newer)).or_insert_with(compare)
+            *self
+                .conflicts
+                .entry((older, newer))
+                .or_insert_with(|| conflicts_after(session, older, newer).unwrap_or(false))
         });
         if !sources.roster.testers.is_empty() {
             self.find_safe_to_check(session, errors);
