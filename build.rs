@@ -6,6 +6,8 @@
 //!
 //! Cargo compiles the whole crate again whenever this script has run, so the script watches no
 //! environment variable. After you install a program, run `touch build.rs`.
+//!
+//! The script also links the program that the tests run at a fixed address.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -21,9 +23,20 @@ fn main() {
         }
     }
     // Tests start the program very often, and relocating a debug build takes a third of a short run.
-    if variable("PROFILE") == "debug" && variable("TARGET").ends_with("-linux-gnu") {
+    if is_built_for_tests() && links_glibc_dynamically() {
         println!("cargo:rustc-link-arg-bins=-no-pie");
     }
+}
+
+/// Whether this is a debug build in a clone. The published crate has no process tests.
+fn is_built_for_tests() -> bool {
+    variable("PROFILE") == "debug" && Path::new("tests").is_dir()
+}
+
+/// A static program that rustc has compiled for any address crashes if it is linked with `-no-pie`.
+fn links_glibc_dynamically() -> bool {
+    variable("TARGET").ends_with("-linux-gnu")
+        && !variable("CARGO_CFG_TARGET_FEATURE").contains("crt-static")
 }
 
 /// Returns the name of each `cfg`, and whether this machine has the thing.
