@@ -1,0 +1,1 @@
+//! Reads and writes pull requests on GitHub, Gitea and Forgejo.
