@@ -1,1 +1,3 @@
 //! Reads and writes pull requests on GitHub, Gitea and Forgejo.
+
+pub mod text;
