@@ -48,6 +48,7 @@ fn survey() -> Vec<(&'static str, bool)> {
         ("has_exact_names", keeps_names_exact()),
         ("has_fcgiwrap", program("fcgiwrap")),
         ("has_fish", program("fish")),
+        ("has_gitea", has_gitea()),
         ("has_landlock", landlock >= 3),
         ("has_landlock_sockets", landlock >= 9),
         ("has_make", program("make")),
@@ -85,6 +86,10 @@ fn succeeds(name: &str, args: &[&str]) -> bool {
 
 fn has_bash_completion() -> bool {
     program("bash") && Path::new("/usr/share/bash-completion/completions/git").exists()
+}
+
+fn has_gitea() -> bool {
+    Path::new(&variable("GIT_QUORUM_GITEA")).is_file() || program("gitea")
 }
 
 fn has_namespaces() -> bool {

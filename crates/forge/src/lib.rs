@@ -1,3 +1,24 @@
 //! Reads and writes pull requests on GitHub, Gitea and Forgejo.
+//!
+//! [`detect`] finds the [`Address`] of a Git remote, and [`connect`] returns its [`Forge`]. The
+//! crate knows nothing about ledgers.
 
-pub mod text;
+#![allow(dead_code)]
+
+mod address;
+mod connect;
+mod data;
+mod error;
+mod forge;
+mod http;
+mod origin;
+mod poll;
+mod token;
+mod wire;
+
+pub use address::{Address, Kind};
+pub use connect::{connect, detect};
+pub use data::*;
+pub use error::{Error, Result};
+pub use forge::Forge;
+pub use token::Token;

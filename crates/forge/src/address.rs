@@ -1,0 +1,165 @@
+//! Finds a repository's API from the URL of a Git remote.
+
+use serde::{Deserialize, Serialize};
+
+use crate::origin::Origin;
+use crate::{Error, Result};
+
+/// Which API a forge has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Kind {
+    /// GitHub, also as Enterprise Server or Enterprise Cloud.
+    GitHub,
+    /// Gitea or Forgejo.
+    Gitea,
+}
+
+/// Where a repository and its API are.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Address {
+    /// Which API the forge has.
+    pub kind: Kind,
+    /// The base URL of the API, without a final slash, such as `https://api.github.com`.
+    pub api: String,
+    /// The user or organization.
+    pub owner: String,
+    /// The name of the repository, without `.git`.
+    pub repository: String,
+}
+
+impl Address {
+    /// Parses the URL of a Git remote on a forge of a known kind. Drops any credentials.
+    ///
+    /// For an SSH remote, the API is assumed to be at the same host, with HTTPS on its usual port.
+    pub fn parse(remote_url: &str, kind: Kind) -> Result<Self> {
+        Ok(Remote::parse(remote_url)?.address(kind))
+    }
+
+    /// Returns the repository's page for people.
+    pub fn web_url(&self) -> String {
+        let api = self.api.trim_end_matches('/');
+        let site = match api.strip_suffix("/api/v1").or(api.strip_suffix("/api/v3")) {
+            Some(site) => site.to_owned(),
+            None => api.replacen("://api.", "://", 1),
+        };
+        format!("{site}/{}/{}", self.owner, self.repository)
+    }
+
+    /// Returns the path of the repository below the API, `/repos/OWNER/NAME`.
+    pub(crate) fn path(&self) -> String {
+        let owner = crate::wire::encode(&self.owner);
+        let repository = crate::wire::encode(&self.repository);
+        format!("/repos/{owner}/{repository}")
+    }
+}
+
+/// The parts of a remote's URL.
+pub(crate) struct Remote {
+    origin: Origin,
+    /// The directory in which the forge is installed. Empty, or begins with a slash.
+    prefix: String,
+    owner: String,
+    repository: String,
+}
+
+impl Remote {
+    /// No error repeats the URL, because it can contain a password.
+    pub(crate) fn parse(url: &str) -> Result<Self> {
+        let Some((site, path)) = site_and_path(url.trim()) else {
+            return Err(not_a_forge());
+        };
+        let origin = Origin::of(&site)?;
+        let path = path.trim_matches('/');
+        let names: Vec<&str> = path
+            .strip_suffix(".git")
+            .unwrap_or(path)
+            .split('/')
+            .collect();
+        let [prefix @ .., owner, repository] = names.as_slice() else {
+            return Err(not_a_forge());
+        };
+        if !names.iter().all(|name| is_name(name)) {
+            return Err(not_a_forge());
+        }
+        Ok(Self {
+            origin,
+            prefix: prefix.iter().map(|name| format!("/{name}")).collect(),
+            owner: (*owner).to_owned(),
+            repository: (*repository).to_owned(),
+        })
+    }
+
+    /// Returns the kind if the host's name shows it.
+    pub(crate) fn known_kind(&self) -> Option<Kind> {
+        if self.hosted_github().is_some() {
+            return Some(Kind::GitHub);
+        }
+        match self.origin.host() {
+            "codeberg.org" | "gitea.com" => Some(Kind::Gitea),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn address(&self, kind: Kind) -> Address {
+        let api = match (kind, self.hosted_github()) {
+            (Kind::GitHub, Some(host)) => format!("https://api.{host}"),
+            (Kind::GitHub, None) => format!("{}{}/api/v3", self.origin, self.prefix),
+            (Kind::Gitea, _) => format!("{}{}/api/v1", self.origin, self.prefix),
+        };
+        Address {
+            kind,
+            api,
+            owner: self.owner.clone(),
+            repository: self.repository.clone(),
+        }
+    }
+
+    /// Returns the main host of a GitHub whose API has a host of its own.
+    fn hosted_github(&self) -> Option<&str> {
+        match self.origin.host() {
+            "github.com" | "www.github.com" | "ssh.github.com" => Some("github.com"),
+            host if host.ends_with(".ghe.com") => Some(host),
+            _ => None,
+        }
+    }
+}
+
+/// Splits a remote's URL into the URL of the forge's web server, and the path.
+fn site_and_path(url: &str) -> Option<(String, &str)> {
+    let Some((scheme, rest)) = url.split_once("://") else {
+        let (authority, path) = url.split_once(':')?;
+        return Some((format!("https://{}", without_user(authority)), path));
+    };
+    let (authority, path) = rest.split_once('/')?;
+    let server = without_user(authority);
+    match scheme.to_ascii_lowercase().as_str() {
+        "http" | "https" => Some((format!("{scheme}://{server}"), path)),
+        "ssh" | "git+ssh" | "ssh+git" => {
+            let host = match server.rsplit_once(':') {
+                Some((host, _)) if !server.ends_with(']') => host,
+                _ => server,
+            };
+            Some((format!("https://{host}"), path))
+        }
+        _ => None,
+    }
+}
+
+fn without_user(authority: &str) -> &str {
+    authority
+        .rsplit_once('@')
+        .map_or(authority, |(_, rest)| rest)
+}
+
+fn is_name(name: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
+    !matches!(name, "" | "." | "..") && name.bytes().all(is_allowed)
+}
+
+fn not_a_forge() -> Error {
+    Error::invalid(
+        "the remote's URL does not name a repository on a forge. \
+         Use a URL such as https://HOST/OWNER/NAME.git or git@HOST:OWNER/NAME.git",
+    )
+}

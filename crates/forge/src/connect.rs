@@ -1,0 +1,54 @@
+//! Finds out which forge a remote is on, and chooses the adapter.
+
+use serde_json::Value;
+
+use crate::address::Remote;
+use crate::http::Client;
+use crate::{Address, Error, Forge, Kind, Result, Token};
+
+/// Returns the adapter for a repository. Sends nothing.
+pub fn connect(address: &Address, token: Token) -> Result<Box<dyn Forge>> {
+    Client::new(&address.api, Some(token), &[])?;
+    match address.kind {
+        Kind::GitHub => Err(Error::invalid("this build has no adapter for GitHub")),
+        Kind::Gitea => Err(Error::invalid("this build has no adapter for Gitea")),
+    }
+}
+
+/// Finds the kind and the API of the forge that a Git remote is on. Sends no token.
+///
+/// Takes no call for well-known hosts, and at most two for others.
+pub fn detect(remote_url: &str) -> Result<Address> {
+    let remote = Remote::parse(remote_url)?;
+    if let Some(kind) = remote.known_kind() {
+        return Ok(remote.address(kind));
+    }
+    for kind in [Kind::Gitea, Kind::GitHub] {
+        let address = remote.address(kind);
+        if has_api(&address)? {
+            return Ok(address);
+        }
+    }
+    Err(Error::invalid(format!(
+        "{} is not on GitHub, Gitea or Forgejo. Check the remote's URL",
+        remote.address(Kind::Gitea).web_url()
+    )))
+}
+
+fn has_api(address: &Address) -> Result<bool> {
+    let (path, field) = match address.kind {
+        Kind::Gitea => ("/version", "version"),
+        Kind::GitHub => ("/meta", "verifiable_password_authentication"),
+    };
+    let response = Client::new(&address.api, None, &[])?.get(path);
+    match response.and_then(|response| response.json::<Value>()) {
+        Ok(json) => Ok(json.get(field).is_some()),
+        // A private Gitea answers anonymous calls with 403, and a private GitHub with 401.
+        Err(Error::Forbidden { permission }) => {
+            Ok(address.kind == Kind::Gitea && permission.contains("signed in"))
+        }
+        Err(Error::Unauthorized) => Ok(address.kind == Kind::GitHub),
+        Err(Error::NotFound | Error::Refused { .. } | Error::Malformed { .. }) => Ok(false),
+        Err(error) => Err(error),
+    }
+}

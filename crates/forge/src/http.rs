@@ -1,0 +1,390 @@
+//! A blocking client for one forge's JSON API.
+//!
+//! The token goes only to the scheme, host and port of the API. No call is repeated. Every status
+//! other than 2xx becomes an [`Error`].
+
+mod cache;
+mod pause;
+mod response;
+
+use std::io::Read;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+pub(crate) use ureq::http::Method;
+use ureq::tls::{RootCerts, TlsConfig};
+use ureq::{Agent, Body};
+
+use self::cache::Cache;
+use self::pause::Pause;
+pub(crate) use self::response::Response;
+use crate::origin::Origin;
+use crate::{Error, Result, Token};
+
+/// The most bytes in a response. A page of 100 requests with long descriptions has about 8 MiB.
+const MAX_BODY: u64 = 32 << 20;
+/// The most bytes of a log that are read to find its end.
+const MAX_LOG: u64 = 256 << 20;
+/// The most bytes that are read of a response that reports an error.
+const MAX_ERROR: u64 = 64 << 10;
+/// The most bytes in all pages of a list.
+const MAX_LIST: usize = 256 << 20;
+const MAX_PAGES: usize = 200;
+const MAX_REDIRECTS: usize = 5;
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+const CALL_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A response whose body has not been read.
+type Open = ureq::http::Response<Body>;
+
+/// Calls one API. A `path` begins with a slash, and is appended to the API's base URL.
+pub(crate) struct Client {
+    agent: Agent,
+    api: String,
+    origin: Origin,
+    token: Option<Token>,
+    headers: &'static [(&'static str, &'static str)],
+    timeout: Duration,
+    calls: AtomicU64,
+    cache: Mutex<Cache>,
+    pause: Mutex<Pause>,
+}
+
+impl Client {
+    /// Creates a client that adds `headers`, such as `accept`, to each call.
+    pub(crate) fn new(
+        api: &str,
+        token: Option<Token>,
+        headers: &'static [(&'static str, &'static str)],
+    ) -> Result<Self> {
+        let origin = Origin::of(api)?;
+        #[allow(deprecated, reason = "the other provider takes much longer to build")]
+        let provider = rustls::crypto::ring::default_provider();
+        let tls = TlsConfig::builder()
+            .root_certs(RootCerts::PlatformVerifier)
+            .unversioned_rustls_crypto_provider(Arc::new(provider))
+            .build();
+        let config = Agent::config_builder()
+            .tls_config(tls)
+            .http_status_as_error(false)
+            .max_redirects(0)
+            .timeout_connect(Some(CONNECT_TIMEOUT))
+            .user_agent(concat!("git-quorum/", env!("CARGO_PKG_VERSION")))
+            .build();
+        Ok(Self {
+            agent: config.into(),
+            api: api.trim_end_matches('/').to_owned(),
+            origin,
+            token,
+            headers,
+            timeout: CALL_TIMEOUT,
+            calls: AtomicU64::new(0),
+            cache: Mutex::default(),
+            pause: Mutex::default(),
+        })
+    }
+
+    /// Returns how many HTTP requests have been sent.
+    pub(crate) fn calls(&self) -> u64 {
+        self.calls.load(Ordering::Relaxed)
+    }
+
+    /// Reads a resource. The call is conditional if an earlier response had an ETag.
+    pub(crate) fn get(&self, path: &str) -> Result<Response> {
+        self.get_url(&format!("{}{path}", self.api))
+    }
+
+    /// Reads the pages of a list one by one, as the `Link` headers name them.
+    pub(crate) fn pages(&self, path: &str) -> Pages<'_> {
+        Pages {
+            client: self,
+            next: Some(format!("{}{path}", self.api)),
+            count: 0,
+            bytes: 0,
+        }
+    }
+
+    /// Reads all pages of a list whose pages are JSON arrays.
+    pub(crate) fn get_all<T: DeserializeOwned>(&self, path: &str) -> Result<Vec<T>> {
+        let mut items = Vec::new();
+        for page in self.pages(path) {
+            items.extend(page?.json::<Vec<T>>()?);
+        }
+        Ok(items)
+    }
+
+    /// Reads a text, and returns at most its last `limit` bytes.
+    pub(crate) fn tail(&self, path: &str, limit: usize) -> Result<String> {
+        let open = self.follow(&Method::GET, &format!("{}{path}", self.api), None, None)?;
+        let mut body = self.successful(open)?.into_body();
+        if body.content_length() > Some(MAX_LOG) {
+            return Err(Error::TooLarge);
+        }
+        let mut reader = body.as_reader();
+        let mut tail = Vec::new();
+        let mut total = 0;
+        loop {
+            let count = reader.by_ref().take(64 << 10).read_to_end(&mut tail);
+            match count.map_err(|error| self.unreachable(&error))? {
+                0 => break,
+                count => total += count as u64,
+            }
+            if total > MAX_LOG {
+                return Err(Error::TooLarge);
+            }
+            // The margin keeps a token whole that the final cut would divide.
+            tail.drain(..tail.len().saturating_sub(limit.saturating_add(4096)));
+        }
+        let mut text = self.redact(&String::from_utf8_lossy(&tail));
+        let start = (text.len().saturating_sub(limit)..text.len())
+            .find(|index| text.is_char_boundary(*index));
+        Ok(text.split_off(start.unwrap_or(text.len())))
+    }
+
+    /// Sends a call that changes something, once.
+    pub(crate) fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&Value>,
+    ) -> Result<Response> {
+        let open = self.follow(&method, &format!("{}{path}", self.api), body, None)?;
+        self.read(self.successful(open)?)
+    }
+
+    fn get_url(&self, url: &str) -> Result<Response> {
+        let cached = lock(&self.cache).get(url);
+        let etag = cached.as_ref().and_then(|cached| cached.header("etag"));
+        let open = self.follow(&Method::GET, url, None, etag)?;
+        if open.status() == 304
+            && let Some(cached) = cached
+        {
+            return Ok(cached.confirmed_by(open.headers()));
+        }
+        let response = self.read(self.successful(open)?)?;
+        lock(&self.cache).put(url, &response);
+        Ok(response)
+    }
+
+    /// Sends a call, and follows the redirects that are safe.
+    fn follow(
+        &self,
+        method: &Method,
+        url: &str,
+        body: Option<&Value>,
+        etag: Option<&str>,
+    ) -> Result<Open> {
+        let mut url = url.to_owned();
+        for _ in 0..=MAX_REDIRECTS {
+            let origin = self.permitted_origin(method, &url)?;
+            let open = self.call(method, &url, &origin, body, etag)?;
+            // After the other redirects, the forge may have carried out a write.
+            let is_redirect = match open.status().as_u16() {
+                307 | 308 => true,
+                301..=303 => method == Method::GET,
+                _ => false,
+            };
+            if !is_redirect {
+                return Ok(open);
+            }
+            let Some(location) = response::header(open.headers(), "location") else {
+                return Err(Error::malformed("a redirect has no location"));
+            };
+            url = absolute(&origin, location);
+        }
+        Err(Error::malformed("there are too many redirects"))
+    }
+
+    /// Only a read may leave the forge, and a remote forge cannot point at this machine's loopback.
+    fn permitted_origin(&self, method: &Method, url: &str) -> Result<Origin> {
+        let Ok(origin) = Origin::of(url) else {
+            return Err(Error::malformed("a link is not a valid https URL"));
+        };
+        let may_leave = method == Method::GET && origin.is_loopback() == self.origin.is_loopback();
+        if origin != self.origin && !may_leave {
+            let reason = format!("it redirects the call to another server, {origin}");
+            return Err(Error::malformed(self.quote(&reason)));
+        }
+        Ok(origin)
+    }
+
+    /// Sends one HTTP request.
+    fn call(
+        &self,
+        method: &Method,
+        url: &str,
+        origin: &Origin,
+        body: Option<&Value>,
+        etag: Option<&str>,
+    ) -> Result<Open> {
+        if let Some(seconds) = lock(&self.pause).seconds_left(Instant::now()) {
+            return Err(Error::RateLimited { seconds });
+        }
+        let is_forge = *origin == self.origin;
+        let mut request = ureq::http::Request::builder().method(method).uri(url);
+        if is_forge {
+            for (name, value) in self.headers {
+                request = request.header(*name, *value);
+            }
+            if let Some(token) = &self.token {
+                request = request.header("authorization", format!("Bearer {}", token.expose()));
+            }
+            if let Some(etag) = etag {
+                request = request.header("if-none-match", etag);
+            }
+        }
+        let open = if method == Method::GET {
+            self.run(request.body(()), origin)?
+        } else {
+            let text = body.map(Value::to_string).unwrap_or_default();
+            let request = request.header("content-type", "application/json");
+            self.run(request.body(text), origin)?
+        };
+        if is_forge {
+            lock(&self.pause).observe(open.status().as_u16(), open.headers(), Instant::now());
+        }
+        Ok(open)
+    }
+
+    fn run(
+        &self,
+        request: ureq::http::Result<ureq::http::Request<impl ureq::AsSendBody>>,
+        origin: &Origin,
+    ) -> Result<Open> {
+        let request = request.map_err(|error| Error::invalid(self.quote(&error.to_string())))?;
+        let mut config = self.agent.configure_request(request);
+        if origin.is_loopback() {
+            // A proxy would see the token, and would reach its own loopback.
+            config = config.proxy(None);
+        }
+        let request = config.timeout_global(Some(self.timeout)).build();
+        self.calls.fetch_add(1, Ordering::Relaxed);
+        self.agent
+            .run(request)
+            .map_err(|error| self.unreachable(&error))
+    }
+
+    /// Turns a response that reports a failure into an error.
+    fn successful(&self, mut open: Open) -> Result<Open> {
+        let status = open.status().as_u16();
+        if open.status().is_success() {
+            return Ok(open);
+        }
+        let mut body = Vec::new();
+        let mut reader = open.body_mut().as_reader().take(MAX_ERROR);
+        let message = match reader.read_to_end(&mut body) {
+            Ok(_) => self.quote(&response::message(&body)),
+            Err(error) => self.quote(&error.to_string()),
+        };
+        if matches!(status, 403 | 429 | 503) {
+            let mut pause = lock(&self.pause);
+            let now = Instant::now();
+            // GitHub reports some of its limits only in words.
+            if status == 429 || message.to_lowercase().contains("rate limit") {
+                pause.begin_unless_paused(now);
+            }
+            if let Some(seconds) = pause.seconds_left(now) {
+                return Err(Error::RateLimited { seconds });
+            }
+        }
+        Err(match status {
+            401 => Error::Unauthorized,
+            403 => {
+                let permission = match response::accepted_permissions(open.headers()) {
+                    Some(names) => format!("{message} (needs {})", self.quote(names)),
+                    None => message,
+                };
+                Error::Forbidden { permission }
+            }
+            404 | 410 => Error::NotFound,
+            400..=499 => Error::Refused { status, message },
+            500.. => Error::Server { status, message },
+            _ => Error::malformed(format!(
+                "the status is {status}. If the repository has moved, use its new URL"
+            )),
+        })
+    }
+
+    fn read(&self, open: Open) -> Result<Response> {
+        let (head, body) = open.into_parts();
+        if body.content_length() > Some(MAX_BODY) {
+            return Err(Error::TooLarge);
+        }
+        let mut bytes = Vec::new();
+        let mut reader = body.into_reader().take(MAX_BODY + 1);
+        let count = reader.read_to_end(&mut bytes);
+        if count.map_err(|error| self.unreachable(&error))? as u64 > MAX_BODY {
+            return Err(Error::TooLarge);
+        }
+        Ok(Response::new(head.headers, bytes))
+    }
+
+    fn unreachable(&self, error: &dyn std::error::Error) -> Error {
+        let reason = self.quote(&format!("{}: {error}", self.origin));
+        Error::Unreachable { reason }
+    }
+
+    /// Makes untrusted text fit for an error: one short line without the token.
+    fn quote(&self, text: &str) -> String {
+        let redacted = self.redact(text).replace(char::is_control, " ");
+        let words: Vec<&str> = redacted.split_whitespace().collect();
+        words.join(" ").chars().take(400).collect()
+    }
+
+    fn redact(&self, text: &str) -> String {
+        match &self.token {
+            Some(token) => token.redact(text),
+            None => text.to_owned(),
+        }
+    }
+}
+
+/// The pages of a list. Ends after the first error.
+pub(crate) struct Pages<'a> {
+    client: &'a Client,
+    next: Option<String>,
+    count: usize,
+    bytes: usize,
+}
+
+impl Pages<'_> {
+    fn read(&mut self, url: &str) -> Result<Response> {
+        if self.count >= MAX_PAGES || self.bytes > MAX_LIST {
+            return Err(Error::TooLarge);
+        }
+        // Without the token, another server could answer with an incomplete list.
+        if Origin::of(url).as_ref() != Ok(&self.client.origin) {
+            return Err(Error::malformed("the next page is on another server"));
+        }
+        let page = self.client.get_url(url)?;
+        self.count += 1;
+        self.bytes += page.size();
+        self.next = page.next().map(|link| absolute(&self.client.origin, link));
+        Ok(page)
+    }
+}
+
+impl Iterator for Pages<'_> {
+    type Item = Result<Response>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let url = self.next.take()?;
+        Some(self.read(&url))
+    }
+}
+
+fn absolute(origin: &Origin, link: &str) -> String {
+    if link.starts_with('/') && !link.starts_with("//") {
+        format!("{origin}{link}")
+    } else {
+        link.to_owned()
+    }
+}
+
+/// The cache and the pause are valid after any panic, so poison does not matter.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,48 @@
+//! Finds the requests that have changed, in a list that is sorted by the time of change.
+
+use crate::http::{Client, Response};
+use crate::{Changes, Cursor, Request, Result, wire};
+
+/// How many seconds may pass between the time of a change and its appearance in the list.
+const LAG: u64 = 2;
+
+/// Polls the list at `path`, which has requests in all states, with the newest change first.
+///
+/// Times have whole seconds, so another change can get the time of the newest one. The cursor
+/// therefore passes a second only after the forge's own clock has left it behind.
+pub(crate) fn changes(
+    client: &Client,
+    path: &str,
+    cursor: &Cursor,
+    parse: impl Fn(&Response) -> Result<Vec<Request>>,
+) -> Result<Changes> {
+    let mut requests: Vec<Request> = Vec::new();
+    let mut began = None;
+    for page in client.pages(path) {
+        let page = page?;
+        began = began.or(page.date());
+        let mut is_complete = cursor.since.is_none();
+        for request in parse(&page)? {
+            if Some(&request.updated) < cursor.since.as_ref() {
+                is_complete = true;
+            } else if !requests.iter().any(|seen| seen.number == request.number) {
+                requests.push(request);
+            }
+        }
+        if is_complete {
+            break;
+        }
+    }
+    let times = requests.iter().map(|request| &request.updated);
+    let newest = times.filter_map(|time| wire::seconds(time)).max();
+    let reported = match (newest, began) {
+        (Some(newest), Some(began)) => (newest + 1).min(began.saturating_sub(LAG)),
+        (Some(newest), None) => newest,
+        (None, _) => 0,
+    };
+    let since = cursor.since.clone().max(Some(wire::time_text(reported)));
+    Ok(Changes {
+        requests,
+        cursor: Cursor { since },
+    })
+}

@@ -1,0 +1,89 @@
+//! Checks and converts the values that adapters send and receive.
+
+use std::time::{Duration, UNIX_EPOCH};
+
+use crate::{Error, Result};
+
+/// The last second of the year 9999, after which a time has no text.
+const LAST_SECOND: u64 = 253_402_300_799;
+
+/// Returns `text` if it is a commit id.
+pub(crate) fn commit_id(text: &str) -> Result<String> {
+    let is_digit = |byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
+    if !matches!(text.len(), 40 | 64) || !text.bytes().all(is_digit) {
+        return Err(Error::malformed(
+            "a commit id does not have 40 or 64 lowercase hexadecimal digits",
+        ));
+    }
+    Ok(text.to_owned())
+}
+
+/// Encodes one segment of a path, or one value of a query.
+pub(crate) fn encode(text: &str) -> String {
+    let mut encoded = String::new();
+    for byte in text.bytes() {
+        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+            encoded.push(char::from(byte));
+        } else {
+            encoded.push_str(&format!("%{byte:02X}"));
+        }
+    }
+    encoded
+}
+
+/// Encodes a branch for a path, and keeps its slashes. Refuses a name that would leave the path.
+pub(crate) fn encode_branch(branch: &str) -> Result<String> {
+    if branch
+        .split('/')
+        .any(|part| matches!(part, "" | "." | ".."))
+    {
+        return Err(Error::invalid(format!("{branch:?} is not a branch name")));
+    }
+    Ok(encode(branch).replace("%2F", "/"))
+}
+
+/// Converts a time of RFC 3339 to UTC in whole seconds, so that later times sort later.
+pub(crate) fn utc(time: &str) -> Result<String> {
+    match seconds(time) {
+        Some(seconds) => Ok(time_text(seconds)),
+        None => Err(Error::malformed("a time does not follow RFC 3339")),
+    }
+}
+
+/// Parses a time of RFC 3339 into seconds since 1970.
+pub(crate) fn seconds(time: &str) -> Option<u64> {
+    let (local, zone) = time.split_at_checked(time.rfind(['Z', '+', '-'])?)?;
+    let as_utc = humantime::parse_rfc3339(&format!("{local}Z")).ok()?;
+    let seconds = as_utc.duration_since(UNIX_EPOCH).ok()?.as_secs();
+    if zone == "Z" {
+        return Some(seconds);
+    }
+    let (hours, minutes) = zone.get(1..)?.split_once(':')?;
+    let hours = u64::from(hours.parse::<u8>().ok()?);
+    let minutes = u64::from(minutes.parse::<u8>().ok()?);
+    let offset = hours * 3600 + minutes * 60;
+    if zone.starts_with('-') {
+        Some(seconds + offset)
+    } else {
+        seconds.checked_sub(offset)
+    }
+}
+
+/// Parses the date of an HTTP header, such as `Sun, 06 Nov 1994 08:49:37 GMT`.
+pub(crate) fn header_seconds(date: &str) -> Option<u64> {
+    const MONTHS: [&str; 12] = [
+        "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
+    ];
+    let words: Vec<&str> = date.split(' ').collect();
+    let [_, day, month, year, time, "GMT"] = words.as_slice() else {
+        return None;
+    };
+    let month = MONTHS.iter().position(|name| name == month)? + 1;
+    seconds(&format!("{year}-{month:02}-{day}T{time}Z"))
+}
+
+/// Formats seconds since 1970 like [`utc`].
+pub(crate) fn time_text(seconds: u64) -> String {
+    let time = UNIX_EPOCH + Duration::from_secs(seconds.min(LAST_SECOND));
+    humantime::format_rfc3339_seconds(time).to_string()
+}
