@@ -6,6 +6,7 @@
 #![allow(dead_code)]
 
 mod address;
+pub mod ci;
 mod connect;
 mod data;
 mod error;
@@ -13,6 +14,7 @@ mod forge;
 mod http;
 mod origin;
 mod poll;
+pub mod text;
 mod token;
 mod wire;
 
