@@ -3,14 +3,14 @@
 use serde_json::Value;
 
 use crate::address::Remote;
+use crate::github::GitHub;
 use crate::http::Client;
 use crate::{Address, Error, Forge, Kind, Result, Token};
 
 /// Returns the adapter for a repository. Sends nothing.
 pub fn connect(address: &Address, token: Token) -> Result<Box<dyn Forge>> {
-    Client::new(&address.api, Some(token), &[])?;
     match address.kind {
-        Kind::GitHub => Err(Error::invalid("this build has no adapter for GitHub")),
+        Kind::GitHub => Ok(Box::new(GitHub::new(address, token)?)),
         Kind::Gitea => Err(Error::invalid("this build has no adapter for Gitea")),
     }
 }

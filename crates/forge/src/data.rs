@@ -234,7 +234,7 @@ pub struct NewReview {
     pub commit: String,
     /// The text.
     pub body: String,
-    /// The comments at lines. GitHub refuses the review if one is outside the diff.
+    /// The comments at lines. If GitHub refuses one, all of them are appended to `body`.
     pub comments: Vec<LineComment>,
 }
 

@@ -11,6 +11,7 @@ mod connect;
 mod data;
 mod error;
 mod forge;
+mod github;
 mod http;
 mod origin;
 mod poll;

@@ -1,0 +1,342 @@
+//! The adapter for GitHub, including Enterprise Cloud and Enterprise Server.
+
+mod api;
+mod merge;
+mod review;
+mod rules;
+
+use std::collections::BTreeMap;
+
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use crate::http::{Client, Method, Response};
+use crate::{
+    Account, Address, Answer, Changes, CheckState, Comment, Cursor, Error, Forge, JobLog,
+    Labelling, MergeMethod, MergeOutcome, NewRequest, NewReview, Repository, Request, Result,
+    Review, Rules, Run, Status, Token, UpdateOutcome, poll, text, wire,
+};
+
+/// The version of the API is fixed, so that a later one cannot remove a field that we read.
+const HEADERS: &[(&str, &str)] = &[
+    ("accept", "application/vnd.github+json"),
+    ("x-github-api-version", "2022-11-28"),
+];
+
+/// GitHub ends a filtered list of runs after this many.
+const MAX_RUNS: u64 = 1000;
+
+/// How many pages of closed requests are searched for merged ones.
+const RECENT_PAGES: usize = 5;
+
+/// One repository on GitHub.
+pub(crate) struct GitHub {
+    address: Address,
+    client: Client,
+    /// For the one question that the REST API cannot answer.
+    graphql: Client,
+}
+
+impl GitHub {
+    pub(crate) fn new(address: &Address, token: Token) -> Result<Self> {
+        let api = address.api.trim_end_matches('/');
+        // Enterprise Server has `/api/v3` and `/api/graphql`.
+        let graphql = api.strip_suffix("/v3").unwrap_or(api);
+        Ok(Self {
+            address: address.clone(),
+            client: Client::new(api, Some(token.clone()), HEADERS)?,
+            graphql: Client::new(graphql, Some(token), &[])?,
+        })
+    }
+
+    /// Returns a path below the repository.
+    fn path(&self, rest: &str) -> String {
+        self.address.path() + rest
+    }
+
+    fn get<T: DeserializeOwned>(&self, rest: &str) -> Result<T> {
+        self.client.get(&self.path(rest))?.json()
+    }
+
+    /// Reads all pages of a list that has no other parameters.
+    fn get_all<T: DeserializeOwned>(&self, rest: &str) -> Result<Vec<T>> {
+        self.client.get_all(&(self.path(rest) + "?per_page=100"))
+    }
+
+    /// Reads all pages of a list whose pages are objects.
+    fn get_pages<T: DeserializeOwned>(&self, rest: &str) -> Result<Vec<T>> {
+        let pages = self.client.pages(&self.path(rest));
+        pages.map(|page| page?.json()).collect()
+    }
+
+    fn send(&self, method: Method, rest: &str, body: Value) -> Result<Response> {
+        self.client.send(method, &self.path(rest), Some(&body))
+    }
+
+    fn pull(&self, number: u64) -> Result<api::Pull> {
+        self.get(&format!("/pulls/{number}"))
+    }
+
+    fn branch(&self, name: &str) -> Result<api::Branch> {
+        self.get(&format!("/branches/{}", segment(name)?))
+    }
+}
+
+impl Forge for GitHub {
+    fn address(&self) -> &Address {
+        &self.address
+    }
+
+    fn calls(&self) -> u64 {
+        self.client.calls() + self.graphql.calls()
+    }
+
+    fn account(&self) -> Result<Account> {
+        Ok(api::account(Some(self.client.get("/user")?.json()?)))
+    }
+
+    fn repository(&self) -> Result<Repository> {
+        let settings: api::Repository = self.get("")?;
+        Ok(Repository {
+            merge_methods: rules::merge_methods(self, &settings)?,
+            url: settings.html_url,
+            default_branch: settings.default_branch,
+            allows_fast_forward: false,
+            may_push: settings.permissions.is_some_and(|rights| rights.push),
+        })
+    }
+
+    fn rules(&self, branch: &str) -> Result<Rules> {
+        rules::read(self, branch)
+    }
+
+    fn settings_url(&self) -> String {
+        self.address.web_url() + "/settings/rules"
+    }
+
+    fn may_write(&self, account: &Account) -> Result<Answer> {
+        if account.id == api::DELETED_ACCOUNT {
+            return Ok(Answer::No);
+        }
+        let path = format!("/collaborators/{}/permission", segment(&account.login)?);
+        match self.get::<api::Collaborator>(&path) {
+            Ok(collaborator) => Ok(collaborator.may_write(account)),
+            Err(Error::NotFound | Error::Forbidden { .. }) => Ok(Answer::Unknown),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn open_requests(&self) -> Result<Vec<Request>> {
+        let path = self.path("/pulls?state=open&sort=created&direction=asc&per_page=100");
+        let mut found: Vec<api::Pull> = self.client.get_all(&path)?;
+        if found.len() >= 100 {
+            // A request that closes between two pages moves another one to the page already read.
+            found.extend(self.client.get_all(&path)?);
+        }
+        let requests = api::requests(found)?.into_iter();
+        let unique: BTreeMap<_, _> = requests.map(|request| (request.number, request)).collect();
+        Ok(unique.into_values().collect())
+    }
+
+    fn request(&self, number: u64) -> Result<Request> {
+        self.pull(number)?.into_request()
+    }
+
+    fn changed_requests(&self, cursor: &Cursor) -> Result<Changes> {
+        // Each entry repeats the whole repository twice, so a small page saves much traffic.
+        let path = self.path("/pulls?state=all&sort=updated&direction=desc&per_page=30");
+        poll::changes(&self.client, &path, cursor, |page| {
+            api::requests(page.json()?)
+        })
+    }
+
+    fn request_from(&self, branch: &str) -> Result<Option<Request>> {
+        let head = wire::encode(&format!("{}:{branch}", self.address.owner));
+        let path = format!("/pulls?state=all&head={head}&sort=created&direction=asc&per_page=100");
+        let requests = api::requests(self.client.get_all(&self.path(&path))?)?;
+        // The filter also matches a fork that has the same owner.
+        let is_ours = |request: &Request| !request.is_fork && request.branch == branch;
+        Ok(requests.into_iter().find(is_ours))
+    }
+
+    fn merged_requests(&self, target: &str, limit: usize) -> Result<Vec<Request>> {
+        let base = wire::encode(target);
+        let path =
+            format!("/pulls?state=closed&base={base}&sort=updated&direction=desc&per_page=100");
+        let mut merged: Vec<api::Pull> = Vec::new();
+        for page in self.client.pages(&self.path(&path)).take(RECENT_PAGES) {
+            merged.extend(page?.json::<Vec<api::Pull>>()?);
+            merged.retain(|pull| pull.merged_at.is_some());
+            if merged.len() >= limit {
+                break;
+            }
+        }
+        merged.sort_by(|a, b| b.merged_at.cmp(&a.merged_at));
+        merged.truncate(limit);
+        api::requests(merged)
+    }
+
+    fn statuses(&self, commit: &str) -> Result<Vec<Status>> {
+        let path = format!("/commits/{}/status?per_page=100", commit_argument(commit)?);
+        let pages: Vec<api::Statuses> = self.get_pages(&path)?;
+        let statuses = pages.into_iter().flat_map(|page| page.statuses);
+        Ok(statuses.map(Status::from).collect())
+    }
+
+    fn post_status(&self, commit: &str, status: &Status) -> Result<()> {
+        let state = match status.state {
+            CheckState::Success => "success",
+            CheckState::Failure => "failure",
+            _ => "pending",
+        };
+        let body = json!({
+            "context": status.context,
+            "state": state,
+            "description": text::status_description(&status.description),
+            "target_url": status.url,
+        });
+        let path = format!("/statuses/{}", commit_argument(commit)?);
+        self.send(Method::POST, &path, body)?;
+        Ok(())
+    }
+
+    fn runs(&self, head: &str) -> Result<Vec<Run>> {
+        let head = commit_argument(head)?;
+        let path = format!("/actions/runs?head_sha={head}&exclude_pull_requests=true&per_page=100");
+        let pages: Vec<api::Runs> = match self.get_pages(&path) {
+            // If the repository is visible, this is a server without Actions.
+            Err(Error::NotFound) => return self.get::<api::Repository>("").map(|_| Vec::new()),
+            pages => pages?,
+        };
+        if pages.iter().any(|page| page.total_count > MAX_RUNS) {
+            return Err(Error::TooLarge);
+        }
+        let runs = pages.into_iter().flat_map(|page| page.workflow_runs);
+        Ok(runs.map(Run::from).collect())
+    }
+
+    fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
+        let path = format!("/actions/runs/{}/jobs?filter=latest&per_page=100", run.id);
+        let pages: Vec<api::Jobs> = unless_missing(self.get_pages(&path))?.unwrap_or_default();
+        let mut jobs = pages.into_iter().flat_map(|page| page.jobs);
+        let Some(job) = jobs.find(api::Job::has_failed) else {
+            return Ok(None);
+        };
+        let log = self.path(&format!("/actions/jobs/{}/logs", job.id));
+        let tail = unless_missing(self.client.tail(&log, limit))?;
+        Ok(tail.map(|tail| JobLog {
+            job: job.name,
+            tail,
+        }))
+    }
+
+    fn reviews(&self, number: u64) -> Result<Vec<Review>> {
+        let reviews: Vec<api::Review> = self.get_all(&format!("/pulls/{number}/reviews"))?;
+        let submitted = reviews.into_iter().filter(api::Review::is_submitted);
+        submitted.map(Review::try_from).collect()
+    }
+
+    fn post_review(&self, number: u64, review: &NewReview) -> Result<()> {
+        review::post(self, number, review)
+    }
+
+    fn comments(&self, number: u64) -> Result<Vec<Comment>> {
+        let comments: Vec<api::Comment> = self.get_all(&format!("/issues/{number}/comments"))?;
+        Ok(comments.into_iter().map(Comment::from).collect())
+    }
+
+    fn post_comment(&self, number: u64, body: &str) -> Result<()> {
+        let path = format!("/issues/{number}/comments");
+        self.send(Method::POST, &path, json!({ "body": body }))?;
+        Ok(())
+    }
+
+    fn labelling(&self, number: u64, label: &str) -> Result<Option<Labelling>> {
+        let mut labelling = None;
+        for event in self.get_all::<api::Event>(&format!("/issues/{number}/events"))? {
+            match event.event.as_str() {
+                "labeled" if event.concerns(label) => labelling = Some(event.into_labelling()?),
+                "unlabeled" if event.concerns(label) => labelling = None,
+                // An ordinary push leaves no event.
+                "head_ref_force_pushed" => {
+                    if let Some(labelling) = &mut labelling {
+                        labelling.is_pushed_since = Answer::Yes;
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(labelling)
+    }
+
+    fn remove_label(&self, number: u64, label: &str) -> Result<()> {
+        let path = self.path(&format!("/issues/{number}/labels/{}", segment(label)?));
+        let Err(error) = self.client.send(Method::DELETE, &path, None) else {
+            return Ok(());
+        };
+        // GitHub also answers 404 to a token that may not write.
+        if error == Error::NotFound && !self.pull(number)?.has_label(label) {
+            return Ok(());
+        }
+        Err(error)
+    }
+
+    fn open_request(&self, request: &NewRequest) -> Result<Request> {
+        let body = json!({
+            "title": request.title,
+            "body": request.body,
+            "head": request.branch,
+            "base": request.target,
+        });
+        let pull: api::Pull = self.send(Method::POST, "/pulls", body)?.json()?;
+        pull.into_request()
+    }
+
+    fn close_request(&self, number: u64) -> Result<()> {
+        let path = format!("/pulls/{number}");
+        self.send(Method::PATCH, &path, json!({ "state": "closed" }))?;
+        Ok(())
+    }
+
+    fn update_branch(&self, number: u64, head: &str) -> Result<UpdateOutcome> {
+        merge::update_branch(self, number, &commit_argument(head)?)
+    }
+
+    fn merge(&self, number: u64, head: &str, method: MergeMethod) -> Result<MergeOutcome> {
+        merge::merge(self, number, &commit_argument(head)?, method)
+    }
+
+    fn delete_branch(&self, branch: &str) -> Result<()> {
+        let path = self.path(&format!("/git/refs/heads/{}", wire::encode_branch(branch)?));
+        let Err(error) = self.client.send(Method::DELETE, &path, None) else {
+            return Ok(());
+        };
+        // These also report a protected branch, and a token that may not write.
+        let may_be_gone = matches!(error, Error::NotFound | Error::Refused { status: 422, .. });
+        if may_be_gone && unless_missing(self.branch(branch))?.is_none() {
+            return Ok(());
+        }
+        Err(error)
+    }
+}
+
+/// Encodes a name as one segment of a path. Refuses a name that would address something else.
+fn segment(name: &str) -> Result<String> {
+    if matches!(name, "" | "." | "..") {
+        return Err(Error::invalid(format!("{name:?} is not a valid name")));
+    }
+    Ok(wire::encode(name))
+}
+
+/// Refuses anything but a commit id, because GitHub ignores an empty filter and resolves a name.
+fn commit_argument(text: &str) -> Result<String> {
+    wire::commit_id(text).map_err(|_| Error::invalid(format!("{text:?} is not a full commit id")))
+}
+
+/// Turns [`Error::NotFound`] into `None`.
+fn unless_missing<T>(result: Result<T>) -> Result<Option<T>> {
+    match result {
+        Err(Error::NotFound) => Ok(None),
+        result => result.map(Some),
+    }
+}

@@ -1,0 +1,55 @@
+//! Posts a review, even if GitHub refuses its comments at lines.
+
+use serde_json::{Value, json};
+
+use super::{GitHub, commit_argument};
+use crate::http::Method;
+use crate::{Error, LineComment, NewReview, Result, text};
+
+/// GitHub accepts 65,536 characters in a body. This leaves room for the note about omissions.
+const MAX_BODY_BYTES: usize = 65_000;
+const MAX_PATH_BYTES: usize = 500;
+
+/// Posts the review. If GitHub refuses it, posts it again with the comments in the body.
+///
+/// One line outside the diff fails the whole review, and the response does not name that line.
+pub(super) fn post(github: &GitHub, number: u64, review: &NewReview) -> Result<()> {
+    let commit = commit_argument(&review.commit)?;
+    let path = format!("/pulls/{number}/reviews");
+    let send = |body: &str, comments: &[LineComment]| {
+        let comments: Vec<Value> = comments.iter().map(line_comment).collect();
+        // Without an event, the review would stay a private draft.
+        let review =
+            json!({ "commit_id": commit, "event": "COMMENT", "body": body, "comments": comments });
+        github.send(Method::POST, &path, review).map(drop)
+    };
+    match send(&review.body, &review.comments) {
+        Err(Error::Refused { status: 422, .. }) if !review.comments.is_empty() => {
+            send(&body_with_comments(review), &[])
+        }
+        result => result,
+    }
+}
+
+fn line_comment(comment: &LineComment) -> Value {
+    json!({ "path": comment.path, "line": comment.line, "side": "RIGHT", "body": comment.body })
+}
+
+/// Appends the comments that fit. None is cut, because that could leave a code block open.
+fn body_with_comments(review: &NewReview) -> String {
+    let mut body = review.body.clone();
+    let mut omitted = 0;
+    for comment in &review.comments {
+        let path = text::inline(&comment.path, MAX_PATH_BYTES);
+        let section = format!("\n\n{path}, line {}:\n\n{}", comment.line, comment.body);
+        if body.len() + section.len() <= MAX_BODY_BYTES {
+            body.push_str(&section);
+        } else {
+            omitted += 1;
+        }
+    }
+    if omitted > 0 {
+        body.push_str(&format!("\n\nComments that did not fit here: {omitted}."));
+    }
+    body
+}
