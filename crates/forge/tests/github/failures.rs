@@ -1,0 +1,87 @@
+//! Missing permissions, rate limits and bad arguments.
+
+use git_quorum_forge::{Error, MergeMethod};
+
+use crate::mock::{Mock, Reply, commit};
+
+const SECONDARY: &str = "You have exceeded a secondary rate limit. Please wait a few minutes.";
+
+/// As in bors-ng 806.
+#[test]
+fn a_missing_permission_is_named_and_stops_only_that_call() {
+    let mock = Mock::start();
+    mock.state().open("topic");
+    let reply = Reply::failure(403, "Resource not accessible by personal access token")
+        .header(
+            "x-accepted-github-permissions",
+            "contents=write,workflows=write",
+        )
+        .header("x-ratelimit-remaining", 4999);
+    mock.reply_once("pulls/merge", reply);
+    let result = mock.forge.merge(1, &commit(1), MergeMethod::Squash);
+    let Err(Error::Forbidden { permission }) = result else {
+        panic!("{result:?}");
+    };
+    assert!(permission.contains("contents=write,workflows=write"));
+    assert!(mock.forge.request(1).is_ok());
+}
+
+#[test]
+fn an_expired_token_is_reported() {
+    let mock = Mock::start();
+    let reply = Reply::failure(401, "Bad credentials");
+    mock.reply_once("users/get-authenticated", reply);
+    assert_eq!(mock.forge.account(), Err(Error::Unauthorized));
+}
+
+/// Checks that a reply pauses all calls for about `expected` seconds.
+fn assert_pause(mock: &Mock, reply: Reply, expected: u64) {
+    // This call tolerates other refusals, so it must not mistake a limit for one.
+    mock.reply_once("repos/get-branch-rules", reply);
+    let first = mock.forge.rules("main").unwrap_err();
+    let second = mock.forge.post_comment(1, "Text").unwrap_err();
+    for error in [first, second] {
+        let Error::RateLimited { seconds } = error else {
+            panic!("{error:?}");
+        };
+        assert!((expected - 30..=expected).contains(&seconds), "{seconds}");
+    }
+    assert_eq!(mock.take_calls().len(), 1);
+}
+
+#[test]
+fn the_primary_limit_pauses_calls_until_its_reset() {
+    for status in [403, 429] {
+        let mock = Mock::start();
+        let reply = Reply::failure(status, "API rate limit exceeded for user ID 1.")
+            .header("x-ratelimit-remaining", 0)
+            .header("x-ratelimit-reset", mock.state().seconds() + 900);
+        assert_pause(&mock, reply, 900);
+    }
+}
+
+#[test]
+fn a_secondary_limit_pauses_calls_for_the_named_time_or_a_minute() {
+    let reply = || Reply::failure(403, SECONDARY).header("x-ratelimit-remaining", 4000);
+    assert_pause(&Mock::start(), reply().header("retry-after", 300), 300);
+    assert_pause(&Mock::start(), reply(), 60);
+}
+
+#[test]
+fn an_argument_that_would_address_something_else_is_not_sent() {
+    let mock = Mock::start();
+    let forge = &mock.forge;
+    let errors = [
+        forge.runs("").unwrap_err(),
+        forge.statuses("main").unwrap_err(),
+        forge.remove_label(1, "").unwrap_err(),
+        forge.rules("..").unwrap_err(),
+        forge.delete_branch("../tags/v1").unwrap_err(),
+        forge.merge(1, "", MergeMethod::Squash).unwrap_err(),
+        (forge.merge(1, &commit(1), MergeMethod::FastForward)).unwrap_err(),
+    ];
+    for error in errors {
+        assert!(matches!(error, Error::Invalid { .. }), "{error:?}");
+    }
+    assert_eq!(forge.calls(), 0);
+}
