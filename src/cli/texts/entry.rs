@@ -2,7 +2,7 @@
 
 use crate::client::entry::EntryView;
 use crate::client::excerpt::start_of;
-use crate::ledger::{Statement, Verdict};
+use crate::ledger::{Acknowledge, ForgeStatement, Statement, Verdict};
 use crate::quote::indented;
 
 /// The ids of an entry, its author and its time.
@@ -97,7 +97,61 @@ pub fn statement_text(statement: &Statement) -> String {
         Statement::Precommit(s) => {
             format!("precommits {} in round {}", s.proposal.short(), s.round)
         }
+        Statement::Forge(s) => forge_text(s),
     }
+}
+
+fn forge_text(statement: &ForgeStatement) -> String {
+    match statement {
+        ForgeStatement::Request(s) => {
+            let what = s.proposal.map_or("it".to_owned(), |id| id.short());
+            format!("binds {what} to pull request #{} by {}", s.number, s.login)
+        }
+        ForgeStatement::Tip(s) => {
+            let found = format!("finds {} at {}", s.name, s.commit.short());
+            match (s.proposal, &s.head) {
+                (Some(id), Some(head)) => {
+                    format!(
+                        "{found}, and clears head {} for {}",
+                        head.commit.short(),
+                        id.short()
+                    )
+                }
+                _ => found,
+            }
+        }
+        ForgeStatement::Revoke(s) => {
+            let verb = if s.veto { "vetoes" } else { "revokes" };
+            let text = indented(&s.text);
+            format!(
+                "{verb} {} after {}{text}",
+                s.proposal.short(),
+                s.commit.short()
+            )
+        }
+        ForgeStatement::Receipt(s) => format!(
+            "reports that {} was merged as {}..{}",
+            s.proposal.short(),
+            s.before.short(),
+            s.after.short()
+        ),
+        ForgeStatement::Acknowledge(s) => acknowledgement_text(s),
+        _ => "makes a statement that this program cannot show".to_owned(),
+    }
+}
+
+fn acknowledgement_text(statement: &Acknowledge) -> String {
+    let mut text = format!("acknowledges the gaps of {}", statement.name);
+    if let Some(from) = statement.from {
+        text += &format!(" after {}", from.short());
+    }
+    if let Some(to) = statement.to {
+        text += &format!(" up to {}", to.short());
+    }
+    for path in &statement.paths {
+        text += &format!("\n    path: {}", path.as_str());
+    }
+    text + &indented(&statement.text)
 }
 
 /// Evidence, one item a line.

@@ -166,6 +166,7 @@ impl Page {
             | Statement::ProposeCharter(_)
             | Statement::ProposeAnswer(_)
             | Statement::Ask(_)
+            | Statement::Forge(_)
             | Statement::Prevote(_)
             | Statement::Precommit(_) => return,
         };

@@ -6,14 +6,16 @@ use serde::{Deserialize, Serialize};
 
 use super::domains::{concentrated_domain, most_votes};
 use super::{
-    CharterRules, Condition, ConditionName, DomainName, Member, MemberName, Policy, PolicyError,
-    RefPattern, Removal, Threshold, Version, Workflow, WorkflowError, limits,
+    CharterRules, Condition, ConditionName, DomainName, Forge, ForgeError, Member, MemberName,
+    Policy, PolicyError, RefPattern, Removal, Threshold, Version, Workflow, WorkflowError, limits,
 };
 
 /// The fields of a charter as JSON has them, not checked yet.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawCharter {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) forge: Option<Forge>,
     pub(super) members: Vec<Member>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) policy: Option<Policy>,
@@ -126,6 +128,7 @@ impl RawCharter {
         self.check_domains(threshold)?;
         self.check_round_timeout()?;
         self.check_policy(version)?;
+        self.check_forge(version).map_err(PolicyError::from)?;
         self.check_conditions(threshold)?;
         self.check_workflow(version, threshold)?;
         Ok(threshold)
@@ -136,6 +139,15 @@ impl RawCharter {
             (Some(policy), true) => policy.validate(&self.members),
             (Some(_), false) => Err(PolicyError::NeedsUpgrade),
             (None, true) => Err(PolicyError::Form),
+            (None, false) => Ok(()),
+        }
+    }
+
+    fn check_forge(&self, version: Version) -> Result<(), ForgeError> {
+        match (&self.forge, version.has_forge) {
+            (Some(forge), true) => forge.validate(&self.members, &self.protect),
+            (Some(_), false) => Err(ForgeError::NeedsUpgrade),
+            (None, true) => Err(ForgeError::Form),
             (None, false) => Ok(()),
         }
     }

@@ -10,14 +10,15 @@ use super::domains::{concentrated_domain, domain_loads};
 use super::paths::SplitPath;
 use super::pattern_set::covers_any;
 use super::{
-    CharterError, CharterRules, Condition, ConditionName, DomainLoad, FORMAT_VERSION, Member,
-    MemberName, Policy, RefName, RefPattern, Removal, Threshold, Version, Workflow,
+    CharterError, CharterRules, Condition, ConditionName, DomainLoad, FORMAT_VERSION, Forge,
+    Member, MemberName, Policy, RefName, RefPattern, Removal, Threshold, Version, Workflow,
 };
 use crate::lines::Merging;
 
 /// A charter: members, protected refs and rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Charter {
+    forge: Forge,
     members: Vec<Member>,
     policy: Policy,
     protect: Vec<RefPattern>,
@@ -49,6 +50,7 @@ impl TryFrom<RawCharter> for Charter {
         let version = Version::of(raw.v).ok_or(CharterError::Version(raw.v))?;
         let threshold = raw.validate(version)?;
         Ok(Self {
+            forge: raw.forge.unwrap_or_default(),
             members: raw.members,
             policy: raw.policy.unwrap_or_default(),
             protect: raw.protect,
@@ -65,7 +67,9 @@ impl From<Charter> for RawCharter {
     fn from(charter: Charter) -> Self {
         let has_workflow = charter.version.has_workflow || charter.workflow != Workflow::default();
         let has_policy = charter.version.has_policy || charter.policy != Policy::default();
+        let has_forge = charter.version.has_forge || charter.forge != Forge::default();
         Self {
+            forge: has_forge.then_some(charter.forge),
             members: charter.members,
             policy: has_policy.then_some(charter.policy),
             protect: charter.protect,
@@ -97,6 +101,7 @@ impl Charter {
         (rules, workflow, policy): (CharterRules, Workflow, Policy),
     ) -> Result<Self, CharterError> {
         let unchecked = Self {
+            forge: Forge::default(),
             threshold: Threshold::of(members.len()),
             members,
             policy,
@@ -115,6 +120,18 @@ impl Charter {
         RawCharter::from(Self {
             version,
             policy,
+            ..self
+        })
+        .try_into()
+    }
+
+    /// Returns this charter with other forge branches and accounts, and in a format version that has
+    /// them.
+    pub fn with_forge(self, forge: Forge) -> Result<Self, CharterError> {
+        let version = self.version.max(Version::FOUR);
+        RawCharter::from(Self {
+            version,
+            forge,
             ..self
         })
         .try_into()
@@ -159,6 +176,11 @@ impl Charter {
     /// Returns the policy. It is the default one if the format version has none.
     pub fn policy(&self) -> &Policy {
         &self.policy
+    }
+
+    /// Returns the forge branches and accounts. There are none if the format version has none.
+    pub fn forge(&self) -> &Forge {
+        &self.forge
     }
 
     /// Returns whether the member with this name holds `override`.
@@ -322,6 +344,7 @@ type StoredCharter = (
     u64,
     Option<Workflow>,
     Option<Policy>,
+    Option<Forge>,
 );
 
 impl Serialize for Charter {
@@ -338,6 +361,7 @@ impl Serialize for Charter {
             raw.v,
             raw.workflow,
             raw.policy,
+            raw.forge,
         );
         stored.serialize(serializer)
     }
@@ -348,9 +372,10 @@ impl<'de> Deserialize<'de> for Charter {
         let raw = if deserializer.is_human_readable() {
             RawCharter::deserialize(deserializer)?
         } else {
-            let (members, protect, removed, rules, v, workflow, policy) =
+            let (members, protect, removed, rules, v, workflow, policy, forge) =
                 StoredCharter::deserialize(deserializer)?;
             RawCharter {
+                forge,
                 members,
                 policy,
                 protect,

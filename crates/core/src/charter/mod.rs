@@ -5,6 +5,7 @@ mod check;
 mod condition;
 mod document;
 mod domains;
+mod forge;
 mod key;
 mod member;
 mod name;
@@ -28,6 +29,7 @@ pub use check::CharterError;
 pub use condition::{Condition, Holders};
 pub use document::{Charter, ProposedCharter};
 pub use domains::DomainLoad;
+pub use forge::{AccountId, Forge, ForgeAccount, ForgeBranch, ForgeError};
 pub use key::{KeyError, PublicKey};
 pub use member::{Member, MemberKind, Removal};
 pub use name::{
@@ -70,6 +72,10 @@ pub mod limits {
     pub const PATH_PATTERN_BYTES: usize = 255;
     /// The bytes of the command of a check.
     pub const COMMAND_BYTES: usize = 1000;
+    /// The accounts on the forge that a charter lists.
+    pub const ACCOUNTS: usize = 256;
+    /// The bytes of the id of an account.
+    pub const ACCOUNT_BYTES: usize = 64;
     /// The longest round timeout, in seconds.
     pub const PATIENCE_SECONDS: u64 = 600;
 }

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Holders, Member, PathPattern, limits};
+use super::{ForgeError, Holders, Member, PathPattern, limits};
 
 /// How changes land, and who can stop them. The default is what format versions 1 and 2 do.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +53,9 @@ pub enum PolicyError {
     /// `override` names no member.
     #[error("no member holds `override`")]
     NoOverrider,
+    /// What the charter says about the forge is refused.
+    #[error(transparent)]
+    Forge(#[from] ForgeError),
 }
 
 impl Policy {

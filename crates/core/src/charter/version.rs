@@ -28,6 +28,8 @@ pub struct Version {
     pub lets_anybody_renew: bool,
     /// Whether an edit that the ref has already is taken once. Otherwise it is a conflict.
     pub merges_equal_edits: bool,
+    /// Whether a charter can leave merging to a forge, and an entry may have statements about that.
+    pub has_forge: bool,
 }
 
 impl Version {
@@ -44,6 +46,7 @@ impl Version {
         has_policy: false,
         lets_anybody_renew: false,
         merges_equal_edits: false,
+        has_forge: false,
     };
 
     /// The version that merges lines.
@@ -68,6 +71,13 @@ impl Version {
         ..Self::TWO
     };
 
+    /// The version with pull requests.
+    pub const FOUR: Self = Self {
+        number: 4,
+        has_forge: true,
+        ..Self::THREE
+    };
+
     /// The version of new ledgers whose charter needs no later one.
     pub const LATEST: Self = Self::TWO;
 
@@ -75,10 +85,10 @@ impl Version {
     pub const ALL: [Self; 2] = [Self::ONE, Self::TWO];
 
     /// The highest version that this program knows.
-    pub const HIGHEST: Self = Self::THREE;
+    pub const HIGHEST: Self = Self::FOUR;
 
     /// All versions that this program knows, the oldest first.
-    pub const KNOWN: &[Self] = &[Self::ONE, Self::TWO, Self::THREE];
+    pub const KNOWN: &[Self] = &[Self::ONE, Self::TWO, Self::THREE, Self::FOUR];
 
     /// Returns the version with this number. Returns `None` if this program does not know it.
     pub fn of(number: u64) -> Option<Self> {

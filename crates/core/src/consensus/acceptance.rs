@@ -11,7 +11,7 @@ use super::stances::Support;
 use super::tally::{Proposal, Tally};
 use super::weakened::version_unless_mutated;
 use crate::charter::{Charter, CheckName, Condition, Member, MemberName};
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::ledger::{CharterNode, Content, Place};
 
 /// What a condition of acceptance asks for.
@@ -39,6 +39,8 @@ pub(super) struct Conditions<'a> {
     /// Whether retracted approvals and passed checks are left out, and whether
     /// objections count.
     pub(super) must_stand: bool,
+    /// The head of a request that passed checks must be about. `None` if any will do.
+    head: Option<Oid>,
 }
 
 /// A requirement or check of the charter that the proposal touches.
@@ -69,6 +71,7 @@ impl Tally {
             proposal,
             author: self.author_domain(proposal),
             must_stand: false,
+            head: None,
         })
     }
 
@@ -90,6 +93,14 @@ impl<'a> Conditions<'a> {
     pub fn that_stand(self) -> Self {
         Self {
             must_stand: true,
+            ..self
+        }
+    }
+
+    /// Leaves out the members whose last report on a check is about another head.
+    pub(super) fn on_head(self, head: Oid) -> Self {
+        Self {
+            head: Some(head),
             ..self
         }
     }
@@ -330,7 +341,14 @@ impl<'a> Conditions<'a> {
     pub(super) fn support_by(&self, touched: Touched<'_>, member: &Member) -> Support {
         let Touched { kind, condition } = touched;
         let proposal = self.proposal.id;
+        let reported = || {
+            self.tally
+                .last_reported_head(proposal, &condition.name, &member.name)
+        };
         match kind {
+            ConditionKind::Check if self.head.is_some() && self.head != reported() => {
+                Support::default()
+            }
             ConditionKind::Check => self.tally.pass_by(&member.name, &condition.name, proposal),
             ConditionKind::Quorum | ConditionKind::Requirement => self.approval_by(member),
         }

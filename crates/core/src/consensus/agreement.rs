@@ -14,6 +14,12 @@ use crate::mutation::Mutation;
 /// The DSSE payload type.
 pub const PAYLOAD_TYPE: &str = "application/vnd.in-toto+json";
 
+/// The predicate type of an agreement statement.
+pub const AGREEMENT_TYPE: &str = "urn:git-quorum:agreement:v1";
+
+/// The predicate type for a forge proposal, whose decision says nothing about the branch's value.
+pub const CLEARANCE_TYPE: &str = "urn:git-quorum:clearance:v1";
+
 /// Returns the agreement statement of a proposal, for `round` under `charter`. Returns `None` if
 /// the proposal or the charter is not known.
 pub fn agreement_statement(
@@ -45,7 +51,7 @@ pub fn agreement_statement(
     let statement = json!({
         "_type": "https://in-toto.io/Statement/v1",
         "predicate": predicate,
-        "predicateType": "urn:git-quorum:agreement:v1",
+        "predicateType": if proposed.is_for_forge() { CLEARANCE_TYPE } else { AGREEMENT_TYPE },
         "subject": subjects,
     });
     // The keys of a JSON value are sorted already.
@@ -63,7 +69,9 @@ fn describe(
 ) -> Option<()> {
     let added = match tally.content(proposed) {
         Content::Ref(change) => {
-            if let Some(to) = change.to {
+            if let Some(to) = change.to
+                && !proposed.is_for_forge()
+            {
                 let may_be_tag = !change.name.as_str().starts_with("refs/heads/");
                 let digest = if version.names_tags && may_be_tag {
                     json!({"gitCommit": to, "gitTag": to})

@@ -10,9 +10,12 @@ use crate::mutation::Mutation;
 
 impl Tally {
     /// Returns the fault domain of the author, as the proposal's own charter has it. If the author
-    /// has left before a renewal, the charter of the first version gives the domain.
+    /// has left before a renewal, the charter of the first version gives the domain. If the charter
+    /// lists the account that opened a request, its member takes the author's place.
     pub(super) fn author_domain(&self, proposal: &Proposal) -> Option<&DomainName> {
-        let author = if Mutation::AuthorOfVersions.is_active() {
+        let author = if let Some(holder) = self.account_holder(proposal) {
+            holder
+        } else if Mutation::AuthorOfVersions.is_active() {
             &proposal.proposer
         } else {
             &proposal.author
@@ -41,7 +44,9 @@ impl Tally {
             return;
         };
         let is_empty = change.change == Digest::of(b"");
-        if is_empty || !is_plain_move(change) || change.is_renewal_or_batch() {
+        let is_own_work =
+            !change.is_renewal_or_batch() && self.named_request_of(proposal).is_none();
+        if is_empty || !is_plain_move(change) || !is_own_work {
             return;
         }
         let Some(domain) = self.author_domain(proposal) else {

@@ -20,6 +20,8 @@ pub struct Draft {
     pub(super) unsound: BTreeSet<EntryId>,
     /// Those of them that are known not to match.
     pub(super) mismatched: BTreeSet<EntryId>,
+    /// The forge proposals that the member has confirmed with the forge.
+    pub(super) live: BTreeSet<EntryId>,
 }
 
 impl Draft {
@@ -49,6 +51,7 @@ impl Draft {
             entry,
             unsound: BTreeSet::new(),
             mismatched: BTreeSet::new(),
+            live: BTreeSet::new(),
         }
     }
 
@@ -62,6 +65,12 @@ impl Draft {
     /// vote for them before a quorum has.
     pub fn refute(&mut self, mismatched: BTreeSet<EntryId>) {
         self.mismatched = mismatched;
+    }
+
+    /// Sets the forge proposals that are live, or are confirmed follow-ups. The member does not
+    /// vote for any other before a quorum has.
+    pub fn confirm(&mut self, live: BTreeSet<EntryId>) {
+        self.live = live;
     }
 
     /// Returns the statements so far.

@@ -82,7 +82,8 @@ impl Draft {
         due
     }
 
-    /// Returns the slots that are next in their chains and have proposals.
+    /// Returns the slots that are next in their chains and have proposals, and the slots of the
+    /// forge proposals that are not doubtful.
     ///
     /// The slot of the charter comes last, because a precommit of a charter change ends the
     /// member's other votes under that charter (rule 6). A frozen member votes only in the slot of
@@ -98,6 +99,12 @@ impl Draft {
             let may_vote = !is_frozen || subject.is_charter();
             if may_vote && !tally.has_decision(&slot) && tally.rival_count(&slot) > 0 {
                 open.push(slot);
+            }
+        }
+        for proposal in tally.unfinished() {
+            let is_wanted = self.live.contains(&proposal.id) || tally.is_past_doubt(proposal);
+            if is_wanted && !is_frozen && !tally.is_decided(proposal.id) {
+                open.push(proposal.slot.clone());
             }
         }
         // Subjects are sorted, and the charter is the first one.

@@ -3,6 +3,7 @@
 //! verdict. The rules for votes are in `vote.rs`.
 
 use super::discount::Discount;
+use super::forge;
 use super::slot::Slot;
 use super::tally::{Proposal, Tally};
 use super::weakened::unless_mutated;
@@ -42,7 +43,7 @@ impl Tally {
         let Some(content) = entry.statements.first().and_then(Statement::content) else {
             return Err(Discount::UnknownProposal(entry.id));
         };
-        let slot = Slot::of(content);
+        let mut slot = Slot::of(content);
         if let Some(answer) = content.as_answer() {
             self.check_question(answer.question, at)?;
         }
@@ -50,6 +51,13 @@ impl Tally {
             .root(entry.charter, &slot.subject)
             .ok_or(Discount::NotProtected)?;
         match content {
+            Content::Ref(change) if electorate.forge().branch(&change.name).is_some() => {
+                forge::check_base(change, root)?;
+                self.check_cited_answers(change, at)?;
+                unless_mutated(check_answer_is_cited(electorate, change))?;
+                forge::check_is_first_version(change)?;
+                slot.base = entry.id;
+            }
             Content::Ref(change) => {
                 self.check_chain(&slot, root, at)?;
                 self.check_cited_answers(change, at)?;

@@ -129,10 +129,13 @@ impl Tally {
         if let Some(reports) = self.checks.get(&version)
             && let Some(stances) = reports.get(&(check.clone(), member.clone()))
         {
-            return stances
-                .iter()
-                .map(|stance| (stance.rank, stance.value))
-                .collect();
+            let mut reports = BTreeMap::from_iter(stances.iter().map(|it| (it.rank, it.value)));
+            if self.is_for_forge(version) {
+                // A failure on one head of a request retracts no pass on another head.
+                let head = self.last_reported_head(version, check, member);
+                reports.retain(|rank, _| self.reported_head(*rank) == head);
+            }
+            return reports;
         }
         BTreeMap::new()
     }

@@ -28,7 +28,9 @@ impl Draft {
                 }
             }
         }
-        false
+        tally.unfinished().any(|clearance| {
+            !tally.decided_before(clearance.id, end_of_own_entry) && self.is_missed(clearance)
+        })
     }
 
     /// Returns whether another member voted later than the decision without knowing it: under a

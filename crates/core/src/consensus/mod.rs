@@ -15,6 +15,7 @@ mod draft;
 mod duties;
 mod evidence;
 mod faults;
+mod forge;
 mod hand_over;
 mod judge;
 mod known_votes;
@@ -45,7 +46,8 @@ mod weakened;
 pub use acceptance::ConditionKind;
 pub use admission::Admission;
 pub use agreement::{
-    PAYLOAD_TYPE, agreement_statement, dsse_encoding, pre_authentication_encoding,
+    AGREEMENT_TYPE, CLEARANCE_TYPE, PAYLOAD_TYPE, agreement_statement, dsse_encoding,
+    pre_authentication_encoding,
 };
 pub use condition_report::ConditionReport;
 pub use discount::{Discount, DiscountReason};
@@ -53,6 +55,7 @@ pub use draft::Draft;
 pub use duties::{Due, DueVote, Waiting};
 pub use evidence::{Evidence, EvidenceRule};
 pub use faults::{BrokenSlot, Fault, FaultKind, VoteRef};
+pub use forge::{Period, Signed, head_evidence, head_of_report};
 pub use objections::{Objection, Overruling};
 pub use parents::{own_tips, parents_for};
 pub use queue::Group;

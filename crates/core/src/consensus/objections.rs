@@ -139,6 +139,7 @@ impl Tally {
                     .flatten(),
             );
         }
+        sources.extend(self.proposals_of_same_request(first));
         let author = |id| self.proposal(id).map(|proposal| &proposal.author);
         let mut by_member: BTreeMap<_, Rejections> = BTreeMap::new();
         for source in sources {
@@ -158,14 +159,19 @@ impl Tally {
         by_member
     }
 
-    fn is_same_change(&self, one: EntryId, other: EntryId) -> bool {
+    /// Returns whether two proposals are one, or change the same files of one ref in the same way.
+    pub fn is_same_change(&self, one: EntryId, other: EntryId) -> bool {
         let change = self.key_of_change(one);
         one == other || (change.is_some() && change == self.key_of_change(other))
     }
 
     /// Returns a first version, and those that it replaces, directly or through others.
     fn with_replaced(&self, first: EntryId) -> BTreeSet<EntryId> {
-        let (mut found, mut pending) = (BTreeSet::new(), vec![first]);
+        let proposer = |id| self.proposal(id).map(|proposal| &proposal.proposer);
+        let mut pending = self.proposals_of_same_request(first);
+        pending.retain(|id| proposer(*id) == proposer(first));
+        pending.push(first);
+        let mut found = BTreeSet::new();
         while let Some(proposal) = pending.pop().and_then(|id| self.proposal(id)) {
             if !found.insert(proposal.id) || Mutation::PassingObjections.is_active() {
                 continue;
@@ -194,7 +200,9 @@ impl Tally {
         if own.is_some() || self.reviews_by(member, first).next().is_some() {
             return own;
         }
-        self.latest_open(&rejections.passed, &self.with_replaced(first))
+        let mut answerable_on = self.with_replaced(first);
+        answerable_on.extend(self.proposals_of_same_request(first));
+        self.latest_open(&rejections.passed, &answerable_on)
     }
 
     /// Returns the latest rejection that is not answered, on the rejected proposal or on one of

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::acceptance::ConditionKind;
+use super::acceptance::{ConditionKind, Conditions};
 use super::casts::Casts;
 use super::condition_report::ConditionReport;
 use super::objections::Objection;
@@ -227,42 +227,58 @@ impl Tally {
                 State::Superseded
             });
         }
-        let charter = self.charter_in_force();
-        if self
-            .next_slot(&proposal.slot.subject)
-            .is_none_or(|next| next != proposal.slot)
-        {
-            return Some(State::Stale);
+        let conditions = self.conditions(self.charter_in_force(), proposal)?;
+        Some(self.state_from(conditions.that_stand(), self.is_past_doubt(proposal)))
+    }
+
+    /// Returns the state of a proposal whose slot has no decision.
+    pub(super) fn state_from(&self, conditions: Conditions<'_>, is_past_doubt: bool) -> State {
+        let Conditions {
+            charter, proposal, ..
+        } = conditions;
+        if !self.is_next(&proposal.slot) {
+            State::Stale
+        } else if is_past_doubt {
+            State::Approved
+        } else if proposal.is_for_forge() && self.is_withdrawn(proposal.id) {
+            State::Withdrawn
+        } else if proposal.is_for_forge() && proposal.charter != charter {
+            State::Stale
+        } else if conditions.are_met(None) {
+            State::Approved
+        } else if self.is_withdrawn(proposal.id) {
+            State::Withdrawn
+        } else if self.is_rejected(charter, proposal.id) || !conditions.can_still_be_satisfied() {
+            State::Rejected
+        } else if conditions.can_be_met() {
+            State::Open
+        } else {
+            State::Stale
         }
-        let conditions = self.conditions(charter, proposal)?.that_stand();
-        Some(
-            if conditions.are_met(None) || self.is_past_doubt(proposal) {
-                State::Approved
-            } else if self.is_withdrawn(id) {
-                State::Withdrawn
-            } else if self.is_rejected(charter, id) || !conditions.can_still_be_satisfied() {
-                State::Rejected
-            } else if conditions.can_be_met() {
-                State::Open
-            } else {
-                State::Stale
-            },
-        )
     }
 
     /// Returns the report on a proposal. Returns `None` if there is no valid proposal with this id.
     pub fn report(&self, id: EntryId) -> Option<ProposalReport> {
         let state = self.state(id)?;
-        let proposal = self.proposal(id)?;
         let charter = self
             .decision(id)
             .map_or_else(|| self.charter_in_force(), |decision| decision.charter);
-        let electorate = &self.dag.charter(charter)?.charter;
-        let mut conditions = self.conditions(charter, proposal)?;
+        let mut conditions = self.conditions(charter, self.proposal(id)?)?;
         // A decision keeps the approvals that made it, whatever their members said later.
         if state != State::Decided {
             conditions = conditions.that_stand();
         }
+        Some(self.report_from(conditions, state))
+    }
+
+    pub(super) fn report_from(&self, conditions: Conditions<'_>, state: State) -> ProposalReport {
+        let Conditions {
+            charter,
+            electorate,
+            proposal,
+            ..
+        } = conditions;
+        let id = proposal.id;
         let approvals = conditions.approvers(None).into_iter().cloned().collect();
         let conditions = conditions.reports();
         let rounds = self.round_reports(&proposal.slot, charter);
@@ -273,7 +289,7 @@ impl Tally {
             State::Queued => (Need::Renewal, BTreeSet::from([proposal.author.clone()])),
             _ => (Need::Nothing, BTreeSet::new()),
         };
-        Some(ProposalReport {
+        ProposalReport {
             id,
             state,
             charter,
@@ -285,7 +301,7 @@ impl Tally {
             rounds,
             missing,
             needs,
-        })
+        }
     }
 
     fn round_reports(&self, slot: &Slot, charter: EntryId) -> Vec<RoundReport> {

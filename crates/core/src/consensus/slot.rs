@@ -63,7 +63,8 @@ pub struct Slot {
 }
 
 impl Slot {
-    /// Returns the slot of a proposal with this content.
+    /// Returns the slot of a proposal with this content. A forge proposal has a slot of its own
+    /// instead, whose base is its id.
     pub fn of(content: Content<'_>) -> Self {
         Self {
             subject: Subject::of(content),

@@ -59,8 +59,10 @@ impl Timers {
     /// Forgets the timers of slots that are no longer open under the charter.
     pub fn keep_open(&mut self, tally: &Tally, charter: EntryId) {
         self.started.retain(|timer, _| {
-            let next = tally.next_slot(&timer.slot.subject);
-            timer.charter == charter && next.as_ref() == Some(&timer.slot)
+            let base = timer.slot.base;
+            let is_over =
+                tally.is_for_forge(base) && (tally.is_decided(base) || tally.is_withdrawn(base));
+            timer.charter == charter && tally.is_next(&timer.slot) && !is_over
         });
     }
 }

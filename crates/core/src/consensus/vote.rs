@@ -115,7 +115,7 @@ impl Tally {
         }
         // The root of a ref is a charter of the lineage, and decided because the vote's charter is.
         // The root of an answer is its question, which the proposal knows.
-        if base == proposal.root || self.decided_before(base, at) {
+        if base == proposal.root || proposal.is_for_forge() || self.decided_before(base, at) {
             return Ok(());
         }
         Err(Discount::BaseNotDecided)

@@ -10,7 +10,7 @@ use super::canonical::to_canonical;
 use super::limits;
 use super::reject::{Reject, RejectReason};
 use super::sshsig::armour;
-use super::statement::{Content, Statement};
+use super::statement::{Content, ForgeStatement, Statement};
 use super::succession::Succession;
 use crate::charter::{Charter, MemberName, PublicKey, Version};
 use crate::id::{EntryId, LedgerNonce, ObjectFormat, Oid};
@@ -256,7 +256,23 @@ pub(super) fn check_body(
         .try_for_each(Statement::check_form)?;
     let objects = payload.statements.iter().flat_map(Statement::objects);
     check_formats(objects, format)?;
-    check_proposals(payload)
+    check_proposals(payload)?;
+    check_named_request(payload)
+}
+
+/// Checks that a request for the proposal of its own entry directly follows that proposal.
+fn check_named_request(payload: &Payload) -> Result<(), Reject> {
+    let proposes = matches!(payload.statements.first(), Some(Statement::Propose(_)));
+    for (index, statement) in payload.statements.iter().enumerate() {
+        if let Statement::Forge(ForgeStatement::Request(request)) = statement
+            && request.proposal.is_none()
+            && !(proposes && index == 1)
+        {
+            let why = "a request without a proposal directly follows the propose of its entry";
+            return Err(RejectReason::BadStatement.because(why));
+        }
+    }
+    Ok(())
 }
 
 /// Checks that an entry makes at most one proposal or asks one question, and does so first. Both

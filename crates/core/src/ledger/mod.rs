@@ -38,8 +38,9 @@ pub use reject::{Reject, RejectReason};
 pub use round::Round;
 pub use sshsig::{armour, signed_data, unarmour};
 pub use statement::{
-    AnswerProposal, Ask, CharterProposal, CheckReport, Comment, Content, Override, Overrule, Phase,
-    Precommit, Prevote, RefProposal, Review, Statement, Verdict, VoteStatement, Withdraw,
+    Acknowledge, AnswerProposal, Ask, CharterProposal, CheckReport, Comment, Content,
+    ForgeStatement, Head, Override, Overrule, Phase, Precommit, Prevote, PullRequest, Receipt,
+    RefProposal, Review, Revoke, Statement, Tip, Verdict, VoteStatement, Withdraw,
 };
 pub use succession::{LastDecision, Succession};
 
@@ -68,6 +69,8 @@ pub mod limits {
     /// The decisions between the slot of a proposal and the slot of its renewal. To judge a
     /// renewal, a verifier looks at each of them.
     pub const RENEWAL_DISTANCE: usize = 256;
+    /// The author digests in the head of a tip.
+    pub const AUTHORS: usize = 256;
     /// The largest integer. Every JSON reader represents integers up to this one exactly.
     pub const INTEGER: u64 = (1 << 53) - 1;
     /// The latest time of an entry: 9998-12-31T23:59:59Z. Git passes local times to `ssh-keygen`.

@@ -94,7 +94,7 @@ impl Tally {
     /// the ref, or if the question is not known.
     ///
     /// The root of a ref is the first charter of the lineage that has protected the ref without a
-    /// gap up to `charter`. The root of the charter's own chain is the first charter. The root of a
+    /// gap, and in the same mode, up to `charter`. The root of the charter's own chain is the first charter. The root of a
     /// question is the question itself.
     pub(in crate::consensus) fn root(
         &self,
@@ -105,10 +105,10 @@ impl Tally {
             Subject::Charter => Some(self.dag.ledger()),
             Subject::Question(id) => self.questions.contains_key(id).then_some(*id),
             Subject::Ref(name) => {
-                let protecting = self
-                    .dag
-                    .lineage(charter)
-                    .take_while(|(_, node)| node.charter.protects(name));
+                let mode = self.dag.charter(charter)?.charter.forge().branch(name);
+                let protecting = self.dag.lineage(charter).take_while(|(_, node)| {
+                    node.charter.protects(name) && node.charter.forge().branch(name) == mode
+                });
                 protecting.last().map(|(id, _)| id)
             }
         }
@@ -116,15 +116,17 @@ impl Tally {
 
     /// Returns the decided proposals of the chain before a slot, the latest first.
     ///
-    /// The root ends the chain. The root may be a proposal too, but a proposal of a charter.
+    /// The root ends the chain. The root may be a proposal too, but a proposal of a charter. A forge
+    /// proposal is the base of its own slot, and is on no chain.
     pub(in crate::consensus) fn behind(&self, slot: Slot) -> impl Iterator<Item = &Proposal> {
         let last = self.proposal(slot.base);
-        std::iter::successors(last, |later| self.proposal(later.slot.base))
-            .take_while(move |decided| decided.slot.subject == slot.subject)
+        std::iter::successors(last, |later| self.proposal(later.slot.base)).take_while(
+            move |decided| decided.slot.subject == slot.subject && !decided.is_for_forge(),
+        )
     }
 
     /// Returns the decisions about refs that are on no chain of the charter in force. The ref is no
-    /// longer protected, or was not for a while, or agreement is broken.
+    /// longer protected, or was not for a while, or agreement is broken. Leaves out clearances.
     pub fn decided_elsewhere(&self) -> Vec<EntryId> {
         if !self.broken.is_empty() {
             let chains = self.proposed_refs().filter_map(|name| {
@@ -135,6 +137,7 @@ impl Tally {
             let decided = self.sources.iter().map(|(id, _)| *id);
             return decided
                 .filter(|id| !on_chains.contains(id) && self.ref_change(*id).is_some())
+                .filter(|id| !self.is_for_forge(*id))
                 .collect();
         }
         // Every decision is on the chain of its root. So chains with other roots have the rest.

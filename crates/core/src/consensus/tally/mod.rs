@@ -12,6 +12,7 @@ mod record;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::casts::Casts;
+use super::forge::PeriodKey;
 use super::slot::{Slot, Subject};
 use super::stances::Stances;
 use crate::charter::{CheckName, MemberName, RefName};
@@ -127,6 +128,22 @@ tally! {
     /// The height of the last decision of each chain after which the ref need not contain its earlier
     /// values.
     pub(super) breaks: LazyMap<(Subject, EntryId), usize>,
+    /// The forge proposals that tools still look at. See [`Tally::unfinished`].
+    pub(super) unfinished: BTreeSet<EntryId>,
+    /// The forge proposals, by their change and ref.
+    pub(super) forge_changes: LazyMap<(Digest, RefName), BTreeSet<EntryId>>,
+    /// The statements about forge branches, in the order of insertion.
+    pub(super) forge_log: LazyList<Place>,
+    /// The requests, tips, revocations, vetoes and receipts for each forge proposal.
+    pub(super) about_forge_proposals: LazyMap<EntryId, Vec<Place>>,
+    /// The proposals that any member has bound to each request.
+    pub(super) requests: LazyMap<(PeriodKey, u64), BTreeSet<EntryId>>,
+    /// The tips, by their commit. No key has `None`, which only marks where a period begins.
+    pub(super) tips: LazyMap<(PeriodKey, Option<Oid>), Vec<Place>>,
+    /// The same for receipts, by the end of their range.
+    pub(super) receipts: LazyMap<(PeriodKey, Option<Oid>), Vec<Place>>,
+    /// The vetoes and acknowledgements.
+    pub(super) by_owners: LazyMap<PeriodKey, Vec<Place>>,
 }
 
 impl Tally {

@@ -44,7 +44,7 @@ impl Tally {
     }
 
     /// Returns the proposals that somebody can still do something about, by id. Leaves out decided
-    /// ones, and those that lost their slot and are withdrawn.
+    /// ones, and withdrawn ones that lost their slot or are for a forge branch.
     pub fn unsettled(&self) -> impl Iterator<Item = &Proposal> {
         self.unsettled
             .iter()

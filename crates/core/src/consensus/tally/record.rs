@@ -118,6 +118,7 @@ impl Tally {
                 Ok(())
             }
             Statement::Withdraw(withdraw) => self.record_withdrawal(withdraw.proposal, place),
+            Statement::Forge(statement) => self.record_forge_statement(&statement, place),
             Statement::Prevote(vote) => {
                 let verdict = self.judge_prevote(&vote, place);
                 self.record_vote(place, verdict)
@@ -147,7 +148,11 @@ impl Tally {
         let key = (proposal.proposer.clone(), seq, id);
         self.by_proposer.insert(key, ());
         self.record_author(&proposal);
+        let is_for_forge = proposal.is_for_forge();
         self.proposals.insert(id, proposal);
+        if is_for_forge {
+            self.record_forge_proposal(id);
+        }
         self.unsettled.insert(id);
         self.settle(id);
         Ok(())
@@ -157,8 +162,13 @@ impl Tally {
     fn settle(&mut self, id: EntryId) {
         let slot = self.proposals.get(&id).map(|proposal| &proposal.slot);
         let has_lost = slot.is_some_and(|slot| self.has_decision(slot));
-        if self.is_decided(id) || (has_lost && self.is_withdrawn(id)) {
+        // No rival ever ends the slot of a forge proposal.
+        let is_for_forge = self.is_for_forge(id);
+        if self.is_decided(id) || ((has_lost || is_for_forge) && self.is_withdrawn(id)) {
             self.unsettled.remove(&id);
+        }
+        if is_for_forge {
+            self.update_unfinished(id);
         }
     }
 
@@ -376,6 +386,9 @@ impl Tally {
             .collect();
         for rival in rivals {
             self.settle(rival);
+        }
+        if self.is_for_forge(proposal) {
+            return;
         }
         let chain = (slot.subject.clone(), root);
         let next = self.next_in(slot.subject.clone(), root);

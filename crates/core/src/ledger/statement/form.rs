@@ -2,7 +2,7 @@
 
 use super::vote::VoteStatement;
 use crate::charter::Version;
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::ledger::reject::Reject;
 
 /// The form of a statement kind. A kind implements this trait in its own file.
@@ -19,6 +19,11 @@ pub(super) trait Form {
     /// Checks texts, counts and values, and that the statement does not contradict itself.
     fn check_form(&self) -> Result<(), Reject> {
         Ok(())
+    }
+
+    /// Returns the ids of Git objects that the statement names.
+    fn objects(&self) -> Vec<Oid> {
+        Vec::new()
     }
 
     /// Returns the proposal that the statement names, or `None` if it names no proposal.

@@ -6,6 +6,7 @@ mod ask;
 mod check;
 mod comment;
 mod content;
+mod forge;
 mod form;
 mod override_quorum;
 mod overrule;
@@ -19,6 +20,8 @@ mod text;
 mod vote;
 mod withdraw;
 
+use std::borrow::Cow;
+
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::reject::Reject;
@@ -31,6 +34,7 @@ pub use ask::Ask;
 pub use check::CheckReport;
 pub use comment::Comment;
 pub use content::Content;
+pub use forge::{Acknowledge, ForgeStatement, Head, PullRequest, Receipt, Revoke, Tip};
 pub use override_quorum::Override;
 pub use overrule::Overrule;
 pub use precommit::Precommit;
@@ -43,20 +47,47 @@ pub(super) use text::check_text;
 pub use vote::{Phase, VoteStatement};
 pub use withdraw::Withdraw;
 
-/// Defines [`Statement`], its two encodings, and the way to the [`Form`] of each kind.
+/// Defines [`Statement`], its two encodings, and the way to the [`Form`] of each kind. The kinds
+/// after `forge:` share the variant [`Statement::Forge`].
 macro_rules! statement_kinds {
-    ($($(#[$doc:meta])* $kind:ident($form:ident),)*) => {
+    (
+        $($(#[$doc:meta])* $kind:ident($form:ident),)*
+        ; forge: $($forge_kind:ident($forge_form:ident),)*
+    ) => {
         /// One statement of an entry.
         #[derive(Debug, Clone, PartialEq, Eq)]
         pub enum Statement {
             $($(#[$doc])* $kind($form),)*
+            /// Says something about a branch that a forge merges.
+            Forge(ForgeStatement),
         }
 
         /// The encoding in JSON: an object whose field `kind` names the kind.
         #[derive(Serialize, Deserialize)]
-        #[serde(remote = "Statement", tag = "kind", rename_all = "kebab-case")]
-        enum InJson {
-            $($kind($form),)*
+        #[serde(tag = "kind", rename_all = "kebab-case")]
+        enum InJson<'a> {
+            $($kind(Cow<'a, $form>),)*
+            $($forge_kind(Cow<'a, $forge_form>),)*
+        }
+
+        impl<'a> From<&'a Statement> for InJson<'a> {
+            fn from(statement: &'a Statement) -> Self {
+                match statement {
+                    $(Statement::$kind(form) => Self::$kind(Cow::Borrowed(form)),)*
+                    $(Statement::Forge(ForgeStatement::$forge_kind(form)) => {
+                        Self::$forge_kind(Cow::Borrowed(form))
+                    })*
+                }
+            }
+        }
+
+        impl InJson<'_> {
+            fn into_statement(self) -> Statement {
+                match self {
+                    $(Self::$kind(form) => form.into_owned().into(),)*
+                    $(Self::$forge_kind(form) => form.into_owned().into(),)*
+                }
+            }
         }
 
         /// The encoding in the bytes of a snapshot: the number of the kind, and then its fields.
@@ -64,12 +95,14 @@ macro_rules! statement_kinds {
         #[serde(remote = "Statement")]
         enum InBytes {
             $($kind($form),)*
+            Forge(ForgeStatement),
         }
 
         impl Statement {
             fn form(&self) -> &dyn Form {
                 match self {
                     $(Self::$kind(form) => form,)*
+                    Self::Forge(form) => form,
                 }
             }
         }
@@ -77,6 +110,12 @@ macro_rules! statement_kinds {
         $(impl From<$form> for Statement {
             fn from(form: $form) -> Self {
                 Self::$kind(form)
+            }
+        })*
+
+        $(impl From<$forge_form> for Statement {
+            fn from(form: $forge_form) -> Self {
+                Self::Forge(ForgeStatement::$forge_kind(form))
             }
         })*
     };
@@ -107,6 +146,12 @@ statement_kinds! {
     Override(Override),
     /// Makes the approval before it answer an objection.
     Overrule(Overrule),
+    ; forge:
+    Request(PullRequest),
+    Tip(Tip),
+    Revoke(Revoke),
+    Receipt(Receipt),
+    Acknowledge(Acknowledge),
 }
 
 impl Statement {
@@ -126,9 +171,8 @@ impl Statement {
     }
 
     /// Returns the ids of Git objects that the statement names.
-    pub(super) fn objects(&self) -> impl Iterator<Item = Oid> {
-        let change = self.content().and_then(Content::as_ref_change);
-        change.into_iter().flat_map(RefProposal::objects)
+    pub(super) fn objects(&self) -> Vec<Oid> {
+        self.form().objects()
     }
 
     /// Returns whether the statement makes a proposal.
@@ -155,6 +199,7 @@ impl Statement {
             | Self::Comment(_)
             | Self::Override(_)
             | Self::Overrule(_)
+            | Self::Forge(_)
             | Self::Prevote(_)
             | Self::Precommit(_) => None,
         }
@@ -190,7 +235,7 @@ impl Statement {
 impl Serialize for Statement {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {
-            InJson::serialize(self, serializer)
+            InJson::from(self).serialize(serializer)
         } else {
             InBytes::serialize(self, serializer)
         }
@@ -200,7 +245,7 @@ impl Serialize for Statement {
 impl<'de> Deserialize<'de> for Statement {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         if deserializer.is_human_readable() {
-            InJson::deserialize(deserializer)
+            InJson::deserialize(deserializer).map(InJson::into_statement)
         } else {
             InBytes::deserialize(deserializer)
         }

@@ -115,6 +115,10 @@ impl Form for RefProposal {
         self.check_touches()?;
         self.check_move()
     }
+
+    fn objects(&self) -> Vec<Oid> {
+        self.from.into_iter().chain(self.to).collect()
+    }
 }
 
 impl RefProposal {
@@ -132,11 +136,6 @@ impl RefProposal {
     /// The rules determine its commits, and nobody has to approve it.
     pub fn is_renewal_or_batch(&self) -> bool {
         self.renews.is_some() || self.is_batch()
-    }
-
-    /// Returns the ids of Git objects that the proposal names.
-    pub(super) fn objects(&self) -> impl Iterator<Item = Oid> {
-        [self.from, self.to].into_iter().flatten()
     }
 
     fn check_because(&self) -> Result<(), Reject> {
@@ -179,7 +178,7 @@ impl RefProposal {
     }
 
     fn check_move(&self) -> Result<(), Reject> {
-        if self.objects().any(|oid| oid.is_zero()) {
+        if self.objects().iter().any(Oid::is_zero) {
             return Err(RejectReason::BadStatement.because("an absent value is null, not zeros"));
         }
         if self.from == self.to {
