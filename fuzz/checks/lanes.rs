@@ -390,6 +390,7 @@ fn fingerprint(payload: &Payload, signer: usize) -> u64 {
             Statement::Check(c) => (6, c.proposal, &c.name, c.passed).hash(&mut hasher),
             Statement::Ask(a) => (7, &a.slug, &a.title).hash(&mut hasher),
             Statement::ProposeAnswer(p) => (8, p.base, p.question, &p.title).hash(&mut hasher),
+            Statement::Forge(f) => (12, format!("{f:?}")).hash(&mut hasher),
         }
     }
     hasher.finish()

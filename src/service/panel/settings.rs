@@ -16,6 +16,7 @@ use crate::quote;
 use crate::reader::read_text;
 use crate::repo::Environment;
 use crate::service::mirror::MirrorSettings;
+use crate::service::requests::RequestSettings;
 use crate::service::reviewer::isolation::Host;
 use crate::service::reviewer::settings::{ReviewerSettings, Words};
 use crate::service::state::signed::SignedSettings;
@@ -85,6 +86,7 @@ pub(crate) struct Settings {
     #[serde(default)]
     pub testers: BTreeMap<MemberName, TesterSettings>,
     pub mirror: Option<MirrorSettings>,
+    pub pull_requests: Option<RequestSettings>,
     /// The key of each member.
     #[serde(skip)]
     pub keys: BTreeMap<MemberName, PathBuf>,
@@ -207,6 +209,16 @@ impl Settings {
             let why = "It has neither [reviewers.NAME] nor [testers.NAME].";
             return Err(invalid(file, why));
         }
+        if let Some(requests) = &mut settings.pull_requests {
+            if settings.mirror.is_none() {
+                return Err(invalid(
+                    file,
+                    "[pull_requests] needs [mirror] for the Git address.",
+                ));
+            }
+            paths.push(&mut requests.token_file);
+            paths.extend(&mut requests.copy);
+        }
         if let Some(mirror) = &mut settings.mirror {
             mirror.check().map_err(|why| invalid(file, why))?;
             keys.push((mirror.member.clone(), mirror.key.clone()));
@@ -277,7 +289,9 @@ impl Settings {
     pub fn secrets(&self) -> impl Iterator<Item = PathBuf> {
         let own = [&self.file, &self.directory].into_iter().chain(&self.hide);
         let logins = self.mirror.iter().flat_map(MirrorSettings::secrets);
-        self.keys.values().chain(own).chain(logins).cloned()
+        let tokens = self.pull_requests.iter().map(|it| &it.token_file);
+        let files = self.keys.values().chain(own).chain(logins).chain(tokens);
+        files.cloned()
     }
 
     /// Says in an error which settings it is about.
