@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::address::Remote;
+use crate::gitea::Gitea;
 use crate::github::GitHub;
 use crate::http::Client;
 use crate::{Address, Error, Forge, Kind, Result, Token};
@@ -11,7 +12,7 @@ use crate::{Address, Error, Forge, Kind, Result, Token};
 pub fn connect(address: &Address, token: Token) -> Result<Box<dyn Forge>> {
     match address.kind {
         Kind::GitHub => Ok(Box::new(GitHub::new(address, token)?)),
-        Kind::Gitea => Err(Error::invalid("this build has no adapter for Gitea")),
+        Kind::Gitea => Ok(Box::new(Gitea::new(address, token)?)),
     }
 }
 

@@ -4,6 +4,7 @@
 //! other than 2xx becomes an [`Error`].
 
 mod cache;
+mod pages;
 mod pause;
 mod response;
 
@@ -19,6 +20,7 @@ use ureq::tls::{RootCerts, TlsConfig};
 use ureq::{Agent, Body};
 
 use self::cache::Cache;
+use self::pages::Pages;
 use self::pause::Pause;
 pub(crate) use self::response::Response;
 use crate::origin::Origin;
@@ -30,9 +32,6 @@ const MAX_BODY: u64 = 32 << 20;
 const MAX_LOG: u64 = 256 << 20;
 /// The most bytes that are read of a response that reports an error.
 const MAX_ERROR: u64 = 64 << 10;
-/// The most bytes in all pages of a list.
-const MAX_LIST: usize = 256 << 20;
-const MAX_PAGES: usize = 200;
 const MAX_REDIRECTS: usize = 5;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const CALL_TIMEOUT: Duration = Duration::from_secs(60);
@@ -48,6 +47,7 @@ pub(crate) struct Client {
     token: Option<Token>,
     headers: &'static [(&'static str, &'static str)],
     timeout: Duration,
+    has_page_numbers: bool,
     calls: AtomicU64,
     cache: Mutex<Cache>,
     pause: Mutex<Pause>,
@@ -81,10 +81,19 @@ impl Client {
             token,
             headers,
             timeout: CALL_TIMEOUT,
+            has_page_numbers: false,
             calls: AtomicU64::new(0),
             cache: Mutex::default(),
             pause: Mutex::default(),
         })
+    }
+
+    /// Asks for pages by number instead of following links. The path of a list must have a query.
+    ///
+    /// Some of Gitea's lists have no links, and its links name the host in its own settings.
+    pub(crate) fn with_page_numbers(mut self) -> Self {
+        self.has_page_numbers = true;
+        self
     }
 
     /// Returns how many HTTP requests have been sent.
@@ -97,14 +106,9 @@ impl Client {
         self.get_url(&format!("{}{path}", self.api))
     }
 
-    /// Reads the pages of a list one by one, as the `Link` headers name them.
+    /// Reads the pages of a list one by one.
     pub(crate) fn pages(&self, path: &str) -> Pages<'_> {
-        Pages {
-            client: self,
-            next: Some(format!("{}{path}", self.api)),
-            count: 0,
-            bytes: 0,
-        }
+        Pages::new(self, format!("{}{path}", self.api))
     }
 
     /// Reads all pages of a list whose pages are JSON arrays.
@@ -339,40 +343,6 @@ impl Client {
             Some(token) => token.redact(text),
             None => text.to_owned(),
         }
-    }
-}
-
-/// The pages of a list. Ends after the first error.
-pub(crate) struct Pages<'a> {
-    client: &'a Client,
-    next: Option<String>,
-    count: usize,
-    bytes: usize,
-}
-
-impl Pages<'_> {
-    fn read(&mut self, url: &str) -> Result<Response> {
-        if self.count >= MAX_PAGES || self.bytes > MAX_LIST {
-            return Err(Error::TooLarge);
-        }
-        // Without the token, another server could answer with an incomplete list.
-        if Origin::of(url).as_ref() != Ok(&self.client.origin) {
-            return Err(Error::malformed("the next page is on another server"));
-        }
-        let page = self.client.get_url(url)?;
-        self.count += 1;
-        self.bytes += page.size();
-        self.next = page.next().map(|link| absolute(&self.client.origin, link));
-        Ok(page)
-    }
-}
-
-impl Iterator for Pages<'_> {
-    type Item = Result<Response>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        let url = self.next.take()?;
-        Some(self.read(&url))
     }
 }
 

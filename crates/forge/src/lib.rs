@@ -3,18 +3,19 @@
 //! [`detect`] finds the [`Address`] of a Git remote, and [`connect`] returns its [`Forge`]. The
 //! crate knows nothing about ledgers.
 
-#![allow(dead_code)]
-
 mod address;
 pub mod ci;
 mod connect;
 mod data;
 mod error;
 mod forge;
+mod gitea;
 mod github;
 mod http;
 mod origin;
 mod poll;
+#[cfg(all(unix, any(test, feature = "testing")))]
+pub mod testing;
 pub mod text;
 mod token;
 mod wire;

@@ -1,5 +1,7 @@
 //! Finds the requests that have changed, in a list that is sorted by the time of change.
 
+use std::time::Instant;
+
 use crate::http::{Client, Response};
 use crate::{Changes, Cursor, Request, Result, wire};
 
@@ -18,9 +20,12 @@ pub(crate) fn changes(
 ) -> Result<Changes> {
     let mut requests: Vec<Request> = Vec::new();
     let mut began = None;
+    let start = Instant::now();
     for page in client.pages(path) {
         let page = page?;
-        began = began.or(page.date());
+        // The forge reads the list first, and dates the response last.
+        let elapsed = start.elapsed().as_secs();
+        began = began.or(page.date().map(|date| date.saturating_sub(elapsed)));
         let mut is_complete = cursor.since.is_none();
         for request in parse(&page)? {
             if Some(&request.updated) < cursor.since.as_ref() {

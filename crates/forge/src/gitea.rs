@@ -1,0 +1,292 @@
+//! The adapter for Gitea and Forgejo.
+//!
+//! A token needs the scopes `write:repository`, `write:issue` and `read:user`.
+
+mod checks;
+mod json;
+mod requests;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Mutex;
+
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use crate::http::{Client, Method};
+use crate::wire::{commit_id, encode, encode_branch, utc};
+use crate::{
+    Account, Address, Answer, Changes, CheckState, Comment, Cursor, Error, Forge, JobLog,
+    Labelling, MergeMethod, MergeOutcome, NewRequest, NewReview, Repository, Request, Result,
+    Review, Rules, Run, Status, Token, UpdateOutcome,
+};
+
+pub(crate) struct Gitea {
+    address: Address,
+    client: Client,
+    branches: Mutex<requests::Branches>,
+}
+
+impl Gitea {
+    pub(crate) fn new(address: &Address, token: Token) -> Result<Self> {
+        let client = Client::new(&address.api, Some(token), &[("accept", "application/json")])?;
+        Ok(Self {
+            address: address.clone(),
+            client: client.with_page_numbers(),
+            branches: Mutex::default(),
+        })
+    }
+
+    /// Returns the path of something in the repository.
+    fn path(&self, rest: &str) -> String {
+        format!("{}{rest}", self.address.path())
+    }
+
+    fn get<T: DeserializeOwned>(&self, rest: &str) -> Result<T> {
+        self.client.get(&self.path(rest))?.json()
+    }
+
+    fn post(&self, rest: &str, body: &Value) -> Result<()> {
+        self.client
+            .send(Method::POST, &self.path(rest), Some(body))?;
+        Ok(())
+    }
+
+    fn delete(&self, rest: &str) -> Result<()> {
+        match self.client.send(Method::DELETE, &self.path(rest), None) {
+            Ok(_) | Err(Error::NotFound) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn requires_up_to_date(&self, branch: &json::Branch) -> Result<Answer> {
+        if !branch.protected {
+            return Ok(Answer::No);
+        }
+        let rule = &branch.effective_branch_protection_name;
+        if rule.is_empty() {
+            return Ok(Answer::Unknown);
+        }
+        match self.get::<json::Protection>(&format!("/branch_protections/{}", encode(rule))) {
+            Ok(protection) => Ok(protection.block_on_outdated_branch.into()),
+            Err(Error::Forbidden { .. } | Error::NotFound) => Ok(Answer::Unknown),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+impl Forge for Gitea {
+    fn address(&self) -> &Address {
+        &self.address
+    }
+
+    fn calls(&self) -> u64 {
+        self.client.calls()
+    }
+
+    fn account(&self) -> Result<Account> {
+        Ok(json::account(Some(self.client.get("/user")?.json()?)))
+    }
+
+    fn repository(&self) -> Result<Repository> {
+        Ok(self.get::<json::Repository>("")?.into())
+    }
+
+    fn rules(&self, branch: &str) -> Result<Rules> {
+        let branch: json::Branch = self.get(&format!("/branches/{}", encode_branch(branch)?))?;
+        let requires_up_to_date = self.requires_up_to_date(&branch)?;
+        let required_statuses = match branch.status_check_contexts {
+            Some(contexts) if branch.enable_status_check => contexts,
+            _ => Vec::new(),
+        };
+        Ok(Rules {
+            requires_requests: (branch.protected && !branch.user_can_push).into(),
+            required_statuses: Some(required_statuses),
+            requires_up_to_date,
+            has_merge_queue: Answer::No,
+        })
+    }
+
+    fn settings_url(&self) -> String {
+        format!("{}/settings/branches", self.address.web_url())
+    }
+
+    fn may_write(&self, account: &Account) -> Result<Answer> {
+        let path = format!("/collaborators/{}/permission", encode(&account.login));
+        let found: json::Permission = match self.get(&path) {
+            // Only an administrator may ask about others.
+            Err(Error::Forbidden { .. } | Error::NotFound) => return Ok(Answer::Unknown),
+            result => result?,
+        };
+        // The login may have passed to another account.
+        if json::account(found.user).id != account.id {
+            return Ok(Answer::Unknown);
+        }
+        Ok(matches!(found.permission.as_str(), "write" | "admin" | "owner").into())
+    }
+
+    fn open_requests(&self) -> Result<Vec<Request>> {
+        self.list_open()
+    }
+
+    fn request(&self, number: u64) -> Result<Request> {
+        self.with_merged_head(self.pull(number)?.into_request()?)
+    }
+
+    fn changed_requests(&self, cursor: &Cursor) -> Result<Changes> {
+        self.list_changed(cursor)
+    }
+
+    fn request_from(&self, branch: &str) -> Result<Option<Request>> {
+        let number = self.oldest_from(branch)?;
+        number.map(|number| self.request(number)).transpose()
+    }
+
+    fn merged_requests(&self, target: &str, limit: usize) -> Result<Vec<Request>> {
+        self.list_merged(target, limit)
+    }
+
+    fn statuses(&self, commit: &str) -> Result<Vec<Status>> {
+        self.newest_statuses(&argument(commit)?)
+    }
+
+    fn post_status(&self, commit: &str, status: &Status) -> Result<()> {
+        let state = match status.state {
+            CheckState::Success => "success",
+            CheckState::Failure => "failure",
+            _ => "pending",
+        };
+        let body = json!({
+            "context": status.context,
+            "state": state,
+            "description": status.description,
+            "target_url": status.url,
+        });
+        self.post(&format!("/statuses/{}", argument(commit)?), &body)
+    }
+
+    fn runs(&self, head: &str) -> Result<Vec<Run>> {
+        self.list_runs(&argument(head)?)
+    }
+
+    fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
+        match self.first_failure(run, limit) {
+            Err(Error::NotFound) => Ok(None),
+            result => result,
+        }
+    }
+
+    fn reviews(&self, number: u64) -> Result<Vec<Review>> {
+        let path = self.path(&format!("/pulls/{number}/reviews?limit=50"));
+        let all: Vec<json::Review> = self.client.get_all(&path)?;
+        let submitted = all.into_iter().filter(json::Review::is_submitted);
+        Ok(submitted.map(Review::from).collect())
+    }
+
+    fn post_review(&self, number: u64, review: &NewReview) -> Result<()> {
+        let comments = review.comments.iter().map(|comment| {
+            json!({"path": comment.path, "new_position": comment.line, "body": comment.body})
+        });
+        let body = json!({
+            "event": "COMMENT",
+            "commit_id": argument(&review.commit)?,
+            "body": review.body,
+            "comments": comments.collect::<Vec<_>>(),
+        });
+        self.post(&format!("/pulls/{number}/reviews"), &body)
+    }
+
+    fn comments(&self, number: u64) -> Result<Vec<Comment>> {
+        // This list has no pages.
+        let all: Vec<json::Comment> = self.get(&format!("/issues/{number}/comments"))?;
+        Ok(all.into_iter().map(Comment::from).collect())
+    }
+
+    fn post_comment(&self, number: u64, body: &str) -> Result<()> {
+        self.post(
+            &format!("/issues/{number}/comments"),
+            &json!({"body": body}),
+        )
+    }
+
+    fn labelling(&self, number: u64, label: &str) -> Result<Option<Labelling>> {
+        // Without `page`, Gitea returns all events. Its pages can be short or empty in the middle.
+        let events: Option<Vec<json::Event>> = self.get(&format!("/issues/{number}/timeline"))?;
+        let (pushes, others): (Vec<_>, Vec<_>) = events
+            .into_iter()
+            .flatten()
+            .partition(|event| event.kind == "pull_push");
+        let is_about_label = |event: &json::Event| {
+            event.kind == "label" && event.label.as_ref().is_some_and(|own| own.name == label)
+        };
+        let about_label = others.into_iter().filter(is_about_label);
+        let added = match about_label.max_by_key(|event| event.id) {
+            Some(event) if event.body == "1" => event,
+            _ => return Ok(None),
+        };
+        let is_pushed_since = match pushes.iter().max_by_key(|push| push.id) {
+            Some(push) if push.id > added.id => Answer::Yes,
+            // The head moves before Gitea records the push.
+            Some(push) if pushed_head(push) == Some(self.request(number)?.head) => Answer::No,
+            _ => Answer::Unknown,
+        };
+        Ok(Some(Labelling {
+            id: added.id,
+            account: json::account(added.user),
+            at: utc(&added.created_at)?,
+            is_pushed_since,
+        }))
+    }
+
+    fn remove_label(&self, number: u64, label: &str) -> Result<()> {
+        // A repository and its organization can each have a label of this name.
+        let labels = self.pull(number)?.labels.into_iter().flatten();
+        for found in labels.filter(|found| found.name == label) {
+            self.delete(&format!("/issues/{number}/labels/{}", found.id))?;
+        }
+        Ok(())
+    }
+
+    fn open_request(&self, request: &NewRequest) -> Result<Request> {
+        let body = json!({
+            "title": request.title,
+            "body": request.body,
+            "head": request.branch,
+            "base": request.target,
+        });
+        let response = self
+            .client
+            .send(Method::POST, &self.path("/pulls"), Some(&body))?;
+        response.json::<json::Pull>()?.into_request()
+    }
+
+    fn close_request(&self, number: u64) -> Result<()> {
+        let path = self.path(&format!("/pulls/{number}"));
+        self.client
+            .send(Method::PATCH, &path, Some(&json!({"state": "closed"})))?;
+        Ok(())
+    }
+
+    fn update_branch(&self, number: u64, head: &str) -> Result<UpdateOutcome> {
+        self.update_once(number, &argument(head)?)
+    }
+
+    fn merge(&self, number: u64, head: &str, method: MergeMethod) -> Result<MergeOutcome> {
+        self.merge_once(number, &argument(head)?, method)
+    }
+
+    fn delete_branch(&self, branch: &str) -> Result<()> {
+        self.delete(&format!("/branches/{}", encode_branch(branch)?))
+    }
+}
+
+/// Checks a caller's commit id. Gitea would take a branch's name, and an empty id pins nothing.
+fn argument(commit: &str) -> Result<String> {
+    commit_id(commit).map_err(|_| Error::invalid(format!("{commit:?} is not a full commit id")))
+}
+
+/// Returns the head after a push. `None` if the event does not name it.
+fn pushed_head(event: &json::Event) -> Option<String> {
+    let mut push: json::Push = serde_json::from_str(&event.body).ok()?;
+    push.commit_ids.pop()
+}

@@ -1,0 +1,83 @@
+//! Reads statuses, workflow runs and logs on Gitea.
+
+use std::collections::BTreeMap;
+
+use serde::de::DeserializeOwned;
+
+use super::{Gitea, json};
+use crate::origin::Origin;
+use crate::{Error, JobLog, Result, Run, Status};
+
+/// The most pages of runs for one head, or of jobs in one run.
+const MAX_PAGES: usize = 100;
+
+impl Gitea {
+    pub(super) fn newest_statuses(&self, commit: &str) -> Result<Vec<Status>> {
+        // The usual order is by whole seconds, which is not stable from page to page.
+        let path = format!("/commits/{commit}/statuses?sort=highestindex&limit=50");
+        let mut all: Vec<json::Status> = self.client.get_all(&self.path(&path))?;
+        all.sort_by_key(|status| status.id);
+        let origin = Origin::of(&self.address.api)?;
+        let mut newest = BTreeMap::new();
+        for status in all {
+            let url = match status.target_url {
+                url if url.is_empty() => None,
+                // Gitea's own CI gives only a path.
+                url if url.starts_with('/') => Some(format!("{origin}{url}")),
+                url => Some(url),
+            };
+            let converted = Status {
+                context: status.context.clone(),
+                state: json::check_state(&status.status),
+                description: status.description,
+                url,
+            };
+            newest.insert(status.context, converted);
+        }
+        Ok(newest.into_values().collect())
+    }
+
+    /// Gitea lists runs only for the repository's owner, and only since version 1.25. Every job
+    /// also has a commit status, so other tokens miss no result.
+    pub(super) fn list_runs(&self, head: &str) -> Result<Vec<Run>> {
+        let path = format!("/actions/runs?head_sha={head}&limit=50");
+        let runs: Vec<json::Run> = match self.counted(&path) {
+            Err(Error::NotFound) => Vec::new(),
+            Err(Error::Forbidden { permission }) if permission.contains("be the owner") => {
+                Vec::new()
+            }
+            result => result?,
+        };
+        let for_head = runs.into_iter().filter(|run| run.is_for(head));
+        Ok(for_head.map(Run::from).collect())
+    }
+
+    pub(super) fn first_failure(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
+        let path = format!("/actions/runs/{}/jobs?limit=50", run.id);
+        let jobs: Vec<json::Job> = self.counted(&path)?;
+        let has_failed = |job: &json::Job| job.conclusion.as_deref() == Some("failure");
+        let Some(job) = jobs.into_iter().filter(has_failed).min_by_key(|job| job.id) else {
+            return Ok(None);
+        };
+        let path = self.path(&format!("/actions/jobs/{}/logs", job.id));
+        Ok(Some(JobLog {
+            job: job.name,
+            tail: self.client.tail(&path, limit)?,
+        }))
+    }
+
+    /// Reads a list whose pages state its length in the body.
+    fn counted<T: DeserializeOwned>(&self, path: &str) -> Result<Vec<T>> {
+        let mut all = Vec::new();
+        for number in 1..=MAX_PAGES {
+            let page: json::Counted<T> = self.get(&format!("{path}&page={number}"))?;
+            let items = page.items.unwrap_or_default();
+            let is_empty = items.is_empty();
+            all.extend(items);
+            if is_empty || all.len() >= page.total_count {
+                return Ok(all);
+            }
+        }
+        Err(Error::TooLarge)
+    }
+}

@@ -1,0 +1,198 @@
+//! Finds, merges and updates requests on Gitea.
+
+use std::collections::HashMap;
+use std::sync::PoisonError;
+
+use super::{Gitea, json};
+use crate::http::{Method, Response};
+use crate::wire::{commit_id, encode, seconds};
+use crate::{
+    Answer, Changes, Cursor, Error, Forge, MergeMethod, MergeOutcome, Request, RequestState,
+    Result, UpdateOutcome, poll,
+};
+
+/// How many pages of closed requests are searched for merged ones.
+const MERGED_PAGES: usize = 4;
+
+/// The oldest request of each branch. Gitea cannot filter by branch, so the list is read once.
+#[derive(Default)]
+pub(super) struct Branches {
+    oldest: HashMap<String, u64>,
+    /// All requests up to this number have been read.
+    read_up_to: u64,
+}
+
+impl Gitea {
+    pub(super) fn pull(&self, number: u64) -> Result<json::Pull> {
+        self.get(&format!("/pulls/{number}"))
+    }
+
+    /// Corrects the head of a merged request. Gitea reports the branch's tip, which can move on.
+    pub(super) fn with_merged_head(&self, mut request: Request) -> Result<Request> {
+        if !matches!(request.state, RequestState::Merged { .. }) {
+            return Ok(request);
+        }
+        let name = self.head_ref(request.number);
+        let references: Vec<json::Reference> = match self.get(&format!("/git/{name}")) {
+            // A migration from another forge may have left out the ref.
+            Err(Error::NotFound) => Vec::new(),
+            result => result?,
+        };
+        if let Some(found) = references.iter().find(|found| found.name == name) {
+            request.head = commit_id(&found.object.sha)?;
+        }
+        Ok(request)
+    }
+
+    pub(super) fn list_open(&self) -> Result<Vec<Request>> {
+        let path = self.path("/pulls?state=open&sort=oldest&limit=50");
+        let mut open = Vec::new();
+        for page in self.client.pages(&path) {
+            open.extend(requests(&page?)?);
+        }
+        open.sort_by_key(|request| request.number);
+        open.dedup_by_key(|request| request.number);
+        Ok(open)
+    }
+
+    pub(super) fn list_changed(&self, cursor: &Cursor) -> Result<Changes> {
+        // The page is short, because Gitea has no ETags and computes each item.
+        let path = self.path("/pulls?state=all&sort=recentupdate&limit=20");
+        let changes = poll::changes(&self.client, &path, cursor, requests)?;
+        let found = changes.requests.into_iter();
+        let corrected = found.map(|request| self.with_merged_head(request));
+        Ok(Changes {
+            requests: corrected.collect::<Result<_>>()?,
+            cursor: changes.cursor,
+        })
+    }
+
+    pub(super) fn list_merged(&self, target: &str, limit: usize) -> Result<Vec<Request>> {
+        let query = "state=closed&sort=recentupdate&limit=50";
+        let path = self.path(&format!("/pulls?{query}&base_branch={}", encode(target)));
+        let mut merged = Vec::new();
+        for page in self.client.pages(&path).take(MERGED_PAGES) {
+            for pull in pulls(&page?)?.filter(json::Pull::has_commits) {
+                let time = pull.merged_at.as_deref().and_then(seconds);
+                let request = pull.into_request()?;
+                // Older versions ignore `base_branch`.
+                if request.state != RequestState::Closed && request.target == target {
+                    merged.push((time, request));
+                }
+            }
+            if merged.len() >= limit {
+                break;
+            }
+        }
+        merged.sort_by_key(|(time, request)| std::cmp::Reverse((*time, request.number)));
+        let newest = merged.into_iter().take(limit);
+        newest
+            .map(|(_, request)| self.with_merged_head(request))
+            .collect()
+    }
+
+    /// Returns the number of the oldest request from a branch of this repository.
+    pub(super) fn oldest_from(&self, branch: &str) -> Result<Option<u64>> {
+        // An interrupted search leaves `read_up_to` as it was, so poison does not matter.
+        let mut known = self.branches.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut newest = known.read_up_to;
+        // Without `sort`, the newest request is first.
+        for page in self.client.pages(&self.path("/pulls?state=all&limit=50")) {
+            let mut is_complete = false;
+            for pull in pulls(&page?)? {
+                is_complete |= pull.number <= known.read_up_to;
+                newest = newest.max(pull.number);
+                if let Some(name) = pull.own_branch() {
+                    let oldest = known.oldest.entry(name.to_owned()).or_insert(pull.number);
+                    *oldest = pull.number.min(*oldest);
+                }
+            }
+            if is_complete {
+                break;
+            }
+        }
+        known.read_up_to = newest;
+        Ok(known.oldest.get(branch).copied())
+    }
+
+    pub(super) fn merge_once(
+        &self,
+        number: u64,
+        head: &str,
+        method: MergeMethod,
+    ) -> Result<MergeOutcome> {
+        // An earlier call may have merged the request although it failed.
+        if let Some(outcome) = settled(&self.request(number)?, head) {
+            return Ok(outcome);
+        }
+        let body = serde_json::json!({"Do": json::merge_style(method), "head_commit_id": head});
+        let path = self.path(&format!("/pulls/{number}/merge"));
+        let failure = match self.client.send(Method::POST, &path, Some(&body)) {
+            Ok(_) => Error::malformed("the forge confirms a merge, but the request is still open"),
+            Err(error @ (Error::Refused { .. } | Error::Server { .. })) => error,
+            Err(error) => return Err(error),
+        };
+        let request = self.request(number)?;
+        if let Some(outcome) = settled(&request, head) {
+            return Ok(outcome);
+        }
+        let cannot_fast_forward =
+            method == MergeMethod::FastForward && request.is_behind == Answer::Yes;
+        match failure {
+            Error::Refused { message, .. } if message.contains("is behind the base branch") => {
+                Ok(MergeOutcome::Behind)
+            }
+            Error::Refused { message, .. } => Ok(MergeOutcome::Refused { message }),
+            // Gitea reports this as a failure of its own, without a message.
+            Error::Server { .. } if cannot_fast_forward => Ok(MergeOutcome::Behind),
+            error => Err(error),
+        }
+    }
+
+    /// Gitea cannot pin the head here. After a race, the target is merged into the newer head.
+    pub(super) fn update_once(&self, number: u64, head: &str) -> Result<UpdateOutcome> {
+        let request = self.request(number)?;
+        if request.head != head {
+            return Ok(UpdateOutcome::HeadMoved);
+        }
+        // Gitea would answer with status 500.
+        if request.is_behind == Answer::No {
+            let message = "The branch already contains its target.".to_owned();
+            return Ok(UpdateOutcome::Refused { message });
+        }
+        let path = self.path(&format!("/pulls/{number}/update?style=merge"));
+        match self.client.send(Method::POST, &path, None) {
+            Ok(_) => Ok(UpdateOutcome::Accepted),
+            Err(Error::Refused { message, .. }) => Ok(UpdateOutcome::Refused { message }),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// Returns the outcome of a merge of `head` if the request's state alone decides it.
+fn settled(request: &Request, head: &str) -> Option<MergeOutcome> {
+    if request.head != head {
+        return Some(MergeOutcome::HeadMoved);
+    }
+    match &request.state {
+        RequestState::Open => None,
+        RequestState::Closed => Some(MergeOutcome::Refused {
+            message: "The request is closed.".to_owned(),
+        }),
+        RequestState::Merged { commit } => Some(MergeOutcome::Merged {
+            commit: commit.clone(),
+        }),
+    }
+}
+
+/// Gitea lists `null` for a request that it cannot load.
+fn pulls(page: &Response) -> Result<impl Iterator<Item = json::Pull> + use<>> {
+    let items: Vec<Option<json::Pull>> = page.json()?;
+    Ok(items.into_iter().flatten())
+}
+
+/// Leaves out requests without commits, so that one of them does not hide all others.
+fn requests(page: &Response) -> Result<Vec<Request>> {
+    let usable = pulls(page)?.filter(json::Pull::has_commits);
+    usable.map(json::Pull::into_request).collect()
+}
