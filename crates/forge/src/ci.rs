@@ -50,7 +50,7 @@ pub enum Verdict {
         /// The run that has its log. `None` for a status from outside the forge's workflows.
         run: Option<Run>,
     },
-    /// There is no result yet. All lists are empty if nothing is expected and nothing has succeeded.
+    /// There is no result yet. All lists are empty if nothing is expected and nothing succeeded.
     Pending {
         /// The expected checks that have not appeared.
         missing: Vec<String>,

@@ -40,7 +40,7 @@ pub(super) fn read(github: &GitHub, branch: &str) -> Result<Rules> {
 
     let needs_request = has_rule(&rulesets, "pull_request")
         || has_rule(&rulesets, "merge_queue")
-        || matches!(&classic, Classic::Complete(all) if all.required_pull_request_reviews.is_some());
+        || classic.requires_requests();
     Ok(Rules {
         requires_requests: classic.unless_hidden(needs_request),
         required_statuses: Some(statuses),
@@ -84,6 +84,10 @@ impl Classic {
         };
         let required = protection.required_status_checks.as_ref();
         required.filter(|required| required.enforcement_level.as_deref() != Some("off"))
+    }
+
+    fn requires_requests(&self) -> bool {
+        matches!(self, Self::Complete(all) if all.required_pull_request_reviews.is_some())
     }
 
     fn requires_linear_history(&self) -> bool {
