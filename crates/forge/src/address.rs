@@ -129,9 +129,17 @@ impl Remote {
 fn site_and_path(url: &str) -> Option<(String, &str)> {
     let Some((scheme, rest)) = url.split_once("://") else {
         let (authority, path) = url.split_once(':')?;
+        // These are local paths, the second with a drive of Windows.
+        if authority.contains('/') || authority.len() == 1 {
+            return None;
+        }
         return Some((format!("https://{}", without_user(authority)), path));
     };
     let (authority, path) = rest.split_once('/')?;
+    // For Git the host ends at either character, even if an `@` follows.
+    if authority.contains(['#', '?']) {
+        return None;
+    }
     let server = without_user(authority);
     match scheme.to_ascii_lowercase().as_str() {
         "http" | "https" => Some((format!("{scheme}://{server}"), path)),
@@ -162,4 +170,109 @@ fn not_a_forge() -> Error {
         "the remote's URL does not name a repository on a forge. \
          Use a URL such as https://HOST/OWNER/NAME.git or git@HOST:OWNER/NAME.git",
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_form_of_a_remote_leads_to_its_api() {
+        use Kind::{GitHub, Gitea};
+        for (url, kind, api) in [
+            (
+                "https://github.com/ann/app",
+                GitHub,
+                "https://api.github.com",
+            ),
+            (
+                "git@github.com:ann/app.git",
+                GitHub,
+                "https://api.github.com",
+            ),
+            (
+                "ssh://git@ssh.github.com:443/ann/app.git",
+                GitHub,
+                "https://api.github.com",
+            ),
+            (
+                "corp@corp.ghe.com:ann/app.git",
+                GitHub,
+                "https://api.corp.ghe.com",
+            ),
+            (
+                "https://github.com.test/ann/app",
+                GitHub,
+                "https://github.com.test/api/v3",
+            ),
+            (
+                "https://u:p@ss@Git.test:443/ann/app.git/",
+                Gitea,
+                "https://git.test/api/v1",
+            ),
+            (
+                "https://git.test:8443/a/b/ann/app",
+                Gitea,
+                "https://git.test:8443/a/b/api/v1",
+            ),
+            (
+                "ssh://git@git.test:2222/ann/app.git",
+                Gitea,
+                "https://git.test/api/v1",
+            ),
+            (
+                "http://[::1]:3000/ann/app",
+                Gitea,
+                "http://[::1]:3000/api/v1",
+            ),
+        ] {
+            let address = Address::parse(url, kind).unwrap();
+            assert_eq!(
+                [address.api, address.owner, address.repository],
+                [api, "ann", "app"]
+            );
+        }
+    }
+
+    #[test]
+    fn the_page_for_people_is_on_the_main_host() {
+        for (url, kind) in [
+            ("https://github.com/ann/app", Kind::GitHub),
+            ("https://corp.ghe.com/ann/app", Kind::GitHub),
+            ("https://api.test/ann/app", Kind::GitHub),
+            ("https://git.test/sub/ann/app", Kind::Gitea),
+        ] {
+            assert_eq!(Address::parse(url, kind).unwrap().web_url(), url);
+        }
+    }
+
+    #[test]
+    fn only_exact_hosts_have_a_known_kind() {
+        let kind = |url| Remote::parse(url).unwrap().known_kind();
+        assert_eq!(kind("git@github.com:a/b"), Some(Kind::GitHub));
+        assert_eq!(kind("git@codeberg.org:a/b"), Some(Kind::Gitea));
+        assert_eq!(kind("https://github.com@git.test/a/b"), None);
+    }
+
+    #[test]
+    fn other_urls_are_refused_without_repeating_their_password() {
+        for url in [
+            "",
+            "/srv/ann/app.git",
+            "./dir:ann/app",
+            "C:/ann/app",
+            "file:///ann/app",
+            "ext::program ann/app",
+            "https://u:hunter2@git.test/app",
+            "https://u:hunter2@git.test/ann/..",
+            "https://u:hunter2@git.test/ann/app?x",
+            "https://u:hunter2@git.test:99999/ann/app",
+            "https://git.test#@other.test/ann/app",
+            "http://u:hunter2@git.test/ann/app",
+            "http://127.0.0.1.test/ann/app",
+        ] {
+            let error = Address::parse(url, Kind::Gitea).expect_err(url);
+            assert!(!error.to_string().contains("hunter2"));
+        }
+    }
 }

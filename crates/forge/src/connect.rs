@@ -53,3 +53,41 @@ fn has_api(address: &Address) -> Result<bool> {
         Err(error) => Err(error),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mock::{Mock, reply};
+
+    /// Returns what is detected on a server that gives `response` at `path`, and a page elsewhere.
+    fn kind(path: &'static str, response: String) -> Result<Kind> {
+        let mock = Mock::start(move |call| {
+            if call.path == path {
+                return response.clone();
+            }
+            reply(200, &[], "<html>")
+        });
+        let url = mock.url().replace("://", "://ann:password@");
+        let found = detect(&format!("{url}/sub/ann/app.git"));
+        assert!(
+            mock.calls()
+                .iter()
+                .all(|call| call.header("authorization").is_none())
+        );
+        found.map(|address| address.kind)
+    }
+
+    #[test]
+    fn the_kind_is_detected_without_credentials() {
+        let version = reply(200, &[], r#"{"version":"1.25.5"}"#);
+        assert_eq!(kind("/sub/api/v1/version", version), Ok(Kind::Gitea));
+        let meta = reply(200, &[], r#"{"verifiable_password_authentication":true}"#);
+        assert_eq!(kind("/sub/api/v3/meta", meta), Ok(Kind::GitHub));
+        let private = reply(401, &[], "");
+        assert_eq!(kind("/sub/api/v3/meta", private), Ok(Kind::GitHub));
+        assert!(matches!(
+            kind("/", String::new()),
+            Err(Error::Invalid { .. })
+        ));
+    }
+}

@@ -33,6 +33,9 @@ pub trait Forge: Send + Sync {
     fn may_write(&self, account: &Account) -> Result<Answer>;
 
     /// Returns all open requests, for any target.
+    ///
+    /// If one request closes between two pages, the list can miss another one. So confirm with
+    /// [`Forge::request`] before you conclude that a request is closed.
     fn open_requests(&self) -> Result<Vec<Request>>;
 
     /// Returns one request.
@@ -46,6 +49,8 @@ pub trait Forge: Send + Sync {
     fn changed_requests(&self, cursor: &Cursor) -> Result<Changes>;
 
     /// Returns the oldest request, in any state, from this repository's branch `branch`.
+    ///
+    /// On Gitea, an adapter's first search takes one call for every 50 requests.
     fn request_from(&self, branch: &str) -> Result<Option<Request>>;
 
     /// Returns up to `limit` requests that were recently merged into `target`, the newest first.
@@ -63,6 +68,9 @@ pub trait Forge: Send + Sync {
     fn post_status(&self, commit: &str, status: &Status) -> Result<()>;
 
     /// Returns all workflow runs for a head. The list is empty if the forge runs no workflows.
+    ///
+    /// Gitea shows runs only to the repository's owner. For other tokens the list is empty, and
+    /// [`Forge::statuses`] has the result of each job.
     fn runs(&self, head: &str) -> Result<Vec<Run>>;
 
     /// Returns at most the last `limit` bytes of the log of a run's first failed job.

@@ -7,6 +7,8 @@ mod cache;
 mod pages;
 mod pause;
 mod response;
+#[cfg(test)]
+mod tests;
 
 use std::io::Read;
 use std::sync::atomic::{AtomicU64, Ordering};

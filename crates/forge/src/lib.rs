@@ -12,6 +12,8 @@ mod forge;
 mod gitea;
 mod github;
 mod http;
+#[cfg(test)]
+mod mock;
 mod origin;
 mod poll;
 #[cfg(all(unix, any(test, feature = "testing")))]

@@ -87,3 +87,23 @@ pub(crate) fn time_text(seconds: u64) -> String {
     let time = UNIX_EPOCH + Duration::from_secs(seconds.min(LAST_SECOND));
     humantime::format_rfc3339_seconds(time).to_string()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_of_any_zone_become_utc() {
+        for time in [
+            "2026-01-01T00:30:00Z",
+            "2026-01-01T00:30:00.25Z",
+            "2026-01-01T06:00:00+05:30",
+            "2025-12-31T16:30:00-08:00",
+        ] {
+            assert_eq!(utc(time).unwrap(), "2026-01-01T00:30:00Z");
+        }
+        for time in ["", "2026-01-01T00:30:00", "2026-01-01T00:30:00+\u{e4}"] {
+            assert!(utc(time).is_err(), "{time}");
+        }
+    }
+}
