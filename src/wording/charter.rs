@@ -1,5 +1,6 @@
 //! What a change of the charter changes, in words.
 
+use super::forge::forge_changes;
 use super::names::{describe_holders, kind_name, with_commas};
 use super::policy::policy_changes;
 use super::workflow::workflow_changes;
@@ -8,7 +9,8 @@ use std::cmp::Ordering;
 use crate::charter::{Charter, Condition, Member};
 
 /// Returns what differs between two charters, one sentence part for each difference. The most
-/// important come first: format version, thresholds, members, policy, protected refs, rules, workflow.
+/// important come first: format version, thresholds, members, policy, protected refs, forge, rules,
+/// workflow.
 pub fn charter_changes(before: &Charter, after: &Charter) -> Vec<String> {
     let mut changes = Vec::from_iter(version_change(before, after));
     changes.extend(threshold_changes(before, after));
@@ -22,6 +24,7 @@ pub fn charter_changes(before: &Charter, after: &Charter) -> Vec<String> {
     );
     let no_longer = old.iter().filter(|p| !new.contains(p));
     changes.extend(no_longer.map(|p| format!("NO LONGER protects {p}")));
+    changes.extend(forge_changes(before.forge(), after.forge()));
     changes.extend(rule_changes(before, after));
     changes.extend(workflow_changes(before.workflow(), after.workflow()));
     changes

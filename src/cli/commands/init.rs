@@ -168,7 +168,7 @@ fn whole_charter(repo: &Repo, args: &InitArgs) -> std::result::Result<Charter, F
         return Err(Failure::of_code(Code::Usage, message).hint(hint));
     }
     let mut charter = first_charter(args)?;
-    if !charter.version().has_policy {
+    if !charter.version().has_policy || args.format > Some(charter.version()) {
         charter = in_version(charter, args.format.unwrap_or(Version::LATEST))?;
     }
     if let Some(command) = &args.check {
@@ -191,10 +191,12 @@ fn whole_charter(repo: &Repo, args: &InitArgs) -> std::result::Result<Charter, F
     if let Some(asked) = args.format
         && asked < charter.version()
     {
-        let message = format!(
-            "Format version {} has no linear history, lines_except, lists, objections or override.",
-            asked.number
-        );
+        let lacking = if charter.version().has_forge {
+            "forge branches or accounts"
+        } else {
+            "linear history, lines_except, lists, objections or override"
+        };
+        let message = format!("Format version {} has no {lacking}.", asked.number);
         return Err(
             Failure::of_code(Code::BadCharter, message).hint("leave out --format, or these rules")
         );

@@ -2,11 +2,12 @@
 //! rule. Turns the charter in force into the next one. Knows no files and no command line.
 
 use super::file::{RulesInput, assemble_in, broken_rule};
+use super::forge::with_forge;
 use super::policy::covers_example;
 use super::workflow::{drop_step, edit_step};
 use crate::charter::{
-    Charter, CharterError, Condition, History, Holders, Member, MemberName, PathPattern, Policy,
-    PolicyError, PublicKey, RefPattern, Removal, Threshold, Workflow, WorkflowError,
+    Charter, CharterError, Condition, Forge, History, Holders, Member, MemberName, PathPattern,
+    Policy, PolicyError, PublicKey, RefPattern, Removal, Threshold, Workflow, WorkflowError,
 };
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
@@ -82,6 +83,7 @@ struct CharterParts {
     rules: RulesInput,
     workflow: Workflow,
     policy: Policy,
+    forge: Forge,
 }
 
 impl CharterEdit {
@@ -125,6 +127,7 @@ impl CharterEdit {
             rules: RulesInput::of(charter),
             workflow: charter.workflow().clone(),
             policy: charter.policy().clone(),
+            forge: charter.forge().clone(),
         };
         draft.change(self)?;
         draft.rules.quorum = quorum.or(draft.rules.quorum);
@@ -136,7 +139,7 @@ impl CharterEdit {
             (draft.members, draft.protect, removed),
             (draft.rules, draft.workflow, draft.policy),
         );
-        changed.map_err(|error| {
+        let next = changed.map_err(|error| {
             let remedy = match &error {
                 CharterError::Workflow(WorkflowError::NoMergeCheck(count)) => {
                     self.remedy_for_lines(charter, carries_over, *count)
@@ -152,7 +155,10 @@ impl CharterEdit {
                 _ => return broken_rule(&error),
             };
             broken_rule(&error).remedied(Some(remedy))
-        })
+        })?;
+        // Only a protected branch has a mode.
+        draft.forge.branches.retain(|it| next.protects(&it.name));
+        with_forge(next, draft.forge)
     }
 
     /// Returns whether this change, or one of its parts, is one of those that `is_meant` selects.
@@ -187,6 +193,7 @@ impl CharterParts {
             CharterEdit::AddMember(member) => self.members.push(member.clone()),
             CharterEdit::RemoveMember(name) => {
                 self.take_member(name)?;
+                self.forge.accounts.retain(|listed| listed.member != *name);
             }
             CharterEdit::Rotate { member, name, key } => {
                 let old = self.take_member(member)?;
@@ -209,6 +216,11 @@ impl CharterParts {
                 }
                 if self.policy.overriders == Some(Holders::Member(member.clone())) {
                     self.policy.overriders = Some(Holders::Member(name.clone()));
+                }
+                for listed in &mut self.forge.accounts {
+                    if listed.member == *member {
+                        listed.member = name.clone();
+                    }
                 }
             }
             CharterEdit::Protect(pattern) => self.protect.push(pattern.clone()),

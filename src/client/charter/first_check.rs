@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::edit::CharterEdit;
 use super::file::{RulesInput, assemble_in, broken_rule, in_version};
+use super::forge::with_forge;
 use crate::charter::{Charter, Condition, Holders, MemberKind, PathPattern, Policy, Version};
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
@@ -68,7 +69,8 @@ pub fn with_tests(charter: &Charter, command: &str, lines: Vec<PathPattern>) -> 
     );
     let base = assemble_in(charter.version(), (members, protect, Vec::new()), rules)
         .map_err(|error| broken_rule(&error))?;
-    edit.apply(&base, None, |_| charter.removed().to_vec())
+    let edited = edit.apply(&base, None, |_| charter.removed().to_vec())?;
+    with_forge(edited, charter.forge().clone())
 }
 
 /// Returns a first charter after these changes of its policy. Raises the format version only if the

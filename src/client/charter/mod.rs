@@ -4,6 +4,7 @@ pub mod edit;
 pub mod file;
 pub mod first_check;
 pub mod flow;
+pub(crate) mod forge;
 pub mod import;
 pub mod incentives;
 pub(crate) mod policy;

@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::edit::CharterEdit;
 use super::file::{CharterFile, in_version};
 use super::flow::refuse_dead_steps;
+use super::forge::{ForgeEdit, ending_rules, with_forge_edits};
 use super::policy::note_on_lists;
 use super::warnings::all_charter_warnings;
 use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshold};
@@ -86,8 +87,17 @@ pub struct ProposeCharter {
 
 /// Says what the next charter would change. Signs nothing.
 pub fn plan_charter(session: &Session, next: &NextCharter) -> Result<Answer<CharterPlan>> {
+    plan_charter_with(session, next, &[])
+}
+
+/// The same as [`plan_charter`], with further changes of the forge branches and accounts.
+pub(crate) fn plan_charter_with(
+    session: &Session,
+    next: &NextCharter,
+    forge: &[ForgeEdit],
+) -> Result<Answer<CharterPlan>> {
     let (_, in_force) = session.charter()?;
-    let charter = next_charter(session, next)?;
+    let charter = next_charter(session, next, forge)?;
     let plan = CharterPlan::between(in_force, &charter);
     let notes = notes_about(session, next, &charter)?;
     Ok(Answer::yes(plan).notes(notes))
@@ -102,6 +112,7 @@ fn notes_about(session: &Session, asked: &NextCharter, next: &Charter) -> Result
     let mut notes: Vec<_> = warnings.collect();
     notes.extend(missing_refs(&session.repo, &added)?);
     notes.extend(unguarded_requirements(in_force, next));
+    notes.extend(ending_rules(&session.loaded.tally, next));
     notes.extend(note_on_lists(&in_force.workflow().lines, next));
     if let NextCharter::Edited { edit, .. } = asked
         && edit.includes(|it| matches!(it, CharterEdit::Set { .. }))
@@ -140,7 +151,7 @@ fn unguarded_requirements(in_force: &Charter, next: &Charter) -> Vec<Note> {
 }
 
 /// Builds the next charter. Fails if it is the one in force.
-fn next_charter(session: &Session, next: &NextCharter) -> Result<Charter> {
+fn next_charter(session: &Session, next: &NextCharter, forge: &[ForgeEdit]) -> Result<Charter> {
     let (id, in_force) = session.charter()?;
     if let NextCharter::File { file, .. } = next
         && let Some(old) = file.follows
@@ -160,7 +171,7 @@ fn next_charter(session: &Session, next: &NextCharter) -> Result<Charter> {
         NextCharter::File { file, folder, .. } => file.charter(folder, removed),
         NextCharter::Edited { edit, quorum } => edit.apply(in_force, *quorum, removed),
     }?;
-    let charter = in_version(edited, in_force.version())?;
+    let charter = in_version(with_forge_edits(edited, forge)?, in_force.version())?;
     if charter == *in_force {
         let message = "The proposed charter equals the one in force.";
         return Err(Error::new(Code::NothingToPropose, message).next(NextStep::ShowCharter));
@@ -172,10 +183,20 @@ fn next_charter(session: &Session, next: &NextCharter) -> Result<Charter> {
 /// Proposes the next charter, approves the proposal, and pushes. The same proposal again adds
 /// nothing.
 pub fn propose_charter(writer: &mut Writer, request: &ProposeCharter) -> Result<Answer<Proposed>> {
+    propose_charter_with(writer, request, &[])
+}
+
+/// The same as [`propose_charter`], with further changes of the forge branches and accounts. The
+/// ledger must have format version 4.
+pub(crate) fn propose_charter_with(
+    writer: &mut Writer,
+    request: &ProposeCharter,
+    forge: &[ForgeEdit],
+) -> Result<Answer<Proposed>> {
     check_title(&request.title)?;
     let session = writer.session();
     let (base, in_force) = session.charter()?;
-    let charter = next_charter(session, &request.next)?;
+    let charter = next_charter(session, &request.next, forge)?;
     let changes = charter_changes(in_force, &charter);
     let notes = notes_about(session, &request.next, &charter)?;
     let proposal = CharterProposal {

@@ -15,7 +15,7 @@ use crate::client::error::Error;
 const MESSAGE_CHARS: usize = 600;
 
 /// Where each key is allowed.
-const KEYS: [(&str, &[&str]); 4] = [
+const KEYS: [(&str, &[&str]); 5] = [
     (
         "at the top of the file, before the first table",
         &["follows", "protect"],
@@ -39,8 +39,11 @@ const KEYS: [(&str, &[&str]); 4] = [
     ),
     (
         "under [[members]]",
-        &["key", "key_file", "kind", "vote", "roles", "domain"],
+        &[
+            "key", "key_file", "kind", "vote", "roles", "domain", "accounts",
+        ],
     ),
+    ("under [[forge_branches]]", &["start"]),
     (
         "under [[requirements]] or [[checks]]",
         &[
@@ -74,6 +77,7 @@ struct Values {
     members: Vec<Table>,
     requirements: Vec<Table>,
     checks: Vec<Table>,
+    forge_branches: Vec<Table>,
 }
 
 type Table = BTreeMap<String, Spanned<Value>>;
@@ -87,6 +91,8 @@ pub enum List {
     Requirements,
     /// `[[checks]]`
     Checks,
+    /// `[[forge_branches]]`
+    ForgeBranches,
 }
 
 /// A malformed value.
@@ -121,6 +127,7 @@ impl Source {
             List::Members => &self.values.members,
             List::Requirements => &self.values.requirements,
             List::Checks => &self.values.checks,
+            List::ForgeBranches => &self.values.forge_branches,
         };
         let table = tables.get(index);
         let named = table.and_then(|table| table.get(mistake.key).or(table.get("name")));

@@ -15,6 +15,10 @@ use crate::quote;
 use crate::store::{GateProbe, probe_gate};
 use crate::wording::charter_changes;
 
+/// The highest version that a hint suggests. Version 4 adds nothing to direct mode, and older
+/// programs cannot read it.
+const SUGGESTED: Version = Version::THREE;
+
 /// An upgrade to propose.
 #[derive(Debug, Clone)]
 pub struct ProposeUpgrade {
@@ -75,19 +79,19 @@ fn next_step(in_force: &Charter, goal: Version) -> Result<Charter> {
         return Ok(charter);
     }
     let has = format!("The ledger has format version {} already", version.number);
-    let (message, remedy) = if version < Version::HIGHEST {
-        let remedy = format!(
-            "for version {}, run: {}",
-            Version::HIGHEST.number,
-            command(Version::HIGHEST)
-        );
-        (format!("{has}."), remedy)
+    let message = if version < Version::HIGHEST {
+        format!("{has}.")
     } else {
-        let message = format!("{has}, the latest that this program knows.");
-        (
-            message,
-            "`git quorum charter show` shows its rules".to_owned(),
+        format!("{has}, the latest that this program knows.")
+    };
+    let remedy = if version < SUGGESTED {
+        format!(
+            "for version {}, run: {}",
+            SUGGESTED.number,
+            command(SUGGESTED)
         )
+    } else {
+        "`git quorum charter show` shows its rules".to_owned()
     };
     Err(Error::new(Code::NothingToPropose, message).remedied(Some(remedy)))
 }

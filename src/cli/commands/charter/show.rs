@@ -6,7 +6,9 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::file::to_toml;
 use crate::client::charter::show::{CharterView, show_charter};
-use crate::wording::{describe_condition, describe_policy, describe_workflow, kind_name};
+use crate::wording::{
+    describe_condition, describe_forge, describe_policy, describe_workflow, kind_name,
+};
 
 /// Show the charter in force, or another one.
 #[derive(Debug, clap::Args)]
@@ -81,6 +83,7 @@ fn describe(view: &CharterView) -> String {
     }
     lines.extend(describe_workflow(charter.workflow()));
     lines.extend(describe_policy(charter));
+    lines.extend(describe_forge(charter.forge()));
     lines.extend(
         charter
             .removed()

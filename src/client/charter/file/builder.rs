@@ -1,8 +1,8 @@
 //! Builds a charter from its parts: sorts lists, fills in defaults, and explains broken rules.
 
 use crate::charter::{
-    Charter, CharterError, CharterRules, Condition, Member, Policy, PolicyError, RefNameError,
-    RefPattern, Removal, Threshold, Version, Workflow, WorkflowError,
+    Charter, CharterError, CharterRules, Condition, ForgeError, Member, Policy, PolicyError,
+    RefNameError, RefPattern, Removal, Threshold, Version, Workflow, WorkflowError,
 };
 use crate::client::charter::policy::sorted_policy;
 use crate::client::charter::workflow::normalized;
@@ -138,6 +138,12 @@ fn remedy(error: &CharterError) -> Option<String> {
         }
         CharterError::Policy(PolicyError::TooManyPatterns(..)) => {
             "list fewer patterns: one pattern can cover a whole directory".to_owned()
+        }
+        CharterError::Policy(PolicyError::Forge(ForgeError::NeedsUpgrade)) => {
+            "upgrade the ledger first: git quorum charter upgrade --format 4".to_owned()
+        }
+        CharterError::Policy(PolicyError::Forge(ForgeError::NotProtected(_))) => {
+            "name a branch that `protect` covers".to_owned()
         }
         CharterError::NameReturns(_)
         | CharterError::Version(_)

@@ -1,6 +1,7 @@
 //! Charters as people write them: TOML with defaults and key files.
 
 mod builder;
+mod forge;
 mod parser;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -7,10 +7,12 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::builder::{RulesInput, assemble_in, broken_rule, parse_pattern};
+use super::forge::{BranchTable, add_accounts};
 use crate::charter::{
-    Charter, CharterError, Condition, History, Holders, Member, MemberKind, Policy, PolicyError,
-    Removal, Step, Version, Workflow, WorkflowError, limits,
+    Charter, CharterError, Condition, Forge, History, Holders, Member, MemberKind, Policy,
+    PolicyError, Removal, Step, Version, Workflow, WorkflowError, limits,
 };
+use crate::client::charter::forge::with_forge;
 use crate::client::charter::typo::{List, Mistake, Source, parse_error};
 use crate::client::charter::workflow::{normalized, parse_names, parse_paths};
 use crate::client::code::Code;
@@ -36,6 +38,8 @@ pub struct CharterFile {
     requirements: Vec<StepTable>,
     #[serde(default)]
     checks: Vec<StepTable>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    forge_branches: Vec<BranchTable>,
     #[serde(skip)]
     source: Source,
 }
@@ -76,6 +80,8 @@ struct MemberTable {
     #[serde(default)]
     roles: Vec<String>,
     domain: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    accounts: Vec<String>,
 }
 
 /// A requirement or a check, as people write it.
@@ -262,10 +268,13 @@ impl CharterFile {
     /// Refuses lists that exceed the limits of a charter, before any work is spent on their items.
     fn check_sizes(&self) -> Result<()> {
         let conditions = self.requirements.len() + self.checks.len();
+        let accounts = self.members.iter().map(|it| it.accounts.len()).sum();
         for (what, count, limit) in [
             ("members", self.members.len(), limits::MEMBERS),
             ("protected refs", self.protect.len(), limits::PROTECT),
             ("requirements and checks", conditions, limits::CONDITIONS),
+            ("forge branches", self.forge_branches.len(), limits::PROTECT),
+            ("accounts", accounts, limits::ACCOUNTS),
         ] {
             if count > limit {
                 return Err(broken_rule(&CharterError::Limit { what, count, limit }));
@@ -277,7 +286,7 @@ impl CharterFile {
     /// Builds the charter that the file describes. Key files are looked up from `directory`.
     /// `removed` lists former members, given the members of the file.
     ///
-    /// The charter has the lowest format version that can hold its workflow and its policy.
+    /// The charter has the lowest format version that can hold everything in the file.
     pub fn charter(
         &self,
         directory: &Path,
@@ -309,6 +318,7 @@ impl CharterFile {
             checks,
         };
         let removed = removed(&members);
+        let mut forge = self.accounts(&members)?;
         let (workflow, policy) = (self.workflow()?, self.policy()?);
         let version = if policy != Policy::default() {
             Version::THREE
@@ -317,12 +327,27 @@ impl CharterFile {
         } else {
             Version::ONE
         };
-        assemble_in(
+        let charter = assemble_in(
             version,
             (members, protect, removed),
             (rules, workflow, policy),
         )
-        .map_err(|error| self.located(&error))
+        .map_err(|error| self.located(&error))?;
+        for (index, table) in self.forge_branches.iter().enumerate() {
+            let added = table.add_to(&mut forge, &charter);
+            added.map_err(|it| self.source.in_table(List::ForgeBranches, index, it))?;
+        }
+        with_forge(charter, forge)
+    }
+
+    /// Returns the accounts of the members, which have the order of the file.
+    fn accounts(&self, members: &[Member]) -> Result<Forge> {
+        let mut forge = Forge::default();
+        for (index, (table, member)) in self.members.iter().zip(members).enumerate() {
+            let added = add_accounts(&mut forge, &member.name, &table.accounts);
+            added.map_err(|it| self.source.in_table(List::Members, index, it))?;
+        }
+        Ok(forge)
     }
 
     fn policy(&self) -> Result<Policy> {

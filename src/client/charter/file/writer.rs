@@ -5,7 +5,8 @@ use std::fmt::Display;
 use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value, value};
 
 use crate::charter::{
-    Charter, Condition, History, Holders, Member, Policy, RefPattern, Step, Threshold,
+    Charter, Condition, Forge, ForgeBranch, History, Holders, Member, Policy, RefPattern, Step,
+    Threshold,
 };
 use crate::id::EntryId;
 use crate::quote::is_unprintable;
@@ -31,7 +32,12 @@ pub(crate) fn to_toml_protecting(
     comment_first_key(&mut file, FOLLOWS_COMMENT);
     file.insert("protect", array(protected).into());
     file.insert("rules", rules_table(charter).into());
-    let members = charter.members().iter().map(member_table);
+    let forge = charter.forge();
+    file.insert(
+        "forge_branches",
+        tables(forge.branches.iter().map(branch_table)),
+    );
+    let members = charter.members().iter().map(|it| member_table(it, forge));
     file.insert("members", tables(members));
     let rules = charter.rules();
     for (list, conditions) in [
@@ -114,15 +120,26 @@ fn insert_policy(rules: &mut Table, policy: &Policy) {
     }
 }
 
-fn member_table(member: &Member) -> Table {
+fn branch_table(branch: &ForgeBranch) -> Table {
     Table::from_iter([
+        ("ref", string(&branch.name)),
+        ("start", string(branch.start)),
+    ])
+}
+
+fn member_table(member: &Member, forge: &Forge) -> Table {
+    let mut table = Table::from_iter([
         ("name", string(&member.name)),
         ("key", string(member.key)),
         ("kind", string(kind_name(member.kind))),
         ("vote", member.vote.into()),
         ("roles", array(&member.roles)),
         ("domain", string(&member.domain)),
-    ])
+    ]);
+    let own = forge.accounts.iter().filter(|it| it.member == member.name);
+    let accounts: Vec<_> = own.map(|it| &it.account).collect();
+    insert_unless_empty(&mut table, "accounts", &accounts);
+    table
 }
 
 /// Returns a requirement or check without its empty lists and false flags.

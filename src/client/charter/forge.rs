@@ -1,0 +1,119 @@
+//! Changes of what a charter says about the forge: the branches that it merges, and the members'
+//! accounts (`ledger-spec/pull-requests.md`, section 2).
+
+use super::file::broken_rule;
+use crate::charter::{AccountId, Charter, Forge, ForgeAccount, ForgeBranch, MemberName, RefName};
+use crate::client::error::{Error, Result};
+use crate::client::{Code, NextStep, Note};
+use crate::consensus::Tally;
+use crate::id::Oid;
+use crate::quote;
+use crate::wording::with_commas;
+
+/// One change of the forge branches or accounts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ForgeEdit {
+    /// Puts a protected branch into pull-request mode, or gives it another `start`.
+    ListBranch { name: RefName, start: Oid },
+    /// Returns a branch to direct mode.
+    RemoveBranch(RefName),
+    /// Replaces all accounts of a member.
+    SetAccounts {
+        member: MemberName,
+        accounts: Vec<AccountId>,
+    },
+}
+
+/// Returns the charter after these changes. Raises its format version only if the result lists a
+/// branch or an account. A running ledger must be upgraded first, by a charter of its own.
+pub(crate) fn with_forge_edits(charter: Charter, edits: &[ForgeEdit]) -> Result<Charter> {
+    let mut forge = charter.forge().clone();
+    for edit in edits {
+        edit.apply(&mut forge)?;
+    }
+    with_forge(charter, forge)
+}
+
+/// Returns the charter with these branches and accounts, which may come in any order.
+pub(super) fn with_forge(charter: Charter, mut forge: Forge) -> Result<Charter> {
+    forge.branches.sort_by(|a, b| a.name.cmp(&b.name));
+    forge.accounts.sort_by(|a, b| a.account.cmp(&b.account));
+    if forge == *charter.forge() {
+        return Ok(charter);
+    }
+    charter
+        .with_forge(forge)
+        .map_err(|error| broken_rule(&error))
+}
+
+impl ForgeEdit {
+    pub(super) fn apply(&self, forge: &mut Forge) -> Result<()> {
+        match self {
+            Self::ListBranch { name, start } => {
+                forge.branches.retain(|branch| branch.name != *name);
+                forge.branches.push(ForgeBranch {
+                    name: name.clone(),
+                    start: *start,
+                });
+            }
+            Self::RemoveBranch(name) => {
+                if forge.branch(name).is_none() {
+                    let message = format!("The charter in force has {name} in direct mode.");
+                    return Err(Error::new(Code::NotFound, message).next(NextStep::ShowCharter));
+                }
+                forge.branches.retain(|branch| branch.name != *name);
+            }
+            Self::SetAccounts { member, accounts } => {
+                forge.accounts.retain(|listed| listed.member != *member);
+                for account in accounts {
+                    add_account(forge, member, account)?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn add_account(forge: &mut Forge, member: &MemberName, account: &AccountId) -> Result<()> {
+    match forge.member_with(account) {
+        None => forge.accounts.push(ForgeAccount {
+            account: account.clone(),
+            member: member.clone(),
+        }),
+        Some(listed) if listed == member => {}
+        Some(other) => {
+            let message = format!(
+                "The account {account} belongs to {other}, so it cannot belong to {member} too."
+            );
+            let remedy = "list the account for one member only".to_owned();
+            return Err(Error::new(Code::BadCharter, message).remedied(Some(remedy)));
+        }
+    }
+    Ok(())
+}
+
+/// Returns a note for each standing rule that ends because its member is no owner under `next`.
+pub(super) fn ending_rules(tally: &Tally, next: &Charter) -> Vec<Note> {
+    let mut texts = Vec::new();
+    for period in tally.periods() {
+        for rule in tally.acknowledgements(&period) {
+            if let Some(from) = rule.statement.from
+                && rule.statement.is_standing_rule()
+                && !next.may_override(rule.member)
+                && !tally.has_rule_ended(&period, rule)
+            {
+                texts.push(format!(
+                    "The standing rule of {} for {} on {} ends with this charter, and the gaps \
+                     that it covers open again. To keep them closed, an owner first acknowledges \
+                     the range from {from} to the branch's present value, with the same paths.",
+                    rule.member,
+                    quote::line(&with_commas(&rule.statement.paths)),
+                    period.name,
+                ));
+            }
+        }
+    }
+    texts.sort();
+    texts.dedup();
+    texts.into_iter().map(Note::ToDo).collect()
+}
