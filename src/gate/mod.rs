@@ -12,6 +12,7 @@ pub mod after_landing;
 mod checked_proposals;
 pub mod clone;
 pub mod commands;
+mod forge_branch;
 mod handover;
 pub mod judge;
 mod kept;

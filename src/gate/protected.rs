@@ -2,6 +2,7 @@
 //! of objects.
 
 use super::commands::PushedRef;
+use super::forge_branch;
 use super::refusal::{Refusal, RefusalCode};
 use super::scene::{RefChain, Scene, proposed, proposed_again, short_value, status_command};
 use crate::charter::RefName;
@@ -31,6 +32,7 @@ pub(super) fn backing_decisions(
         let reason = "the name is protected, and no decision can name it";
         return Err(Refusal::bad_name(RefusalCode::NoProposal, reason));
     };
+    forge_branch::refuse_push(scene, pushed)?;
     let current = scene.value(&pushed.name);
     let ahead = scene
         .decisions_after(&name, current)

@@ -196,7 +196,7 @@ impl Refusal {
         }
         let reason = "no ref of this name is allowed under refs/quorum/";
         let help = format!(
-            "allowed are {ours}genesis, {ours}lane/<member> (lane2/ and lane3/ after upgrades), {ours}kept/<member> and {ours}proposal/<proposal id>"
+            "allowed are {ours}genesis, {ours}lane/<member> (lane2/ to lane4/ after upgrades), {ours}kept/<member> and {ours}proposal/<proposal id>"
         );
         Self::new(RefusalCode::StrayName, reason, help)
     }

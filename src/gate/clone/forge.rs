@@ -9,6 +9,7 @@ use super::state::{
 };
 use super::transaction::{NewValue, Update};
 use crate::gate::commands::PushedRef;
+use crate::gate::forge_branch::refuse_push;
 use crate::gate::protected::steps;
 use crate::gate::refusal::{Refusal, RefusalCode};
 use crate::gate::scene::{Scene, proposed, short_value};
@@ -130,6 +131,7 @@ fn judge_move(
     head: Option<Oid>,
 ) -> Result<(), Refusal> {
     let PushedRef { name, old, new } = moved;
+    refuse_push(scene, moved).map_err(|refusal| refusal.about(name))?;
     let chain = name.parse().ok().and_then(|parsed| scene.chain(&parsed));
     let decisions = chain.map_or(Vec::new(), |chain| steps(&chain.proposals));
     if rule::allows(&decisions, seen, *old, *new) {

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::forge;
+use super::forge_branch;
 use super::protected_list;
 use super::recovery::{is_amend, keeping_command, with_undo_hint};
 use super::rule;
@@ -14,6 +15,7 @@ use super::state::{
 use super::transaction::{NewValue, Update};
 use crate::charter::RefName;
 use crate::gate::commands::PushedRef;
+use crate::gate::forge_branch::refuse_push;
 use crate::gate::names::misleading;
 use crate::gate::protected::{backing_decisions, not_backed, steps};
 use crate::gate::refusal::{Refusal, RefusalCode};
@@ -126,6 +128,9 @@ fn judge_update(
     };
     let seen = state.seen(remote, name, values);
     state.with_scene(std::slice::from_ref(&moved), values, |scene| {
+        if state.is_forge_branch(name) {
+            return forge_branch::judge_move(repo, scene, &moved, &seen);
+        }
         judge_move(repo, scene, &moved, &seen)
             .or_else(|refusal| Err(forge::for_owner(repo, refusal, &moved)?))
     })
@@ -200,7 +205,13 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
     if !Protected::find(repo, &state).covers(&branch) {
         return Ok(());
     }
-    state?;
+    let state = state?;
+    if state.is_forge_branch(&branch) {
+        let forge = forge_branch::forge_of(repo, &branch)?.unwrap_or(ledger_remote(repo)?);
+        return state.with_scene(&[], &BTreeMap::new(), |scene| {
+            Err(forge_branch::merge_refusal(scene, &branch, &forge))
+        });
+    }
     let reason =
         format!("{branch} is protected: a merge made here is a commit that nobody has decided on");
     let help = "undo it (git merge --abort); get landed commits with git pull --ff-only, or merge on a branch (git switch -c NAME) and propose that";
@@ -212,13 +223,14 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
 }
 
 /// Refuses a push that the server's gate would refuse, by what is known here. In the clone of a
-/// panel, also refuses an undecided value for the forge. Allows every other push.
+/// panel, also refuses an undecided value for the forge. Refuses a forge branch for its forge. Allows
+/// every other push.
 pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<(), Refusal> {
     if !goes_to(repo, target, &ledger_remote(repo)?)? {
         if forge::has_panel(repo)? && goes_to_forge(repo, target, pushed)? {
             return forge::judge_push(repo, pushed);
         }
-        return Ok(());
+        return refuse_forge_branches(repo, target, pushed);
     }
     let state = read_and_update_list(repo);
     if let Ok(state) = &state {
@@ -239,11 +251,35 @@ pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Res
     }
     state.with_scene(&moves, &values, |scene| {
         for moved in &moves {
+            refuse_push(scene, moved).map_err(|refusal| refusal.about(&moved.name))?;
             let backed = backing_decisions(scene, moved);
             backed.map_err(|refusal| with_sync_hint(scene, refusal, moved))?;
         }
         Ok(())
     })
+}
+
+/// Refuses to push a forge branch to its forge, in a clone that syncs the ledger elsewhere.
+fn refuse_forge_branches(
+    repo: &Repo,
+    target: &PushTarget,
+    pushed: &[PushedRef],
+) -> Result<(), Refusal> {
+    // Only the ledger says that this remote matters. Without it, the push is like any other.
+    let Ok(state) = read_and_update_list(repo) else {
+        return Ok(());
+    };
+    for moved in pushed {
+        if moved.old != moved.new
+            && state.is_forge_branch(&moved.name)
+            && let Some(forge) = forge_branch::forge_of(repo, &moved.name)?
+            && goes_to(repo, target, &forge)?
+        {
+            let judged = state.with_scene(&[], &BTreeMap::new(), |it| refuse_push(it, moved));
+            return judged.map_err(|refusal| refusal.about(&moved.name));
+        }
+    }
+    Ok(())
 }
 
 /// Returns whether a push goes to the forge, or to the remote that the settings choose for its refs.

@@ -4,11 +4,13 @@
 //! - `rule` is the rule, a pure function of what is decided and what the remote was seen to hold.
 //! - `state` reads what the clone knows. `hooks` asks the rule.
 //! - `forge` asks it about a push to the forge that a panel mirrors to.
+//! - `forge_branch` takes the place of the rule for a branch in pull-request mode.
 //! - `protected_list` keeps the list by which the hooks' scripts know whether to ask at all.
 //!
 //! Knows nothing of the terminal, and nothing of how Git is led to the hooks.
 
 mod forge;
+mod forge_branch;
 mod hooks;
 mod protected_list;
 mod recovery;

@@ -8,6 +8,7 @@ use crate::charter::{Charter, RefPattern};
 use crate::consensus::Admission;
 use crate::gate::checked_proposals::CheckedProposals;
 use crate::gate::commands::PushedRef;
+use crate::gate::forge_branch::is_forge_branch;
 use crate::gate::links::Links;
 use crate::gate::names::mistaken_for;
 use crate::gate::refusal::{Refusal, RefusalCode};
@@ -57,6 +58,11 @@ impl CloneState {
         let incoming = self.loaded.refs.incoming(remote, name);
         let exchanged = self.loaded.tips.get(&incoming);
         fetched.into_iter().chain(exchanged).copied().collect()
+    }
+
+    /// Returns whether a ref is in pull-request mode.
+    pub(super) fn is_forge_branch(&self, name: &str) -> bool {
+        is_forge_branch(&self.loaded.tally, name)
     }
 
     /// Returns the guarded name for which Git could take a ref of this name.
