@@ -164,6 +164,12 @@ fn examine_ledger(
         findings.not_tested("ledger", "the charter in force is not known", mend);
         return Ok(());
     };
+    if let Some(gate) = &single
+        && gate.forge.is_some()
+        && !gate.shadow
+    {
+        examine_own_merges(charter, findings);
+    }
     let refs = repo.list(&[])?;
     let stray = dag.entry(genesis).oid;
     let lone = match &single {
@@ -189,6 +195,18 @@ fn examine_ledger(
     examine_names(charter, &tests.refs, None, Weight::Needed, findings);
     tests.examine_values(findings);
     tests.examine_set_back(findings)
+}
+
+/// Reports the branches in pull-request mode on a forge that runs the gate.
+fn examine_own_merges(charter: &Charter, findings: &mut Findings) {
+    for branch in &charter.forge().branches {
+        let found = format!(
+            "{} is in pull-request mode, so the gate refuses the merges of this forge",
+            branch.name
+        );
+        let mend = "git quorum uninstall, or propose a charter that puts the branch in direct mode";
+        findings.missing("own-merges", &found, mend);
+    }
 }
 
 impl ServerTests<'_> {
@@ -415,6 +433,7 @@ impl ServerTests<'_> {
         for (name, value) in &self.refs {
             if let Ok(name) = name.parse::<RefName>()
                 && self.charter.protects(&name)
+                && tally.period(&name).is_none()
                 && let Some(audit) = audit_ref(tally, &name, Location::Here, Some(*value))
             {
                 match audit.backing {

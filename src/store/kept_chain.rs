@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::budget::Budget;
 use super::loaded::Loaded;
-use super::proposal_refs::picked_versions;
+use super::proposal_refs::kept_versions;
 use super::renewal::first_version_time;
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
@@ -26,7 +26,7 @@ pub(crate) enum KeptError {
     Malformed(Oid),
     #[error("proposal {} is not decided", .0.short())]
     Undecided(EntryId),
-    #[error("proposal {} is not a renewal or batch of this member under linear history", .0.short())]
+    #[error("proposal {} is not this member's clearance, or its renewal or batch under linear history", .0.short())]
     NotPicked(EntryId),
     #[error("proposal {} is kept already", .0.short())]
     Repeated(EntryId),
@@ -205,7 +205,7 @@ impl<'a> KeptChain<'a> {
         if !tally.is_decided(decision) {
             return Err(KeptError::Undecided(decision));
         }
-        let firsts = picked_versions(tally, decision);
+        let firsts = kept_versions(tally, decision);
         let proposer = tally.proposal(decision).map(|it| &it.proposer);
         if firsts.is_empty() || proposer != Some(self.member) {
             return Err(KeptError::NotPicked(decision));

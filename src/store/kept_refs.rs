@@ -8,7 +8,7 @@ use tracing::info;
 use super::budget::Budget;
 use super::kept_chain::{KeptChain, KeptError};
 use super::loaded::Loaded;
-use super::proposal_refs::{Purpose, holds_first_versions, picked_versions, purpose_of_ref};
+use super::proposal_refs::{Purpose, holds_first_versions, kept_versions, purpose_of_ref};
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::LaneRef;
@@ -61,10 +61,7 @@ pub(super) fn update_kept(
         if here != Some(tip) {
             edits.push(loaded.edit(name, Some(tip)));
         }
-        for first in kept
-            .iter()
-            .flat_map(|id| picked_versions(&loaded.tally, *id))
-        {
+        for first in kept.iter().flat_map(|id| kept_versions(&loaded.tally, *id)) {
             let name = loaded.refs.proposal(*first);
             if loaded.tips.contains_key(&name) {
                 edits.push(loaded.edit(name, None));
@@ -106,10 +103,10 @@ pub(crate) fn keeper_of(loaded: &Loaded, first: EntryId) -> Option<(&MemberName,
     }
 }
 
-/// Returns a decided renewal or batch under linear history, after the member that made it.
+/// Returns a decision that needs a link, after the member that proposed it.
 fn as_pick(loaded: &Loaded, id: EntryId) -> Option<(&MemberName, EntryId)> {
     let tally = &loaded.tally;
-    if !tally.is_decided(id) || picked_versions(tally, id).is_empty() {
+    if !tally.is_decided(id) || kept_versions(tally, id).is_empty() {
         return None;
     }
     Some((&tally.proposal(id)?.proposer, id))
@@ -153,7 +150,7 @@ pub(crate) fn kept_on_remote(
         let mut chain = KeptChain::new(loaded, &member, budget);
         // If the chain cannot be read, the refs stay.
         for decision in chain.find(here.copied(), &due).unwrap_or_default() {
-            firsts.extend(picked_versions(&loaded.tally, decision));
+            firsts.extend(kept_versions(&loaded.tally, decision));
         }
     }
     firsts

@@ -49,6 +49,9 @@ pub(super) fn own_refs_to_push(
 
 /// Returns whether a proposal can still be decided, itself or through a renewal or batch.
 fn is_pending(tally: &Tally, proposal: &Proposal) -> bool {
+    if proposal.is_for_forge() {
+        return purpose_of_ref(tally, proposal) == Purpose::Deciding;
+    }
     let can_be_decided = tally.decided_in(&proposal.slot).is_empty()
         || (holds_first_versions(tally)
             && purpose_of_ref(tally, proposal) == Purpose::Renewing

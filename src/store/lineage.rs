@@ -65,7 +65,9 @@ impl Loaded {
             return BTreeSet::new();
         };
         let back = std::iter::successors(tally.proposal(id), |it| tally.proposal(it.slot.base));
+        // A forge proposal is the base of its own slot, and has no rivals.
         let recent = back
+            .take_while(|it| !it.is_for_forge())
             .take(SLOTS_SEARCHED)
             .flat_map(|it| tally.rivals(&it.slot));
         let mut others = BTreeMap::new();

@@ -15,7 +15,8 @@ pub(crate) enum Purpose {
     Renewing,
     /// This decision brings it. The ref goes when the decision has landed.
     Landing(EntryId),
-    /// This decision brings it without its commit. The ref goes when `kept/` has the decision.
+    /// This decision brings it without its commit, or is its clearance. The ref goes when `kept/`
+    /// has the decision.
     Keeping(EntryId),
     /// The ref has no more use.
     Spent,
@@ -24,6 +25,9 @@ pub(crate) enum Purpose {
 /// Returns why a server holds the ref of a proposal.
 pub(crate) fn purpose_of_ref(tally: &Tally, proposal: &Proposal) -> Purpose {
     let id = proposal.id;
+    if proposal.is_for_forge() {
+        return purpose_for_forge(tally, proposal);
+    }
     match tally.decided_in(&proposal.slot).as_slice() {
         [winner] if *winner == id => return Purpose::Landing(id),
         [_] => {}
@@ -39,6 +43,18 @@ pub(crate) fn purpose_of_ref(tally: &Tally, proposal: &Proposal) -> Purpose {
         Some(decision) => Purpose::Keeping(decision),
         None if can_still_come(tally, proposal) => Purpose::Renewing,
         None => Purpose::Spent,
+    }
+}
+
+/// Returns why a server holds the ref of a forge proposal. It never lands, and has no rival that
+/// could end its slot (`ledger-spec/pull-requests.md`, section 11).
+fn purpose_for_forge(tally: &Tally, proposal: &Proposal) -> Purpose {
+    if tally.is_decided(proposal.id) {
+        Purpose::Keeping(proposal.id)
+    } else if tally.is_withdrawn(proposal.id) || !tally.is_next(&proposal.slot) {
+        Purpose::Spent
+    } else {
+        Purpose::Deciding
     }
 }
 
@@ -79,11 +95,30 @@ pub(crate) fn picked_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
     }
 }
 
-/// Returns whether a withdrawal lets a gate accept a proposal without its ref.
+/// Returns the proposals whose commits `kept/` must reach once this proposal is decided. A forge
+/// proposal is its own first version.
+pub(super) fn kept_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
+    match tally.proposal(id) {
+        Some(proposal) if proposal.is_for_forge() => std::slice::from_ref(&proposal.id),
+        _ => picked_versions(tally, id),
+    }
+}
+
+/// Returns whether a gate accepts an undecided proposal without its ref.
+pub(crate) fn is_exempt_from_ref(tally: &Tally, id: EntryId) -> bool {
+    match tally.proposal(id) {
+        Some(proposal) if proposal.is_for_forge() => {
+            purpose_for_forge(tally, proposal) == Purpose::Spent
+        }
+        _ => is_withdrawn_in_time(tally, id),
+    }
+}
+
+/// Returns whether a proposal was withdrawn before anybody could rely on its commit.
 ///
 /// Others can still decide a withdrawn proposal if a quorum has approved it. A renewal or batch can
 /// have its approvals from the start, so they do not count.
-pub(crate) fn is_exempt_from_ref(tally: &Tally, id: EntryId) -> bool {
+fn is_withdrawn_in_time(tally: &Tally, id: EntryId) -> bool {
     let change = tally.ref_change(id);
     let is_carried = change.is_some_and(|change| change.is_renewal_or_batch());
     tally.is_abandoned(id)
@@ -107,7 +142,7 @@ fn rests_on_withdrawn_override(tally: &Tally, id: EntryId) -> bool {
 /// Returns whether a proposal is withdrawn or abandoned, and neither a gate nor a quorum needs its
 /// commit. Such a commit is never published, because it may hold a secret.
 pub(super) fn is_given_up(tally: &Tally, id: EntryId) -> bool {
-    is_exempt_from_ref(tally, id)
+    is_withdrawn_in_time(tally, id)
         && match tally.state(id) {
             Some(State::Decided) => false,
             // An abandoned renewal keeps its approvals, and every voter can make its commit.

@@ -195,6 +195,12 @@ fn plan_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
     let session = participant.session();
     let id = session.current_proposal(typed)?;
     let tally = &session.loaded.tally;
+    if tally.is_for_forge(id) {
+        let message = "The change is for a branch in pull-request mode, so it does not land. The \
+                       forge merges its pull request.";
+        let next = NextStep::Status(session.change_id(id));
+        return Err(Error::new(Code::NothingToLand, message).next(next));
+    }
     if !tally.is_decided(id) {
         return Err(not_decided(participant, id)?);
     }

@@ -523,6 +523,10 @@ impl Session {
         base: EntryId,
         found: Option<Oid>,
     ) -> Result<Option<Option<Oid>>> {
+        // The forge moves such a branch without decisions. `verify` reports its gaps.
+        if self.loaded.tally.period(name).is_some() {
+            return Ok(None);
+        }
         let decided = match self.loaded.tally.ref_change(base) {
             Some(change) => Some(change.to),
             // Only the first slots of a ledger can go on from another ledger.
