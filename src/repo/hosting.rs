@@ -122,10 +122,15 @@ impl Repo {
             ))
             .arg(path)
             .run()?;
-        let bare = Repo::open_with(path, self.with_lasting_settings().env)?;
+        let bare = self.open_other(path)?;
         bare.set_own_settings(true)?;
         self.copy_into(&bare, refspecs)?;
         Ok(bare)
+    }
+
+    /// Opens another git directory, with the environment of this repository.
+    pub(crate) fn open_other(&self, git_dir: &Path) -> Result<Repo, RepoError> {
+        Repo::open_with(git_dir, self.with_lasting_settings().env)
     }
 
     /// Gives a bare repository these refspecs of this one.
@@ -133,6 +138,8 @@ impl Repo {
         fetch_options(bare.git("fetch"))
             // Old histories have flaws, and she has these objects already.
             .config("fetch.fsckObjects", "false")
+            // Earlier versions cannot ask for a commit that no ref holds.
+            .config("protocol.version", "2")
             // `safe.directory` may name only her working tree, and Git asks about the git directory.
             .arg("--upload-pack=git -c 'safe.directory=*' upload-pack")
             .args(["--stdin", "--"])

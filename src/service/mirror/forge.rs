@@ -15,11 +15,11 @@ use crate::repo::{
 };
 
 /// The result of a request. An error is the condition that it leaves the mirror in.
-pub(super) type ForgeResult<T> = std::result::Result<T, MirrorCondition>;
+pub(in crate::service) type ForgeResult<T> = std::result::Result<T, MirrorCondition>;
 
 /// A connection to the forge. Nothing prompts, and nothing is forced.
 #[derive(Clone)]
-pub(super) struct ForgeRemote {
+pub(in crate::service) struct ForgeRemote {
     /// The clone of the panel, which logs in to the forge.
     pub repo: Repo,
     url: String,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::publish::refs_to_publish;
 use super::settings::MirrorSettings;
 use crate::charter::RefName;
 use crate::client::session::Session;
@@ -9,7 +10,6 @@ use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Error, Result};
 use crate::consensus::Subject;
 use crate::id::Oid;
-use crate::ledger::LaneRef;
 
 /// The protected branch at the home of the ledger.
 #[derive(Debug, Clone)]
@@ -25,13 +25,14 @@ pub(super) struct LandedBranch {
 impl LandedBranch {
     pub fn read(session: &Session, settings: &MirrorSettings) -> Result<Self> {
         let branch = choose_ref(session, settings.branch.as_deref())?;
+        refuse_forge_branch(session, &branch)?;
         let Some(commit) = session.ref_value(branch.as_str())? else {
             let message = format!("{branch} does not exist, so the forge gets nothing.");
             return Err(Error::new(Code::NotFound, message));
         };
         let mut ledger = BTreeMap::new();
         if settings.publish_ledger {
-            ledger = ledger_refs(session);
+            ledger = refs_to_publish(session)?;
         }
         Ok(Self {
             is_decided: session.bypasses()?.iter().all(|it| it.name != branch),
@@ -54,19 +55,14 @@ pub(super) fn rewritten_values(session: &Session, branch: &RefName) -> Vec<Oid> 
     rewrites.filter_map(|change| change.from).collect()
 }
 
-/// Returns the genesis and the lanes, as the home of the ledger has them. They reach entries only.
-/// `proposal/` and `kept/` stay here, because they reach commits that did not land.
-fn ledger_refs(session: &Session) -> BTreeMap<String, Oid> {
-    let refs = &session.loaded.refs;
-    let mut published = BTreeMap::new();
-    for (name, value) in &session.loaded.tips {
-        match refs.read(name) {
-            Some(LaneRef::Genesis) => published.insert(name.clone(), *value),
-            Some(LaneRef::Remote(_, member)) => {
-                published.insert(refs.admitted_from(name, &member), *value)
-            }
-            _ => None,
-        };
+/// Fails for a branch in pull-request mode. A push of it would be a gap, or undo a force-push.
+pub(super) fn refuse_forge_branch(session: &Session, branch: &RefName) -> Result<()> {
+    if session.loaded.tally.period(branch).is_none() {
+        return Ok(());
     }
-    published
+    let message = format!(
+        "The mirror does not push {branch}, because the forge merges that branch. Add \
+         [pull_requests] to the settings of the panel."
+    );
+    Err(Error::new(Code::BadConfig, message))
 }

@@ -6,9 +6,11 @@
 
 mod condition;
 mod dry_push;
+mod follow;
 mod forge;
 mod landed;
 mod merge;
+mod publish;
 mod removal;
 mod running;
 mod schedule;
@@ -21,6 +23,9 @@ mod visit;
 
 pub(crate) use condition::MirrorCondition;
 pub(crate) use dry_push::{DryPush, ForgeBranch, dry_push, is_forge_ahead};
+pub(crate) use follow::follow_forge;
+pub(in crate::service) use forge::{ForgeRemote, ForgeResult};
+pub(crate) use publish::refs_to_publish;
 pub(crate) use running::Mirror;
 pub(crate) use settings::MirrorSettings;
 pub(crate) use state::MirrorState;

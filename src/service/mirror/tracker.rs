@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::condition::MirrorCondition;
 use super::forge::ForgeRemote;
-use super::landed::LandedBranch;
+use super::landed::{LandedBranch, refuse_forge_branch};
 use super::merge::ForgeMerger;
 use super::removal::ForgeMemory;
 use super::schedule::Schedule;
@@ -195,6 +195,11 @@ impl<'a> Tracker<'a> {
 
     /// Reads what has landed, if the ledger or the branch has changed. Returns whether one has.
     fn read_ledger(&mut self, session: &Session) -> Result<bool> {
+        if let Err(error) = refuse_forge_branch(session, &self.landed.branch) {
+            // No visit may push the value that had landed before the mode changed.
+            self.landed.is_decided = false;
+            return Err(error);
+        }
         let entries = session.loaded.tally.dag().entries().len();
         let value = session.ref_value(self.landed.branch.as_str())?;
         let is_unchanged = entries == self.entries && value == Some(self.landed.commit);
