@@ -139,6 +139,7 @@ pub use git_quorum_core::{charter, consensus, id, ledger, lines, mutation};
 
 #[doc(inline)]
 pub use crate::{
+    client::changes::forge::request::{RequestStage, RequestView},
     client::changes::land::{LandAnswer, land},
     client::changes::next::{Agenda, Task, TaskKind, next},
     client::changes::proposal::ProposalView,

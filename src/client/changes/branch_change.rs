@@ -4,6 +4,7 @@
 //! whose a change is, and the clone keeps a record for each branch.
 
 use super::branch::Branch;
+use super::forge::clearance::merge_of;
 use super::progress::is_outdated;
 use super::proposal::{ProposalState, ProposalView};
 use super::propose::{Propose, ProposeOptions, Target, implied_ref, propose_with};
@@ -202,7 +203,7 @@ impl<'a> Search<'a> {
         };
         let is_own = if view.proposer != *self.member || view.state == ProposalState::Withdrawn {
             false
-        } else if view.state.is_done() {
+        } else if view.is_done() {
             let tips = [Some(record.tip), self.session.decided_value(view.id)];
             tips.contains(&Some(self.head.tip)) && !self.has_new_title(&view)
         } else if self.commits.contains(&record.tip) {
@@ -219,14 +220,16 @@ impl<'a> Search<'a> {
     fn contained_change(&self) -> Result<Option<ProposalView>> {
         let session = self.session;
         let mut views = session.stacked_changes(Some(self.member))?;
-        for proposal in session.loaded.tally.unsettled() {
+        let tally = &session.loaded.tally;
+        let cleared = tally.unfinished().filter(|it| tally.is_decided(it.id));
+        for proposal in tally.unsettled().chain(cleared) {
             if proposal.author == *self.member
                 && session.loaded.current_version(proposal.id) == proposal.id
             {
                 views.push(session.view(proposal.id)?);
             }
         }
-        views.retain(|it| it.parts.is_empty() && (it.state.is_open() || it.state.is_lost()));
+        views.retain(|it| it.parts.is_empty() && (it.is_under_way() || it.state.is_lost()));
         let mut contained = Vec::new();
         for view in views {
             let own = session.commits_of(view.change_id)?;
@@ -292,7 +295,7 @@ impl<'a> Search<'a> {
 
     /// Returns whether a change needs no new proposal: it has every commit, and can go on as it is.
     fn is_up_to_date(&self, view: &ProposalView) -> Result<bool> {
-        if view.state.is_done() {
+        if view.is_done() {
             return Ok(true);
         }
         let is_recorded = self
@@ -361,8 +364,12 @@ impl Session {
     }
 
     /// Returns the value that the decision on a change gives its ref. That of a batch has all parts.
+    /// A clearance has no value until the forge has merged it.
     pub(crate) fn decided_value(&self, id: EntryId) -> Option<Oid> {
         let tally = &self.loaded.tally;
+        if tally.is_for_forge(id) {
+            return merge_of(tally, id).map(|receipt| receipt.after);
+        }
         let decision = tally.current_version(id);
         if !tally.is_decided(decision) {
             return None;

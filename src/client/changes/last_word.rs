@@ -82,6 +82,9 @@ fn speaks_against(session: &Session, proposal: &ProposalView, member: &MemberNam
 
 /// Whether the proposal is decided, or a quorum has prevoted it. Then no change of mind stops it.
 fn is_past_stopping(session: &Session, view: &ProposalView) -> bool {
+    if view.status.is_for_forge {
+        return view.state == ProposalState::Landed;
+    }
     if view.state != ProposalState::Approved {
         return view.state.is_decided();
     }

@@ -17,6 +17,7 @@ mod file_sizes;
 pub(crate) mod finding_likeness;
 pub(crate) mod finding_state;
 pub mod findings;
+pub mod forge;
 pub mod land;
 pub(crate) mod last_word;
 pub mod lost;

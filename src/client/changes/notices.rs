@@ -1,6 +1,7 @@
 //! What a panel says about a change beside its verdicts (`ledger-spec/steps.md`, "Panels").
 //! A notice is a comment, which no rule reads.
 
+use crate::charter::MemberName;
 use crate::client::excerpt::start_of;
 use crate::consensus::Tally;
 use crate::id::EntryId;
@@ -91,17 +92,36 @@ pub(crate) fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec
 
 /// Returns why a change waits for the owner, and who says so. A later review ends that.
 pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
-    let (dag, author) = (tally.dag(), &tally.proposal(id)?.author);
+    let reviews = Vec::from_iter(tally.opinions(id).iter().map(|it| it.entry));
+    unanswered_need(tally, id, &reviews)
+}
+
+/// The same as [`needs_person`], and a later report on a check ends it too. That report answers a
+/// notice about late CI, or is about a new head.
+pub(super) fn needs_person_since_checks(tally: &Tally, id: EntryId) -> Option<String> {
+    let mut answers = Vec::from_iter(tally.opinions(id).iter().map(|it| it.entry));
+    answers.extend(tally.check_results(id).iter().map(|it| it.entry));
+    unanswered_need(tally, id, &answers)
+}
+
+/// Returns whether a member can say that a change needs the owner. Its author cannot, but the member
+/// that proposes a pull request is not its author.
+pub(crate) fn may_ask_for_person(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
+    tally.named_request(id).is_some() || tally.proposal(id).is_some_and(|it| it.author != *member)
+}
+
+/// Returns the last notice for the owner that none of the entries in `answers` knows.
+fn unanswered_need(tally: &Tally, id: EntryId, answers: &[EntryId]) -> Option<String> {
+    let dag = tally.dag();
     let mut latest = None;
     for (entry, comment) in tally.versions(id).flat_map(|it| tally.comments(it)) {
         if let Some(Notice::NeedsPerson(why)) = Notice::parse(&comment.text)
-            && entry.member != *author
+            && may_ask_for_person(tally, id, &entry.member)
             && let Some(notice) = dag.find(entry.id)
-            && !tally
-                .opinions(id)
+            && !answers
                 .iter()
-                .filter_map(|opinion| dag.find(opinion.entry))
-                .any(|review| review != notice && dag.reaches(notice, review))
+                .filter_map(|answer| dag.find(*answer))
+                .any(|answer| answer != notice && dag.reaches(notice, answer))
         {
             latest = latest.max(Some((entry.seq, &entry.member, why)));
         }

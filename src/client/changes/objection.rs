@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::forge::clearance::present_report;
 use crate::charter::MemberName;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
 use crate::consensus::{CheckResult, ConditionKind, Objection, ProposalReport, State, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
+use crate::store::charter_in_force;
 
 /// A check that a proposal needs, and that failed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -57,6 +59,22 @@ pub(super) fn failures(report: &ProposalReport) -> Vec<&CheckResult> {
         }
     }
     found
+}
+
+/// Returns the version of a change on which a check has failed, and no other run is due. For a forge
+/// proposal this is about its present head, and a later run can still pass.
+pub(super) fn failed_version(tally: &Tally, id: EntryId) -> Option<EntryId> {
+    if !tally.is_for_forge(id) {
+        return tally.version_that_cannot_pass(id);
+    }
+    let charter = charter_in_force(tally)?;
+    let report = present_report(tally, id)?;
+    let mut due = tally.due_checks(&report);
+    // An owner runs no check, and can only waive it.
+    due.retain(|check| !check.holders.iter().all(|it| charter.is_owner(it)));
+    let mut failed = failures(&report).into_iter();
+    let is_final = failed.any(|it| due.iter().all(|check| check.name != it.check));
+    is_final.then_some(id)
 }
 
 /// Returns the [`failures`] of a report as views.
@@ -109,8 +127,8 @@ impl Session {
             return rejected;
         }
         let tally = &self.loaded.tally;
-        let id = tally.version_that_cannot_pass(id).unwrap_or(id);
-        let Some(report) = tally.report(id) else {
+        let id = failed_version(tally, id).unwrap_or(id);
+        let Some(report) = present_report(tally, id) else {
             return String::new();
         };
         if let Some(failure) = failures(&report).first() {

@@ -9,7 +9,7 @@ use super::attention::{NeedKind, need_of_change, owner_of};
 use super::finding_state::{TrackedFinding, findings_of, held_approvals};
 use super::findings::Finding;
 use super::notices::is_disputed;
-use super::objection::failures;
+use super::objection::{failed_version, failures};
 use super::proposal::{ProposalState, ProposalView};
 use super::status::{Blocker, Duty};
 use crate::audit::cherry_picks::tool_commits;
@@ -142,9 +142,12 @@ impl Progress {
     fn add_landing(&mut self, session: &Session) {
         let (tally, view) = (&session.loaded.tally, &self.proposal);
         let decision = tally.current_version(view.id);
-        let of_tools = tool_commits(tally, session.loaded.objects(), decision);
-        let own = of_tools.get(&view.change_id).map(|it| it.commit);
-        self.commit = session.decided_value(view.id).map(|to| own.unwrap_or(to));
+        self.commit = session.decided_value(view.id);
+        if self.commit.is_some() && !view.status.is_for_forge {
+            let of_tools = tool_commits(tally, session.loaded.objects(), decision);
+            let own = of_tools.get(&view.change_id).map(|it| it.commit);
+            self.commit = own.or(self.commit);
+        }
         for (_, review) in session.latest_reviews(view.id) {
             if let Some(provenance) = Provenance::of(&review.evidence) {
                 self.not_read_by.extend(provenance.not_read_by);
@@ -196,7 +199,7 @@ fn stage_of(session: &Session, view: &ProposalView) -> Stage {
             Stage::Objection
         }
         _ if is_outdated(view) => Stage::Outdated,
-        (state, _) if state.is_open() => Stage::Pending,
+        _ if view.is_under_way() => Stage::Pending,
         (_, Some(Blocker::Landing)) => Stage::Pending,
         _ => Stage::Ended,
     }
@@ -267,7 +270,7 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
             });
         }
     }
-    if let Some(version) = session.loaded.tally.version_that_cannot_pass(view.id) {
+    if let Some(version) = failed_version(&session.loaded.tally, view.id) {
         let report = session.report(version)?;
         let mut failed = failures(&report);
         // Each holder of a check may have run it. One log is enough.

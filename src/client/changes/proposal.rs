@@ -5,10 +5,12 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::forge::clearance::{forge_state, present_report};
 use super::objection::{FailedCheck, failed_checks};
 use super::open_steps::OpenSteps;
 use super::ref_standing::RefStanding;
 use super::rivals::KnownRivals;
+use super::stack_files::StackFiles;
 pub use super::status::ProposalState;
 use super::status::{Status, rejections};
 use crate::charter::MemberName;
@@ -95,9 +97,9 @@ impl Session {
         self.view_with(id, &self.ref_standing([id])?, &mut KnownRivals::default())
     }
 
-    /// The tally's report of a proposal.
+    /// The tally's report of a proposal. See [`present_report`].
     pub(crate) fn report(&self, id: EntryId) -> Result<ProposalReport> {
-        let report = self.loaded.tally.report(id);
+        let report = present_report(&self.loaded.tally, id);
         report.ok_or_else(|| Error::internal(format!("Proposal {id} has no report.")))
     }
 
@@ -131,6 +133,7 @@ impl Session {
         // A proposal accepts a move if it starts at another value than the one decided last.
         let mut accepts = None;
         if let Some(change) = change
+            && !proposal.is_for_forge()
             && let Some(decided) = self.forced_move(&change.name, change.base, change.from)?
             && decided != change.to
         {
@@ -188,6 +191,7 @@ impl Session {
         let mut candidates: BTreeSet<_> = tally.unsettled().map(|proposal| proposal.id).collect();
         candidates.extend(standing.ahead());
         candidates.extend(tally.decided_elsewhere());
+        candidates.extend(tally.unfinished().map(|proposal| proposal.id));
         candidates.retain(|id| self.needs_action(*id, &standing));
         self.views(Vec::from_iter(candidates), &standing, limit)
     }
@@ -198,6 +202,10 @@ impl Session {
         let (Some(proposal), Some(in_ledger)) = (tally.proposal(id), tally.state(id)) else {
             return false;
         };
+        if proposal.is_for_forge() {
+            let state = forge_state(tally, proposal);
+            return state.is_open() || state == ProposalState::Decided;
+        }
         // The state of an old proposal reads objects, so the ledger is asked first.
         let is_in_play = matches!(in_ledger, State::Open | State::Approved | State::Decided)
             || (tally.slot_for_renewal(id).is_some() && self.loaded.current_version(id) == id);
@@ -228,7 +236,22 @@ impl Session {
         self.lost_changes(limit, |it| author.is_none_or(|author| *author == it.author))
     }
 
-    /// The same for the proposals that are wanted.
+    /// Returns the clearances that were last proposed from the branches of this clone. A revoked one
+    /// waits for its author, although the ledger has settled it.
+    pub(super) fn own_clearances(&self) -> Result<Vec<&Proposal>> {
+        let tally = &self.loaded.tally;
+        if tally.periods().is_empty() {
+            return Ok(Vec::new());
+        }
+        let records = StackFiles::of(self).branches()?;
+        let ids = BTreeSet::from_iter(records.iter().map(|record| record.change));
+        let proposals = ids.into_iter().filter_map(|id| tally.proposal(id));
+        Ok(proposals
+            .filter(|it| it.is_for_forge() && tally.is_decided(it.id))
+            .collect())
+    }
+
+    /// The same as [`Session::waiting_for_authors`] for the proposals that are wanted.
     pub(crate) fn lost_changes(
         &self,
         limit: usize,
@@ -237,7 +260,7 @@ impl Session {
         let tally = &self.loaded.tally;
         let standing = self.standing_of(tally.proposed_refs())?;
         let mut lost = Vec::new();
-        for proposal in tally.unsettled() {
+        for proposal in tally.unsettled().chain(self.own_clearances()?) {
             let id = proposal.id;
             if is_wanted(proposal)
                 && self.loaded.current_version(id) == id

@@ -82,13 +82,19 @@ impl Session {
         };
         match blocker {
             _ if status.state.is_lost() => None,
-            Blocker::FailedCheck => Some(self.after_objection(proposal, member)),
+            Blocker::FailedCheck | Blocker::Conflict => {
+                Some(self.after_objection(proposal, member))
+            }
             Blocker::Landing if !self.may_land() => None,
             Blocker::Landing if status.lands_directly => Some(NextStep::Land(Some(id))),
             Blocker::Landing => Some(NextStep::Land(None)),
             Blocker::CannotLand => self.step_when_stuck(proposal.subject.ref_name()?),
             Blocker::Checks => Some(NextStep::OthersCheck(id)),
-            Blocker::Votes | Blocker::Queue | Blocker::Batch => Some(NextStep::OthersSync(id)),
+            Blocker::Votes
+            | Blocker::Queue
+            | Blocker::Batch
+            | Blocker::Request
+            | Blocker::Merge => Some(NextStep::OthersSync(id)),
             _ => Some(NextStep::OthersReview(id)),
         }
     }
@@ -124,7 +130,13 @@ impl Session {
         let id = proposal.change_id;
         let step = match duty.clone() {
             Duty::Revise if proposal.status.needs_person.is_some() => NextStep::AskOwner(id),
-            Duty::Revise | Duty::ProposeAgain if proposal.state.is_lost() => {
+            Duty::Revise if *member != proposal.proposer => {
+                self.after_objection(proposal, Some(member))
+            }
+            Duty::Revise | Duty::ProposeAgain
+                if proposal.state.is_lost()
+                    || proposal.status.blocker == Some(Blocker::Conflict) =>
+            {
                 self.lost_proposal(proposal, true).next()
             }
             Duty::Revise | Duty::ProposeAgain => self.after_objection(proposal, Some(member)),
@@ -178,6 +190,9 @@ impl Session {
         let (id, author) = (proposal.change_id, proposal.proposer.clone());
         if !proposal.parts.is_empty() {
             return NextStep::Sync;
+        }
+        if let Some(request) = proposal.status.request.as_ref().filter(|it| !it.is_local) {
+            return NextStep::Do(format!("push a fix to the {}", request.link()));
         }
         if member != Some(&author) {
             return NextStep::AuthorRevises {

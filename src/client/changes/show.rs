@@ -109,8 +109,11 @@ pub struct DecisionView {
 pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
     let tally = &session.loaded.tally;
     let ids = tally.dag().entries().map(|(_, entry)| entry.id);
-    let id =
-        find_id(typed, "entry", ids).or_else(|error| session.proposal_of_stacked(typed, error))?;
+    let id = match session.proposal_of_request(typed)? {
+        Some(id) => id,
+        None => find_id(typed, "entry", ids)
+            .or_else(|error| session.proposal_of_stacked(typed, error))?,
+    };
     // The entry is the one that was asked for, and its change may have later versions.
     let mut about = match tally.proposal(id) {
         Some(_) => Some(about(session, session.latest_version(id))?),

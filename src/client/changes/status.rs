@@ -8,6 +8,8 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::forge::clearance::forge_state;
+use super::forge::request::RequestView;
 use super::no_result::could_not_check;
 use super::notices::{could_not_review, needs_person};
 use super::objection::ObjectionView;
@@ -28,7 +30,8 @@ pub enum ProposalState {
     Open,
     /// A quorum approves it, and votes are under way.
     Approved,
-    /// It is decided, and its ref does not hold it yet.
+    /// It is decided, and its ref does not hold it yet. If a forge merges the ref, an objection or
+    /// a failed check can still stop it.
     Decided,
     /// Its ref holds it, or a later decision.
     Landed,
@@ -133,6 +136,10 @@ pub enum Blocker {
     Person,
     /// It is built on another change, and is not proposed yet.
     Stack,
+    /// It is approved, and a panel has not opened its pull request yet.
+    Request,
+    /// It is cleared, and the forge has not merged its pull request yet.
+    Merge,
 }
 
 /// What a member does when it is its turn.
@@ -205,6 +212,12 @@ pub struct Status {
     /// What a stacked change waits for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stack: Option<StackStatus>,
+    /// Its pull request. Absent unless a forge merges the ref, and until a local change has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request: Option<RequestView>,
+    /// Whether a forge merges its ref.
+    #[serde(skip)]
+    pub(crate) is_for_forge: bool,
     /// What is missing, and from whom, also where it is not their turn yet.
     #[serde(skip)]
     pub(super) lacks: (Need, BTreeSet<MemberName>),
@@ -242,6 +255,8 @@ impl Status {
             no_result: None,
             needs_person: None,
             stack: None,
+            request: None,
+            is_for_forge: false,
             lacks: (Need::Nothing, BTreeSet::new()),
             lands_directly: false,
         }
@@ -255,6 +270,9 @@ impl Status {
         report: &ProposalReport,
         state: ProposalState,
     ) -> Self {
+        if proposal.is_for_forge() {
+            return Self::of_forge_proposal(tally, proposal);
+        }
         let mut status = Self {
             overridden_by: tally
                 .overriders(report.charter, proposal.id)
@@ -294,21 +312,25 @@ impl Status {
 
     /// Returns whether only a new proposal by its author takes the change further.
     pub fn waits_for_author(&self) -> bool {
-        let mut duties = self.turns.iter().map(|turn| &turn.duty);
-        (self.state.is_lost() || self.blocker == Some(Blocker::FailedCheck))
-            && duties.any(|duty| matches!(duty, Duty::Revise | Duty::ProposeAgain))
+        let is_blocked = matches!(self.blocker, Some(Blocker::FailedCheck | Blocker::Conflict));
+        (self.state.is_lost() || is_blocked) && self.has_turn_of_author()
     }
 
-    fn ask(&mut self, members: impl IntoIterator<Item = MemberName>, duty: &Duty) {
+    pub(super) fn has_turn_of_author(&self) -> bool {
+        let mut duties = self.turns.iter().map(|turn| &turn.duty);
+        duties.any(|duty| matches!(duty, Duty::Revise | Duty::ProposeAgain))
+    }
+
+    pub(super) fn ask(&mut self, members: impl IntoIterator<Item = MemberName>, duty: &Duty) {
         for member in members {
             let duty = duty.clone();
             self.turns.push(Turn { member, duty });
         }
     }
 
-    /// Asks the author for a revision if a member rejects the change, or if a check cannot pass.
-    fn add_objection(&mut self, tally: &Tally, proposal: &Proposal, report: &ProposalReport) {
-        let objections = tally.objections(proposal.id);
+    /// Lists the objections, and returns whether a rejection of this very change stops it.
+    pub(super) fn record_objections(&mut self, tally: &Tally, report: &ProposalReport) -> bool {
+        let objections = tally.objections(report.id);
         let is_rejected = if charter_in_force(tally).is_some_and(|it| it.policy().objections) {
             objections.iter().any(|it| it.is_about_this_change)
         } else {
@@ -321,6 +343,12 @@ impl Status {
             .iter()
             .map(|it| ObjectionView::of(tally, it))
             .collect();
+        is_rejected
+    }
+
+    /// Asks the author for a revision if a member rejects the change, or if a check cannot pass.
+    fn add_objection(&mut self, tally: &Tally, proposal: &Proposal, report: &ProposalReport) {
+        let is_rejected = self.record_objections(tally, report);
         self.blocker = if tally.version_that_cannot_pass(proposal.id).is_some() {
             Some(Blocker::FailedCheck)
         } else if is_rejected || self.state == ProposalState::Rejected {
@@ -408,6 +436,9 @@ impl Session {
         report: &ProposalReport,
         standing: &RefStanding<'_>,
     ) -> Status {
+        if proposal.is_for_forge() {
+            return self.forge_status(proposal);
+        }
         let tally = &self.loaded.tally;
         let id = proposal.id;
         let state = self.proposal_state(id, report.state, standing);
@@ -465,6 +496,9 @@ impl Session {
         standing: &RefStanding<'_>,
     ) -> ProposalState {
         let tally = &self.loaded.tally;
+        if let Some(proposal) = tally.proposal(id).filter(|it| it.is_for_forge()) {
+            return forge_state(tally, proposal);
+        }
         // What becomes of a change shows in its latest version, or in the batch that brought it.
         let latest = self.loaded.current_version(id);
         if latest != id
@@ -506,6 +540,9 @@ impl Session {
 /// Returns the proposals that members still work on.
 pub(crate) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
     tally.unsettled().filter(|proposal| {
+        if proposal.is_for_forge() {
+            return forge_state(tally, proposal).is_open();
+        }
         let state = tally.state(proposal.id);
         matches!(state, Some(State::Open | State::Approved | State::Queued))
     })
@@ -513,7 +550,10 @@ pub(crate) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
 
 /// Returns whether a proposal is open or approved, so that it can still be decided as it is.
 pub(crate) fn is_pending(tally: &Tally, id: EntryId) -> bool {
-    matches!(tally.state(id), Some(State::Open | State::Approved))
+    match tally.proposal(id) {
+        Some(proposal) if proposal.is_for_forge() => forge_state(tally, proposal).is_open(),
+        _ => matches!(tally.state(id), Some(State::Open | State::Approved)),
+    }
 }
 
 /// Returns the members whose latest review rejects a proposal.

@@ -1,5 +1,6 @@
 //! Open changes that no program takes further.
 
+use super::forge::clearance::objecting_owners;
 use super::proposal::ProposalView;
 use super::status::Blocker;
 use crate::audit::provenance::Provenance;
@@ -39,7 +40,24 @@ impl Session {
     /// Returns whether an open change goes no further without its author.
     pub(crate) fn is_stopped(&self, proposal: &ProposalView) -> bool {
         let mut objections = proposal.status.objections.iter();
-        objections.any(|it| it.is_about_this_change) || self.is_held_by_panel(proposal)
+        objections.any(|it| it.is_about_this_change)
+            || self.is_held_by_panel(proposal)
+            || self.is_stopped_on_forge(proposal)
+    }
+
+    /// Returns whether a forge proposal stays open only because its request does.
+    fn is_stopped_on_forge(&self, view: &ProposalView) -> bool {
+        if !view.status.is_for_forge {
+            return false;
+        }
+        let tally = &self.loaded.tally;
+        let is_rejected = tally.is_rejected(tally.charter_in_force(), view.id)
+            || !objecting_owners(tally, view.id).is_empty();
+        match view.status.blocker {
+            Some(Blocker::FailedCheck | Blocker::Conflict) => true,
+            Some(Blocker::Objection) => is_rejected,
+            _ => false,
+        }
     }
 
     /// Returns whether a panel takes an open change of files no further: one of its programs rejects

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::jobs::{CheckNews, CheckStage};
 use crate::charter::MemberName;
-use crate::client::changes::notices::Notice;
+use crate::client::changes::notices::{Notice, may_ask_for_person};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::client::error::Result;
@@ -221,7 +221,9 @@ fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
         let latest = session.latest_version(proposal.id);
         for comment in session.comments_on(proposal.id) {
             let event = match Notice::parse(&comment.start) {
-                Some(Notice::NeedsPerson(why)) if comment.entry.member != proposal.author => {
+                Some(Notice::NeedsPerson(why))
+                    if may_ask_for_person(tally, proposal.id, &comment.entry.member) =>
+                {
                     Event::of_proposal(session, latest, EventKind::NeedsPerson, why.to_owned())
                 }
                 _ => Event::of_proposal(session, latest, EventKind::Commented, comment.start),

@@ -379,8 +379,12 @@ impl Session {
         })
     }
 
-    /// The id of the proposal that begins with these digits.
+    /// The id of the proposal that begins with these digits. `#17` or the address of a pull request
+    /// names the newest proposal of that request.
     pub fn proposal(&self, typed: &str) -> Result<EntryId> {
+        if let Some(id) = self.proposal_of_request(typed)? {
+            return Ok(id);
+        }
         let digits = typed.to_ascii_lowercase();
         // Ids are sorted by their digits, so the search starts at the lowest id with this prefix.
         let lowest = format!("{digits:0<64}").parse().ok();

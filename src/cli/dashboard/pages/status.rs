@@ -16,6 +16,8 @@ pub fn label(view: &ProposalView) -> (Tone, &'static str) {
         Some(Blocker::Votes) => (Tone::Ready, "Approved"),
         Some(Blocker::Queue | Blocker::Batch) => (Tone::Ready, "Queued"),
         Some(Blocker::Landing) => (Tone::Ready, "Landing"),
+        Some(Blocker::Request) => (Tone::Ready, "Awaits its request"),
+        Some(Blocker::Merge) => (Tone::Ready, "Ready to merge"),
         Some(Blocker::Stack) => (Tone::Quiet, "Stacked"),
         Some(Blocker::Person) => (Tone::Attention, "Needs the owner"),
         Some(Blocker::CannotLand) => (Tone::Bad, "Cannot land"),

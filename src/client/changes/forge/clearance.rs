@@ -1,0 +1,133 @@
+//! What the ledger says about one forge proposal: its head, and whether it is cleared, revoked or
+//! merged.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::charter::MemberName;
+use crate::client::changes::status::ProposalState;
+use crate::client::changes::successor::successor;
+use crate::consensus::{Proposal, ProposalReport, Signed, State, Tally};
+use crate::id::{EntryId, Oid};
+use crate::ledger::{Receipt, Revoke};
+
+/// Returns the state of a forge proposal. A rejection or a failed check leaves it open, because its
+/// request stays open too.
+pub(crate) fn forge_state(tally: &Tally, proposal: &Proposal) -> ProposalState {
+    let id = proposal.id;
+    if merge_of(tally, id).is_some() {
+        ProposalState::Landed
+    } else if tally.is_withdrawn(id) {
+        ProposalState::Withdrawn
+    } else if proposal.charter != tally.charter_in_force() || is_revoked(tally, id) {
+        ProposalState::Stale
+    } else if tally.is_decided(id) {
+        ProposalState::Decided
+    } else if report_on_present_head(tally, id).is_some_and(|it| it.state == State::Approved) {
+        ProposalState::Approved
+    } else {
+        ProposalState::Open
+    }
+}
+
+/// Returns the range in which the forge has merged a clearance. Returns `None` until a least quorum
+/// has signed the same receipt.
+///
+/// This trusts the voters, and reads no trees. The walk recomputes the merge, and reports a gap if
+/// the receipt does not fit.
+pub(crate) fn merge_of(tally: &Tally, id: EntryId) -> Option<Receipt> {
+    if !tally.is_decided(id) {
+        return None;
+    }
+    if let Some(receipt) = tally.receipts_in(id).first() {
+        return Some(**receipt);
+    }
+    let mut ranges = receipts_by_range(tally, id).into_iter();
+    let (receipt, _) = ranges.find(|(_, equal)| tally.are_from_least_quorum(equal.clone()))?;
+    // The earlier versions of a merged request get receipts too.
+    let had_ended = tally.are_from_least_quorum(stops(tally, id)) || successor(tally, id).is_some();
+    if had_ended { None } else { Some(receipt) }
+}
+
+fn receipts_by_range(tally: &Tally, id: EntryId) -> BTreeMap<Receipt, Vec<Signed<'_, Receipt>>> {
+    let mut ranges: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for signed in tally.receipts_for(id) {
+        ranges.entry(*signed.statement).or_default().push(signed);
+    }
+    ranges
+}
+
+/// Returns the revocations of a proposal, without those that only follow its merge.
+pub(crate) fn stops(tally: &Tally, id: EntryId) -> Vec<Signed<'_, Revoke>> {
+    let mut merges = BTreeSet::new();
+    for (receipt, equal) in receipts_by_range(tally, id) {
+        if tally.are_from_more_than_f(equal) {
+            merges.insert(receipt.after);
+        }
+    }
+    let mut revocations = tally.revocations(id);
+    revocations.retain(|it| !merges.contains(&it.statement.commit));
+    revocations
+}
+
+/// Returns whether so many voters have revoked a proposal that tools take it no further.
+pub(crate) fn is_revoked(tally: &Tally, id: EntryId) -> bool {
+    tally.are_from_more_than_f(stops(tally, id))
+        || (!tally.is_decided(id) && tally.are_from_least_quorum(tally.revocations(id)))
+}
+
+/// Returns the head that the latest tip or report on a check names. Returns `None` if all of them
+/// are about the proposed commit itself.
+pub(crate) fn present_head(tally: &Tally, id: EntryId) -> Option<Oid> {
+    let proposed = tally.ref_change(id)?.to;
+    let mut named = Vec::new();
+    for result in tally.check_results(id) {
+        let head = tally.last_reported_head(id, &result.check, &result.member);
+        named.extend(tally.dag().find(result.entry).zip(head));
+    }
+    for tip in tally.tips_for(id) {
+        if let Some(head) = &tip.statement.head {
+            named.push((tip.place.entry, head.commit));
+        }
+    }
+    named.retain(|(_, head)| Some(*head) != proposed);
+    // An entry has a higher index than its ancestors.
+    named.into_iter().max().map(|(_, head)| head)
+}
+
+fn head_or_proposed_commit(tally: &Tally, id: EntryId) -> Option<Oid> {
+    present_head(tally, id).or(tally.ref_change(id)?.to)
+}
+
+fn report_on_present_head(tally: &Tally, id: EntryId) -> Option<ProposalReport> {
+    tally.report_on_head(id, head_or_proposed_commit(tally, id)?)
+}
+
+/// Returns the report that says what a proposal lacks. For a forge proposal that has not ended, this
+/// is about its present head, also after the decision.
+pub(crate) fn present_report(tally: &Tally, id: EntryId) -> Option<ProposalReport> {
+    if tally.is_for_forge(id) && !tally.is_withdrawn(id) && merge_of(tally, id).is_none() {
+        report_on_present_head(tally, id)
+    } else {
+        tally.report(id)
+    }
+}
+
+/// Returns whether a quorum has signed tips for the present head of a proposal.
+pub(super) fn has_tips(tally: &Tally, id: EntryId) -> bool {
+    let head = head_or_proposed_commit(tally, id);
+    let mut tips = tally.tips_for(id);
+    tips.retain(|tip| tip.statement.head.as_ref().map(|it| it.commit) == head);
+    tally.are_from_quorum(tips)
+}
+
+/// Returns the owners that have rejected or vetoed the request or the change of a proposal, unless
+/// an owner has reviewed the proposal since.
+pub(crate) fn objecting_owners(tally: &Tally, id: EntryId) -> BTreeSet<MemberName> {
+    let mut owners = BTreeSet::new();
+    for objection in tally.owners_objections(id) {
+        if tally.owners_answers(id, objection).is_empty() {
+            owners.insert(tally.dag().entry(objection.entry).member.clone());
+        }
+    }
+    owners
+}
