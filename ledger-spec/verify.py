@@ -2,14 +2,16 @@
 """A second verifier of git-quorum ledgers, written from the pages beside this file alone.
 
     verify.py CLONE [--ledger ID] [--stock]   prints what the ledger in a clone has decided, as one
-                                              JSON object
+              [--remote NAME] [--at COMMIT]   JSON object, and walks each forge branch
     verify.py --vectors FOLDER...             checks the vectors/ folder, or a folder of ledgers
 
-This file shares no line with the program. It needs Python 3.11, stock git, and PyNaCl (pip install
-pynacl==1.6.2). With --stock, git and ssh-keygen check every entry's signature as well.
+This file shares no line with the program. It needs the directory second_verifier/ beside it, Python
+3.11, stock git, and PyNaCl (pip install pynacl==1.6.2). With --stock, git and ssh-keygen check every
+entry's signature as well.
 
-The verifier reads entries only. It does not check what protected refs hold, or whether a proposal
-matches its objects (change.md). So it merges lines and folds paths for the vectors only.
+For a ref in direct mode, the verifier reads entries only. It does not check what the ref holds, or
+whether a proposal matches its objects (change.md). For a forge branch, it recomputes each merge from
+the objects (pull-requests.md). It fetches nothing, so fetch the ledger first and the branch afterwards.
 
 Comments name the page and section that a rule is from. The file is made to be read: its time grows
 with the square of the votes in a slot, its memory with the square of the statements.
@@ -20,7 +22,9 @@ The printed object has the fields of vectors/README.md, and these:
     pinned      whether somebody named this ledger as the right one
     entries     the number of entries
     no_entries  the commits that refs lead to and that are not entries, with the reasons
-    population  for each protected ref, its decisions in the order of their chain
+    population  for each ref in direct mode, its decisions in the order of their chain
+    branches    for each forge branch: the result of each commit, the code of each receipt, the open
+                gaps, whether the branch is rewritten, and whether it passes
 
 Each decision about a ref also has the values `from` and `to`, here and there. If there is no verdict, the object
 has a `code` and a `message` instead.
@@ -32,7 +36,8 @@ Exit status:
     2  wrong usage
     3  there is no ledger here
     7  agreement is broken, the clone is shallow or partial, it holds another ledger, the ledger
-       asks for a newer verifier (UPGRADE_NEEDED), or nobody named the right ledger
+       asks for a newer verifier (UPGRADE_NEEDED), nobody named the right ledger, or a forge branch
+       does not pass. With --at, that commit must pass on a forge branch instead
 
 Why PyNaCl: entry.md, section 3, asks for S below the group order, for R and a key that are not of
 small order, and for [S]B = R + [k]A without the cofactor. libsodium refuses everything else.
@@ -53,11 +58,10 @@ import re
 import subprocess
 import sys
 import tempfile
-import unicodedata
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from graphlib import CycleError, TopologicalSorter
 from itertools import takewhile
@@ -67,7 +71,12 @@ from typing import Any, NamedTuple
 from nacl.bindings import crypto_core_ed25519_is_valid_point, crypto_sign_open
 from nacl.exceptions import CryptoError
 
-INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 4)
+from second_verifier.lines import merge_lines
+from second_verifier.objects import Missing, Objects
+from second_verifier.patterns import covers, covers_ref
+from second_verifier.walk import walk
+
+INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 5)
 
 class Refused(Exception):
     """Bytes are not an entry, or a statement does not count: a code of reasons.md and a detail."""
@@ -216,12 +225,23 @@ POLICY = {
     "override": (None, HOLDERS),
 }
 FIRST_POLICY: dict[str, Any] = {"history": "merges", "lines_except": [], "lists": [], "objections": False, "override": None}
+ACCOUNT = "[A-Za-z0-9._-]{1,64}"
+FORGE = {"accounts": [{"account": ACCOUNT, "member": NAME}, 256], "branches": [{"ref": ref_name, "start": OID}, 64]}
+FIRST_FORGE: dict[str, list[dict[str, str]]] = {"accounts": [], "branches": []}
 CHARTERS = (
     CHARTER,
     CHARTER | {"v": range(2, 3), "workflow": WORKFLOW},
     CHARTER | {"v": range(3, 4), "workflow": WORKFLOW, "policy": POLICY},
+    CHARTER | {"v": range(4, 5), "workflow": WORKFLOW, "policy": POLICY, "forge": FORGE},
 )
-UPGRADES = {1: {"v": 2, "workflow": EMPTY_WORKFLOW}, 2: {"v": 3, "policy": FIRST_POLICY}}  # by the version of the base
+UPGRADES = {  # by the version of the base
+    1: {"v": 2, "workflow": EMPTY_WORKFLOW},
+    2: {"v": 3, "policy": FIRST_POLICY},
+    3: {"v": 4, "forge": FIRST_FORGE},
+}
+
+def is_zero(oid: str) -> bool:
+    return set(oid) == {"0"}
 
 def holds(member: dict, condition: dict, author: str | None) -> bool:
     """Checks whether a member can satisfy a condition for a change by an author of this fault domain: charter.md, section 4."""
@@ -267,6 +287,19 @@ def sound_workflow(workflow: dict, rules: dict, members: list[dict], f: int) -> 
         and (workflow["lines"] == [] or may_merge)
     )
 
+def sound_forge(forge: dict[str, Any], members: list[str], protect: list[str]) -> bool:
+    """Checks the field `forge`: pull-requests.md, section 2."""
+    accounts = [item["account"] for item in forge["accounts"]]
+    refs = [item["ref"] for item in forge["branches"]]
+    return (
+        accounts == sorted(set(accounts))
+        and all(item["member"] in members for item in forge["accounts"])
+        and refs == sorted(set(refs))
+        and all(ref.startswith("refs/heads/") for ref in refs)
+        and all(covers_ref(protect, ref) for ref in refs)
+        and not any(is_zero(item["start"]) for item in forge["branches"])
+    )
+
 def charter(value: Any) -> bool:
     """Checks a charter: charter.md, sections 1 to 4."""
     if not fits(value, CHARTERS):
@@ -292,6 +325,7 @@ def charter(value: Any) -> bool:
         and (rules["allow_concentrated_domains"] or max(votes.values()) <= max(f, 1))
         and sound_workflow(value.get("workflow", EMPTY_WORKFLOW), rules, members, f)
         and (policy["override"] is None or any(holds_override(m, policy) for m in members))
+        and sound_forge(value.get("forge", FIRST_FORGE), names[: len(members)], value["protect"])
     )
 
 def newer_charter(value: dict, than: int) -> bool:
@@ -312,6 +346,7 @@ def may_follow(new: dict, old: dict) -> bool:
 MOVE = {"from": (None, OID), "to": (None, OID), "change": ID, "state": ID, "rewrite": bool, "touches": [NAME, MANY]}
 MOVE |= {"renews": (None, ID), "because": [ID, MANY]}
 MOVE |= {"kind": "propose", "base": ID, "ref": ref_name, "title": str, "text": str}
+HEAD = {"authors": [ID, MANY], "commit": OID, "tree": OID}
 STATEMENT = (
     MOVE,
     MOVE | {"carries": [ID, MANY]},
@@ -326,7 +361,13 @@ STATEMENT = (
     {"kind": "overrule", "member": NAME, "proposal": ID},
     {"kind": "prevote", "proposal": ID, "round": ROUND},
     {"kind": "precommit", "proposal": ID, "round": ROUND, "signature": "[0-9a-f]{128}"},
+    {"kind": "request", "proposal": (None, ID), "account": ACCOUNT, "login": str, "number": INTEGER, "url": str},
+    {"kind": "tip", "proposal": (None, ID), "ref": ref_name, "commit": OID, "head": (None, HEAD)},
+    {"kind": "revoke", "proposal": ID, "commit": OID, "text": str, "veto": bool},
+    {"kind": "receipt", "proposal": ID, "before": OID, "after": OID},
+    {"kind": "acknowledge", "ref": ref_name, "from": (None, OID), "to": (None, OID), "paths": [path_pattern, MANY], "text": str},
 )
+FORGE_KINDS = ("request", "tip", "revoke", "receipt", "acknowledge")
 AMENDMENTS = ("override", "overrule")
 PLACE = {"charter": ID, "ledger": ID, "parents": [ID, MANY], "seq": INTEGER}
 GENESIS = {"type": "genesis", "charter": charter, "member": NAME, "nonce": NONCE, "v": VERSIONS}
@@ -399,8 +440,41 @@ def check_version(payload: dict) -> None:
     for said in payload.get("statements", []):
         need(said["kind"] != "comment" or version >= 2, "BAD_JSON", "comment")
         need(said["kind"] not in AMENDMENTS or version >= 3, "BAD_JSON", said["kind"])
+        need(said["kind"] not in FORGE_KINDS or version >= 4, "BAD_JSON", said["kind"])
         if said["kind"] == "propose-charter":
             need(newer_charter(said["charter"], version) or charter(said["charter"]), "BAD_JSON", "charter")
+
+def object_ids(said: dict[str, Any]) -> list[str]:
+    """Returns the ids of Git objects that a statement names."""
+    head = said.get("head") or {}
+    named = [said.get(word) for word in ("from", "to", "commit", "before", "after")]
+    return [oid for oid in [*named, head.get("commit"), head.get("tree")] if oid]
+
+def names_request(said: dict[str, Any]) -> bool:
+    return said["kind"] == "request" and said["proposal"] is None
+
+def check_forge_statement(said: dict[str, Any]) -> None:
+    """Checks the first three rows of the table of codes in pull-requests.md, section 3."""
+    authors = (said.get("head") or {}).get("authors", [])
+    paths = said.get("paths", [])
+    need(said.get("number") != 0, "LIMIT_EXCEEDED", "number")
+    need(len(authors) <= 256, "LIMIT_EXCEEDED", "authors")
+    need(len(paths) <= 64, "LIMIT_EXCEEDED", "paths")
+    if said["kind"] == "request":
+        check_text(said["login"], 1, 200)
+        check_text(said["url"], 1, 1024)
+    check_text(said.get("text", ""), 0, 16384, "\n\t")
+    need(not any(map(is_zero, object_ids(said))), "BAD_STATEMENT", "an id of zeros")
+    need(authors == sorted(authors), "BAD_STATEMENT", "authors")
+    need(paths == sorted(set(paths)), "BAD_STATEMENT", "paths")
+    if said["kind"] == "receipt":
+        need(said["before"] != said["after"], "BAD_STATEMENT", "an empty range")
+    if said["kind"] == "tip":
+        need((said["proposal"] is None) == (said["head"] is None), "BAD_STATEMENT", "proposal and head")
+    if said["kind"] == "acknowledge":
+        need(said["from"] is not None or said["to"] is not None, "BAD_STATEMENT", "neither from nor to")
+        need(said["to"] is not None or paths != [], "BAD_STATEMENT", "a standing rule without paths")
+        need(said["from"] is not None or paths == [], "BAD_STATEMENT", "a starting point with paths")
 
 def check_payload(payload: dict, form: Format, parents: list[str], time: int) -> None:
     """Checks shape and content: steps 6 and 7, with the limits of entry.md, section 6."""
@@ -422,6 +496,9 @@ def check_payload(payload: dict, form: Format, parents: list[str], time: int) ->
     need(1 <= len(parents) == len(payload["parents"]), "LIMIT_EXCEEDED", "parents")
     need(len(statements) <= 64 and payload["seq"] >= 1, "LIMIT_EXCEEDED", "statements or seq")
     for said in statements:
+        if said["kind"] in FORGE_KINDS:
+            check_forge_statement(said)
+            continue
         need(len(said.get("evidence", [])) <= 16, "LIMIT_EXCEEDED", "evidence")
         for item in said.get("evidence", []):
             check_text(item, 1, 1024)
@@ -445,9 +522,12 @@ def check_payload(payload: dict, form: Format, parents: list[str], time: int) ->
             zero = any(end and set(end) == {"0"} for end in ends)
             need(ends[0] != ends[1] and not zero, "BAD_STATEMENT", "from and to")
             need(None not in ends or not said["rewrite"], "BAD_STATEMENT", "a creation or deletion is no rewrite")
-    values = [said[end] for said in statements if said["kind"] == "propose" for end in ("from", "to") if said[end]]
-    need(all(len(value) == form.digits for value in values), "WRONG_OBJECT_FORMAT", "from or to")
+    values = [oid for said in statements for oid in object_ids(said)]
+    need(all(len(value) == form.digits for value in values), "WRONG_OBJECT_FORMAT", "an object id")
     need(not any("title" in said for said in statements[1:]), "BAD_STATEMENT", "a proposal or question is not first")
+    for place, said in enumerate(statements):
+        follows_proposal = place == 1 and statements[0]["kind"] == "propose"
+        need(follows_proposal or not names_request(said), "BAD_STATEMENT", "a request without its proposal")
     bases = [said["base"] for said in statements if said["kind"] == "propose-charter"]
     need(set(bases) <= {payload["charter"]}, "BAD_STATEMENT", "a charter's base is not the entry's charter")
 
@@ -456,13 +536,17 @@ def subject_line(payload: dict) -> str:
         return f"quorum genesis by {payload['member']}"
     words = []
     for said in payload["statements"]:
-        target = f" {said['proposal'][:12]}" if "proposal" in said else ""
+        target = f" {said['proposal'][:12]}" if said.get("proposal") else ""
         vote = f" round {said['round']}" if "round" in said else ""
         verb = said.get("verdict", said["kind"].replace("-", " "))
         if said["kind"] == "check":
             verb = f"{'pass' if said['passed'] else 'fail'} {said['name']}"
         if said["kind"] == "overrule":
             verb = f"overrule {said['member']}"
+        if said["kind"] == "request":
+            target = f" {said['number']}"
+        if said.get("veto"):
+            verb = "veto"
         words.append(verb + target + vote)
     return f"quorum {payload['member']} {payload['seq']}: {', '.join(words) or 'join'}"
 
@@ -530,11 +614,15 @@ class Charter:
         self.keys = {m["name"]: m["key"] for m in body["members"]}
         self.members = {m["name"]: m for m in body["members"]}
         self.voters = {m["name"] for m in body["members"] if m["vote"]}
-        self.protects = re.compile("|".join(re.escape(ref).replace(r"\*", ".+") for ref in body["protect"])).fullmatch
+        self.least_quorum = (len(self.voters) + (len(self.voters) - 1) // 3) // 2 + 1
+        forge = body.get("forge", FIRST_FORGE)
+        self.accounts: dict[str, str] = {item["account"]: item["member"] for item in forge["accounts"]}
+        self.starts: dict[str, str] = {item["ref"]: item["start"] for item in forge["branches"]}  # the forge branches
 
     def root(self, ref: str) -> str | None:
-        """Returns the root of a ref, or None: deciding.md, section 2."""
-        protecting = list(takewhile(lambda earlier: earlier.protects(ref), self.lineage))
+        """Returns the root of a ref, or None: deciding.md, section 2; pull-requests.md, section 2."""
+        same_mode = takewhile(lambda earlier: earlier.starts.get(ref) == self.starts.get(ref), self.lineage)
+        protecting = list(takewhile(lambda earlier: covers_ref(earlier.body["protect"], ref), same_mode))
         return protecting[-1].id if protecting else None
 
 def scopes(charter: Charter) -> list:
@@ -568,6 +656,14 @@ class Statement:
         elif "base" in said:
             self.slot = Slot(said.get("ref", "charter"), said["base"])
             self.root = charter.root(self.slot.subject)
+        # pull-requests.md, sections 3 and 4
+        self.for_forge = self.kind == "propose" and said["ref"] in charter.starts
+        self.request: dict[str, Any] | None = None  # the request that the entry of a forge proposal names
+        if self.for_forge:
+            self.slot = Slot(said["ref"], entry.id)
+            self.request = next(filter(names_request, entry.payload["statements"]), None)
+        if names_request(said):
+            self.proposal = entry.id
 
     def knows(self, other: Statement) -> bool:
         return self.known & other.bit != 0
@@ -599,6 +695,19 @@ class Ledger:
         if entry.id not in self.entries:  # two commits with the same signed bytes are one entry
             self.entries[entry.id] = entry
             self.judge_all(entry)
+
+    def inherited(self, last: str) -> Ledger:
+        """Returns an entry and its ancestors as a ledger of their own: pull-requests.md, section 9."""
+        wanted = {last}
+        for entry in reversed(self.entries.values()):
+            if entry.id in wanted:
+                wanted.update(entry.payload.get("parents", []))
+        genesis, *others = (replace(entry) for entry in self.entries.values() if entry.id in wanted)
+        ledger = Ledger(genesis)
+        ledger.commits |= {oid: entry for oid, entry in self.commits.items() if entry in wanted}
+        for entry in others:
+            ledger.add(entry)
+        return ledger
 
     def check_place(self, entry: Entry) -> None:
         need(entry.format is self.format, "WRONG_OBJECT_FORMAT")
@@ -653,7 +762,7 @@ class Ledger:
         """Returns the rounds of the known prevote quorums for a vote's proposal."""
         return [r for _, by, r, p in self.quorums(slot, "prevote", at) if by == at.charter.id and p == at.proposal]
 
-    def is_decided(self, proposal: str, at: Statement) -> bool:
+    def is_decided(self, proposal: str, at: Statement | None) -> bool:
         """Checks rule 3, under whatever charter."""
         return any(proposal == p for *_, p in self.quorums(self.proposals[proposal].slot, "precommit", at))
 
@@ -695,7 +804,11 @@ class Ledger:
                 asked = self.questions.get(at.root)
                 need(asked is not None and at.knows(asked) and asked.code is None, "UNKNOWN_QUESTION")
             need(at.root is not None, "NOT_PROTECTED")
-            if at.slot.base != at.root:
+            if at.for_forge:  # pull-requests.md, section 4
+                need(at.said["base"] == at.root, "WRONG_BASE")
+                need(None not in (at.said["from"], at.said["to"]), "WRONG_BASE")
+                need(not at.said["rewrite"], "WRONG_BASE")
+            elif at.slot.base != at.root:
                 base = self.proposals.get(at.slot.base)
                 same_chain = base and (base.slot.subject, base.root) == (at.slot.subject, at.root)
                 need(same_chain and self.is_valid(at.slot.base, at), "WRONG_BASE")
@@ -703,8 +816,10 @@ class Ledger:
             need(all(self.is_answer(answer, at) for answer in at.said.get("because", [])), "ANSWER_NOT_DECIDED")
             must_cite = "carries" not in at.said and charter.asking & set(at.said.get("touches", []))
             need(not must_cite or at.said["because"] != [], "NO_ANSWER_CITED")  # deciding.md, "Cited answers"
-            need(at.said.get("renews") is None or self.is_renewal(at), "NOT_A_RENEWAL")
-            need("carries" not in at.said or self.is_batch(at), "NOT_A_BATCH")
+            need(at.said.get("renews") is None or not at.for_forge and self.is_renewal(at), "NOT_A_RENEWAL")
+            need("carries" not in at.said or not at.for_forge and self.is_batch(at), "NOT_A_BATCH")
+        elif at.kind in FORGE_KINDS:
+            self.judge_forge_statement(at)
         elif at.kind != "ask":
             need(self.is_valid(at.proposal, at), "UNKNOWN_PROPOSAL")
             if at.round is not None:
@@ -724,6 +839,26 @@ class Ledger:
             if at.kind == "check":
                 checks = [c for c in charter.body["rules"]["checks"] if c["name"] == at.said["name"]]
                 need(any(holds(who, c, author) for c in checks), "NOT_A_REPORTER")
+
+    def judge_forge_statement(self, at: Statement) -> None:
+        """Checks pull-requests.md, section 5."""
+        charter = at.charter
+        if at.proposal is not None:
+            need(self.is_valid(at.proposal, at), "UNKNOWN_PROPOSAL")
+            need(self.proposals[at.proposal].for_forge, "NOT_PROTECTED")
+        if at.kind == "tip" and at.proposal is None:
+            need(at.said["ref"] in charter.starts, "NOT_PROTECTED")
+            need(at.member in charter.voters, "NOT_A_VOTER", "a tip without a proposal")
+        elif at.kind == "tip":
+            proposed = self.proposals[at.proposal]
+            need(at.said["ref"] == proposed.said["ref"], "NOT_PROTECTED")
+            need(charter.root(proposed.said["ref"]) == proposed.root, "NOT_PROTECTED")
+            need(at.member in charter.voters, "NOT_A_VOTER", "a tip with a proposal")
+            need(self.accepted(at, at.proposal), "NOT_APPROVED")
+        elif at.kind == "revoke" and not at.said["veto"]:
+            need(at.member in charter.voters, "NOT_A_VOTER", "a revocation")
+        elif at.kind in ("revoke", "acknowledge"):
+            need(at.member in charter.overriders, "NOT_AN_OVERRIDER")
 
     def is_answer(self, answer: str, at: Statement) -> bool:
         """Checks that a cited answer is decided: section 2, "Valid proposals"."""
@@ -803,6 +938,8 @@ class Ledger:
     def author(self, proposal: str) -> str:
         """Returns the author's fault domain under the proposal's charter, or else under that of its first version."""
         proposed, first = self.proposals[proposal], self.proposals[self.first(proposal)]
+        if proposed.request and proposed.request["account"] in proposed.charter.accounts:  # pull-requests.md, section 4
+            return proposed.charter.members[proposed.charter.accounts[proposed.request["account"]]]["domain"]
         return (first.charter.members | proposed.charter.members)[first.member]["domain"]
 
     def elects(self, charter: Charter, member: str, author: str) -> bool:
@@ -836,7 +973,7 @@ class Ledger:
             return
         for other in self.proposals.values():
             said = other.said
-            if other.code is None and said.get("change") == first.said["change"]:
+            if other.code is None and other.request is None and said.get("change") == first.said["change"]:
                 moves = said["ref"].startswith("refs/heads/") and said["from"] and said["to"] and not said["rewrite"]
                 if moves and not said["renews"] and "carries" not in said and other is not first and not other.knows(first):
                     yield other
@@ -882,7 +1019,7 @@ class Ledger:
         else:
             root = proposal.root if proposal.kind == "propose-answer" else charter.root(slot.subject)
             need(root is not None and root == proposal.root, "NOT_PROTECTED")
-            need(slot.base == root or self.is_decided(slot.base, at), "BASE_NOT_DECIDED")
+            need(proposal.for_forge or slot.base == root or self.is_decided(slot.base, at), "BASE_NOT_DECIDED")
         need(at.member in charter.voters, "NOT_A_VOTER")
         # Rule 6, freeze: any precommit of a charter change by the member, whether or not it counts.
         froze = any(vote.kind == "precommit" and at.knows(vote) for vote in self.alike(change, at))
@@ -932,12 +1069,13 @@ class Ledger:
             predicate |= {"answer": said["title"], "question": said["question"]}
         else:
             predicate |= {word: said[word] for word in ("change", "from", "ref", "state", "to")}
-            if said["to"] is not None:
+            if said["to"] is not None and not proposed.for_forge:
                 may_be_tag = charter.version >= 2 and not said["ref"].startswith("refs/heads/")  # deciding.md, section 6
                 kinds = ["gitCommit", "gitTag"] if may_be_tag else ["gitCommit"]
                 subject.append({"digest": dict.fromkeys(kinds, said["to"]), "name": said["ref"]})
         statement = {"_type": "https://in-toto.io/Statement/v1", "predicate": predicate, "subject": subject}
-        body = canonical(statement | {"predicateType": "urn:git-quorum:agreement:v1"})
+        kind = "clearance" if proposed.for_forge else "agreement"  # pull-requests.md, section 12
+        body = canonical(statement | {"predicateType": f"urn:git-quorum:{kind}:v1"})
         return b"DSSEv1 28 application/vnd.in-toto+json %d %s" % (len(body), body)
 
     # -- deciding.md, section 4, and rule 7: the report, in the form of vectors/README.md
@@ -958,21 +1096,26 @@ class Ledger:
                 if "CHARTER_NOT_DECIDED" not in (a.code, b.code):
                     yield b.member, rule, b.charter.id, slot.id, a.entry.id, b.entry.id
 
+    def in_force(self) -> Charter:
+        """Returns the last charter of the charter's chain."""
+        last = self.id
+        while len(successors := {p for *_, p in self.quorums(Slot("charter", last), "precommit", None)}) == 1:
+            [last] = successors
+            need(last in self.charters, "UPGRADE_NEEDED", f"charter {last} is decided, and of a newer version", Stop)
+        return self.charters[last]
+
     def report(self) -> dict:
         decided: dict[str, tuple[str, int]] = {}
-        for slot in self.votes:
+        for slot in list(self.votes):
             for _, by, r, proposal in self.quorums(slot, "precommit", None):
                 decided.setdefault(proposal, (by, r))
         newer = [p for p in sorted(decided) if "charter" in self.proposals[p].said and p not in self.charters]
         if newer:  # README.md, "Versions"
             return {"upgrade": newer[0]}
         slots = {p: self.proposals[p].slot for p in sorted(decided)}
-        in_force = self.id
-        while len(successors := [p for p, slot in slots.items() if slot == Slot("charter", in_force)]) == 1:
-            in_force = successors[0]
         return {
             "broken": sorted(slot.id for slot, count in Counter(slots.values()).items() if count > 1),
-            "charter": in_force,
+            "charter": self.in_force().id,
             "decisions": [
                 {"charter": by, "proposal": p, "round": r, "slot": slots[p].id, "subject": slots[p].subject}
                 for p, (by, r) in sorted(decided.items())
@@ -1002,81 +1145,6 @@ class Ledger:
         return population
 
 
-# ---- Merged lines and paths that fold: merging.md; patterns.md
-
-def merge_list(was: list[bytes], wanted: list[bytes], later: list[list[bytes]]) -> list[bytes] | None:
-    """Keeps two insertions at one place: merging.md, "Lists". Returns None if it does not apply."""
-    pieces = [wanted, *later]
-    length = max(n for n in range(len(was) + 1) if all(piece[:n] == was[:n] for piece in pieces))
-    a, b = was[:length], was[length:]
-    x, *ys = insertions = [piece[length : length + max(len(piece) - len(was), 0)] for piece in pieces]
-    if [a + inserted + b for inserted in insertions] != pieces or not b"".join(x).endswith(b"\n"):
-        return None
-    shared = {line for y in ys for line in y if line in x}
-    return a + x + ys[-1] + b if shared <= {b"\n", b"\r\n"} else None
-
-def merge_piece(pieces: list[list[bytes]], version: int, is_list: bool) -> list[bytes] | None:
-    """Merges what lies between two anchors: step 5. Returns None for a conflict."""
-    was, wanted, *later = pieces
-    if wanted == was or version >= 3 and wanted == later[-1]:
-        return later[-1]
-    if all(piece == was for piece in later):
-        return wanted
-    return merge_list(was, wanted, later) if is_list else None
-
-def merge_lines(old: bytes, new: bytes, since: list[bytes], version: int, is_list: bool) -> bytes | None:
-    """Merges the contents of a file: steps 1 and 3 to 7. Returns None for a conflict."""
-    contents = [old, new, *since]
-    if any(b"\0" in content or len(content) > 2**22 for content in contents):
-        return None
-    files = [re.findall(rb"[^\n]*\n|[^\n]+", content) for content in contents]
-    common = {line for line in files[0] if all(file.count(line) == 1 for file in files)}
-    before = {line: {frozenset(common.intersection(file[: file.index(line)])) for file in files} for line in common}
-    anchors = [line for line in files[0] if line in common and len(before[line]) == 1]
-    kept, latest = [line for line in files[0] if files[0].count(line) == files[1].count(line) == 1], files[-1]
-    merged: list[bytes] = []
-    for anchor in [*anchors, b""]:
-        pieces = [file[: file.index(anchor)] if anchor else file for file in files]
-        taken = merge_piece(pieces, version, is_list)
-        if taken is None:
-            return None
-        merged += [*taken, anchor]
-        files = [file[len(piece) + 1 :] for file, piece in zip(files, pieces, strict=True)]
-    if version >= 3 and any(merged.count(line) != latest.count(line) for line in kept):
-        return None
-    return b"".join(merged)
-
-IGNORED = (  # Default_Ignorable_Code_Point, which Python has no table of, and U+FFFD
-    "[\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f\u202a-\u202e\u2060-\u206f\u3164"
-    "\ufe00-\ufe0f\ufeff\uffa0\ufff0-\ufff8\ufffd\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e0fff]"
-)
-
-def fold(name: bytes) -> bytes:
-    """Folds one component of a path or pattern."""
-    text = re.sub(IGNORED, "", unicodedata.normalize("NFKD", name.decode(errors="replace")))
-    for case in (str.lower, str.upper, str.lower):
-        text = "".join(map(case, text))
-    folded = re.sub(r"\.+(?=/|\Z)", "", text).encode()
-    return name if folded == name else fold(folded)
-
-def parts_match(parts: list[bytes], names: list[bytes], spell: Callable[[bytes], bytes]) -> bool:
-    """Checks whether the components of a pattern match a path, or one of its folders."""
-    if not parts or not names:
-        return not parts
-    if parts[0] == b"**":
-        return any(parts_match(parts[1:], names[skipped:], spell) for skipped in range(len(names)))
-    form = re.escape(spell(parts[0])).replace(rb"\*", b".*").replace(rb"\?", b".")
-    return re.fullmatch(b"(?s)" + form, spell(names[0])) is not None and parts_match(parts[1:], names[1:], spell)
-
-def covers(pattern: bytes, path: bytes, version: int) -> bool:
-    """Checks whether a pattern of a requirement or check covers a path."""
-    parts = pattern.strip(b"/").split(b"/")
-    above = [] if b"/" in pattern.removesuffix(b"/") else [b"**"]
-    below = [b"*"] * ((parts[-1] == b"**") + pattern.endswith(b"/"))
-    spellings = [bytes.lower, fold] if version >= 2 else [bytes.lower]
-    return any(parts_match(above + parts + below, path.split(b"/"), spell) for spell in spellings)
-
-
 # ---- A clone, read by stock git: entry.md, section 1
 
 KEPT = ("GIT_CONFIG_GLOBAL", "GIT_CONFIG_SYSTEM", "GIT_CONFIG_NOSYSTEM")
@@ -1094,6 +1162,10 @@ class Clone:
         need(whole, "INCOMPLETE_CLONE", "this clone is shallow or partial: nothing is certified from it", Stop)
         lines = self.run("for-each-ref", "--format=%(refname) %(objectname)", "refs/quorum/").split("\n")
         self.refs = dict(line.split(" ") for line in lines if line)
+        self.start_reader()
+
+    def start_reader(self) -> None:
+        """Starts the process that reads objects. It exits at an object that it cannot unpack."""
         command = [*self.git, "cat-file", "--batch-command"]
         self.objects = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=ENVIRONMENT)
 
@@ -1109,6 +1181,26 @@ class Clone:
         answer = self.objects.stdout.readline().decode(errors="replace").split()
         need(len(answer) > 1, "DAMAGED", f"git cat-file says nothing about {oid}", Stop)
         return answer
+
+    def object(self, oid: str) -> tuple[str, bytes] | None:
+        """Returns the type and the bytes of an object, or None if Git cannot read it."""
+        try:
+            _, kind, *size = self.ask("contents", oid)
+        except Stop:
+            self.start_reader()
+            return None
+        if not size:
+            return None
+        raw = self.objects.stdout.read(int(size[0]) + 1)
+        if len(raw) <= int(size[0]):
+            self.start_reader()
+            return None
+        return kind, raw[:-1]
+
+    def value(self, ref: str) -> str | None:
+        """Returns the value of the ref with exactly this name, or None. `git rev-parse` would also try other names."""
+        lines = self.run("for-each-ref", "--format=%(refname) %(objectname)", ref, fine=(0,), otherwise="INCOMPLETE_CLONE")
+        return dict(line.split(" ") for line in lines.split("\n") if line).get(ref)
 
     def parse(self, oid: str) -> Entry:
         """Parses a commit. Does not read objects that are not commits, or are too large."""
@@ -1140,12 +1232,13 @@ class Clone:
         need(not wanted or wanted in ledgers, "OTHER_LEDGER", f"here is {here}", Stop)
         return ledgers[wanted or next(iter(ledgers))]
 
-    def read(self, ledger: Ledger) -> dict[str, str]:
+    def read(self, ledger: Ledger, whole: bool = True) -> dict[str, str]:
         """Adds all entries to the ledger. Returns the commits that are not entries, with reasons.
 
-        Does not go on to the parents of bytes that fail steps 1 to 8.
+        Does not go on to the parents of bytes that fail steps 1 to 8. Unless `whole` is true, an
+        object that is missing or damaged only leaves out the entries that build on it.
         """
-        form = f"refs/quorum/{ledger.id[:16]}/(lane[23]?/{NAME}|remote[23]?/[^/]+/{NAME}|fork/{NAME}/{ID})"
+        form = f"refs/quorum/{ledger.id[:16]}/(lane[234]?/{NAME}|remote[234]?/[^/]+/{NAME}|fork/{NAME}/{ID})"
         ahead = [oid for ref, oid in self.refs.items() if re.fullmatch(form, ref)]
         entries: dict[str, Entry] = {}
         refused: dict[str, str] = {}
@@ -1157,6 +1250,10 @@ class Clone:
                     ahead += entries[oid].parents
             except Refused as why:
                 refused[oid] = why.args[0]
+            except Stop as why:
+                if whole:
+                    raise
+                refused[oid] = why.args[0]
         for oid in TopologicalSorter({oid: entry.parents for oid, entry in entries.items()}).static_order():
             try:
                 if oid in entries:
@@ -1165,7 +1262,31 @@ class Clone:
                 refused[oid] = why.args[0]
         return refused
 
-def judge_clone(path: str, told: str | None, stock: bool) -> int:
+    def older(self, ledger_id: str) -> Ledger | None:
+        """Reads the ledger that a successor continues. Returns None if it is not here."""
+        try:
+            ledger = self.find(ledger_id)
+        except Stop:
+            return None
+        self.read(ledger, whole=False)
+        return ledger
+
+def walk_branches(clone: Clone, ledger: Ledger, remote: str | None, at: str | None) -> dict[str, dict[str, Any]]:
+    """Walks each forge branch of the charter in force: pull-requests.md, section 7."""
+    objects = Objects(ledger.format.name, clone.object)
+    branches = {}
+    for ref in ledger.in_force().starts:
+        name = ref.replace("refs/heads/", f"refs/remotes/{remote}/", 1) if remote else ref
+        try:
+            result = walk(ledger, ref, clone.value(name), objects, clone.older)
+        except Missing as lost:
+            raise Stop("INCOMPLETE_CLONE", f"{lost.oid} is missing or damaged, so {ref} has no result") from None
+        branches[ref] = result.report()
+        if at is not None:
+            branches[ref]["passes_at"] = result.passes_at(at)
+    return branches
+
+def judge_clone(path: str, told: str | None, stock: bool, remote: str | None, at: str | None) -> int:
     clone = Clone(path)
     wanted = told or clone.run("config", "quorum.ledger") or None
     ledger = clone.find(wanted)
@@ -1184,8 +1305,11 @@ def judge_clone(path: str, told: str | None, stock: bool) -> int:
         decision |= {word: said[word] for word in ("from", "to") if word in said}
     report["population"] = ledger.population(report["decisions"])
     report |= {"ledger": ledger.id, "pinned": wanted is not None, "entries": len(ledger.entries)}
+    report["branches"] = walk_branches(clone, ledger, remote, at)
     print(json.dumps(report | {"no_entries": refused}, sort_keys=True, indent=1))
-    return 0 if wanted and not report["broken"] else 7
+    branches = report["branches"].values()
+    passes = any(branch["passes_at"] for branch in branches) if at else all(branch["passes"] for branch in branches)
+    return 0 if wanted and passes and not report["broken"] else 7
 
 
 # ---- Vectors: vectors/README.md. Each check returns the differences
@@ -1228,7 +1352,7 @@ def is_merged(case: dict) -> bool:
     return case["result"] == (None if merged is None else merged.decode())
 
 def is_covered(case: dict) -> bool:
-    return case["versions"] == [v for v in (1, 2) if covers(case["pattern"].encode(), case["path"].encode(), v)]
+    return case["versions"] == [v for v in (1, 2) if covers(case["pattern"].encode(), case["path"].encode(), folds=v >= 2)]
 
 def check_vectors(folders: list[str]) -> int:
     checked, differ = Counter(), 0
@@ -1257,12 +1381,18 @@ def main() -> int:
     parser.add_argument("clone", nargs="?", help="any repository with refs/quorum/")
     parser.add_argument("--ledger", metavar="ID", help="the ledger id that you were told")
     parser.add_argument("--stock", action="store_true", help="git and ssh-keygen check every entry too")
+    parser.add_argument("--remote", metavar="NAME", help="take forge branches from refs/remotes/NAME/, not from refs/heads/")
+    parser.add_argument("--at", metavar="COMMIT", help="verify this earlier commit of a forge branch, given by its full id")
     parser.add_argument("--vectors", metavar="FOLDER", nargs="+", help="check these vectors, or those below these folders, instead")
     args = parser.parse_args()
     if (args.clone is None) == (args.vectors is None) or not fits(args.ledger, (None, ID)):
         parser.error("either a clone or --vectors; a ledger id is 64 hexadecimal digits")
+    if not fits(args.at, (None, OID)):
+        parser.error("--at takes the full id of a commit; `git rev-parse` prints it")
     try:
-        return check_vectors(args.vectors) if args.vectors else judge_clone(args.clone, args.ledger, args.stock)
+        if args.vectors:
+            return check_vectors(args.vectors)
+        return judge_clone(args.clone, args.ledger, args.stock, args.remote, args.at)
     except Stop as why:
         code, message = why.args
     except OSError as why:

@@ -31,6 +31,9 @@ use crate::{ledger_form, random_ledgers};
 
 const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/ledger-spec/vectors");
 
+/// The directory beside `verify.py` that has its modules.
+const MODULES: &str = "second_verifier";
+
 /// Returns the number of vectors in a directory.
 fn count(directory: &str) -> usize {
     let files = std::fs::read_dir(Path::new(VECTORS).join(directory)).unwrap();
@@ -273,10 +276,7 @@ const BROKEN_MERGES: [(&str, &str); 9] = [
     (" or not b\"\".join(x).endswith(b\"\\n\")", ""),
     ("for y in ys for line", "for y in ys[-1:] for line"),
     ("shared <= {b\"\\n\", b\"\\r\\n\"}", "shared <= {b\"\\n\"}"),
-    (
-        "!= latest.count(line) for line in kept",
-        "!= latest.count(line) for line in []",
-    ),
+    ("for line in kept):", "for line in []):"),
 ];
 
 #[test]
@@ -307,19 +307,42 @@ fn the_vectors_notice_each_rule_of_version_3_that_the_second_verifier_lacks() {
     assert_noticed(&BROKEN_IN_VERSION_3, &files);
 }
 
+/// Returns the files of the second verifier: each path below `ledger-spec/`, and the text.
+fn sources() -> Vec<(PathBuf, String)> {
+    let root = Path::new(VERIFIER).parent().unwrap();
+    let mut paths = vec![PathBuf::from("verify.py")];
+    for file in std::fs::read_dir(root.join(MODULES)).unwrap() {
+        let path = Path::new(MODULES).join(file.unwrap().file_name());
+        if path.extension().is_some_and(|ending| ending == "py") {
+            paths.push(path);
+        }
+    }
+    let read = |path: PathBuf| {
+        let text = std::fs::read_to_string(root.join(&path)).unwrap();
+        (path, text)
+    };
+    paths.into_iter().map(read).collect()
+}
+
 /// Takes each rule from the second verifier in turn. One of these vectors must then differ.
 fn assert_noticed(rules: &[(&str, &str)], vectors: &[PathBuf]) {
     let python = python();
     // One vector that notices a missing rule is enough, so each run ends at its first difference.
     let report = r#"print(f"{path}: {difference}")"#;
-    let whole = std::fs::read_to_string(VERIFIER)
-        .unwrap()
-        .replace(report, &format!("{report}; break"));
+    let sources = sources();
     let directory = TestDir::on_disk();
+    std::fs::create_dir(directory.path().join(MODULES)).unwrap();
     let verifier = directory.path().join("verify.py");
     for (rule, instead) in rules {
-        assert_eq!(whole.matches(rule).count(), 1, "{rule}");
-        std::fs::write(&verifier, whole.replace(rule, instead)).unwrap();
+        let mut places = 0;
+        for (path, text) in &sources {
+            places += text.matches(rule).count();
+            let broken = text
+                .replace(report, &format!("{report}; break"))
+                .replace(rule, instead);
+            std::fs::write(directory.path().join(path), broken).unwrap();
+        }
+        assert_eq!(places, 1, "{rule}");
         let (agrees, text) = check(&python, &verifier, vectors);
         assert!(
             !agrees && text.contains(" differ"),

@@ -26,6 +26,7 @@ pub fn check(python: &str, verifier: &Path, directories: &[PathBuf]) -> (bool, S
     let scratch = TestDir::new();
     let output = Command::new(python)
         .env("TMPDIR", scratch.path())
+        .env("PYTHONDONTWRITEBYTECODE", "1")
         .arg(verifier)
         .arg("--vectors")
         .args(directories)

@@ -1,0 +1,84 @@
+"""Merges the contents of one file: merging.md, "The merge"."""
+
+import re
+from collections import Counter
+
+LARGEST_FILE = 2**22
+
+
+def split_lines(content: bytes) -> list[bytes]:
+    return re.findall(rb"[^\n]*\n|[^\n]+", content)
+
+
+def is_text(content: bytes) -> bool:
+    """Checks the part of step 1 that is about contents."""
+    return b"\0" not in content and len(content) <= LARGEST_FILE
+
+
+def find_anchors(files: list[list[bytes]]) -> list[bytes]:
+    """Returns the anchors in their order: step 4."""
+    counts = [Counter(file) for file in files]
+    common = [line for line in files[0] if all(count[line] == 1 for count in counts)]
+    ranks = {line: rank for rank, line in enumerate(common)}
+    anchors = set(common)
+    for file in files:
+        highest = -1
+        for index, line in enumerate(line for line in file if line in ranks):
+            highest = max(highest, ranks[line])
+            # The lines before it are those of the first file exactly if they have all lower ranks.
+            if not index == ranks[line] == highest:
+                anchors.discard(line)
+    return [line for line in common if line in anchors]
+
+
+def cut(file: list[bytes], anchors: set[bytes]) -> list[list[bytes]]:
+    """Returns the pieces of a file, which are one more than the anchors."""
+    pieces: list[list[bytes]] = [[]]
+    for line in file:
+        if line in anchors:
+            pieces.append([])
+        else:
+            pieces[-1].append(line)
+    return pieces
+
+
+def merge_list(was: list[bytes], wanted: list[bytes], later: list[list[bytes]]) -> list[bytes] | None:
+    """Keeps two insertions at one place: merging.md, "Lists". Returns None if it does not apply."""
+    pieces = [wanted, *later]
+    length = max(n for n in range(len(was) + 1) if all(piece[:n] == was[:n] for piece in pieces))
+    a, b = was[:length], was[length:]
+    x, *ys = insertions = [piece[length : length + max(len(piece) - len(was), 0)] for piece in pieces]
+    if [a + inserted + b for inserted in insertions] != pieces or not b"".join(x).endswith(b"\n"):
+        return None
+    shared = {line for y in ys for line in y if line in x}
+    return a + x + ys[-1] + b if shared <= {b"\n", b"\r\n"} else None
+
+
+def merge_piece(pieces: list[list[bytes]], version: int, is_list: bool) -> list[bytes] | None:
+    """Merges what lies between two anchors: step 5. Returns None for a conflict."""
+    was, wanted, *later = pieces
+    if wanted == was or version >= 3 and wanted == later[-1]:
+        return later[-1]
+    if all(piece == was for piece in later):
+        return wanted
+    return merge_list(was, wanted, later) if is_list else None
+
+
+def merge_lines(old: bytes, new: bytes, since: list[bytes], version: int, is_list: bool) -> bytes | None:
+    """Merges the contents of a file: steps 1 and 3 to 7. Returns None for a conflict."""
+    contents = [old, new, *since]
+    if not all(map(is_text, contents)):
+        return None
+    files = [split_lines(content) for content in contents]
+    anchors = find_anchors(files)
+    merged: list[bytes] = []
+    for anchor, *pieces in zip([*anchors, b""], *(cut(file, set(anchors)) for file in files), strict=True):
+        taken = merge_piece(pieces, version, is_list)
+        if taken is None:
+            return None
+        merged += [*taken, anchor]
+    in_old, in_new, *_, in_latest, in_merged = map(Counter, [*files, merged])
+    kept = [line for line in files[0] if in_old[line] == in_new[line] == 1]
+    if version >= 3 and any(in_merged[line] != in_latest[line] for line in kept):
+        return None
+    return b"".join(merged)

@@ -1,0 +1,43 @@
+"""Patterns of paths, and paths that fold: patterns.md."""
+
+import re
+import unicodedata
+from collections.abc import Callable
+
+IGNORED = (  # Default_Ignorable_Code_Point, which Python has no table of, and U+FFFD
+    "[\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f\u202a-\u202e\u2060-\u206f\u3164"
+    "\ufe00-\ufe0f\ufeff\uffa0\ufff0-\ufff8\ufffd\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e0fff]"
+)
+
+
+def fold(name: bytes) -> bytes:
+    """Folds one component of a path or pattern."""
+    text = re.sub(IGNORED, "", unicodedata.normalize("NFKD", name.decode(errors="replace")))
+    for case in (str.lower, str.upper, str.lower):
+        text = "".join(map(case, text))
+    folded = re.sub(r"\.+(?=/|\Z)", "", text).encode()
+    return name if folded == name else fold(folded)
+
+
+def parts_match(parts: list[bytes], names: list[bytes], spell: Callable[[bytes], bytes]) -> bool:
+    """Checks whether the components of a pattern match a path, or one of its folders."""
+    if not parts or not names:
+        return not parts
+    if parts[0] == b"**":
+        return any(parts_match(parts[1:], names[skipped:], spell) for skipped in range(len(names)))
+    form = re.escape(spell(parts[0])).replace(rb"\*", b".*").replace(rb"\?", b".")
+    return re.fullmatch(b"(?s)" + form, spell(names[0])) is not None and parts_match(parts[1:], names[1:], spell)
+
+
+def covers(pattern: bytes, path: bytes, folds: bool) -> bool:
+    """Checks whether a pattern covers a path, also after folding if `folds` is true."""
+    parts = pattern.strip(b"/").split(b"/")
+    above = [] if b"/" in pattern.removesuffix(b"/") else [b"**"]
+    below = [b"*"] * ((parts[-1] == b"**") + pattern.endswith(b"/"))
+    spellings: list[Callable[[bytes], bytes]] = [bytes.lower, fold] if folds else [bytes.lower]
+    return any(parts_match(above + parts + below, path.split(b"/"), spell) for spell in spellings)
+
+
+def covers_ref(patterns: list[str], ref: str) -> bool:
+    """Checks whether one of these names or patterns covers a ref: charter.md, "Protected refs"."""
+    return any(re.fullmatch(re.escape(pattern).replace(r"\*", ".+"), ref) for pattern in patterns)
