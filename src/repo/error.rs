@@ -185,6 +185,22 @@ impl RepoError {
         }
     }
 
+    /// Returns whether an object is here and intact, but is malformed or exceeds a limit. Every
+    /// clone gets this error for it.
+    pub(crate) fn is_about_content(&self) -> bool {
+        matches!(self, Self::Malformed { .. } | Self::TooLarge { .. })
+    }
+
+    /// Returns the object that is missing or damaged. Returns `None` for any other error.
+    pub(crate) fn unreadable_object(&self) -> Option<Oid> {
+        match self {
+            Self::Missing(oid) | Self::Shallow(oid) => Some(*oid),
+            // An action on one object ends with its id.
+            Self::Database { action, .. } => action.rsplit(' ').next()?.parse().ok(),
+            _ => None,
+        }
+    }
+
     /// Returns the error for a name that is not allowed. `what` says what the name is for.
     pub(super) fn bad_name(what: &'static str, name: &str) -> Self {
         let name = clean_text(name);

@@ -7,6 +7,7 @@ use super::batch::is_true_batch;
 use super::budget::Budget;
 use super::carrier::Carrier;
 use super::renewal::RenewalCommit;
+use super::synthetic_commit::has_permitted_commit;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
@@ -110,6 +111,8 @@ pub fn compute_binding(
     };
     let previous = match before.filter(|before| before.to == from) {
         Some(before) => before.state,
+        // A forge branch has no chain, so there is no earlier state to link to.
+        None if charter.forge().branch(name).is_some() => Digest::new([0; 32]),
         None => objects.state_root(from)?,
     };
     let state = objects.state_digest(previous, change, to)?;
@@ -144,6 +147,11 @@ pub fn check_binding_within(
     let (Some(node), Some(proposal)) = (node, tally.ref_change(id)) else {
         return Ok(());
     };
+    // The state digest is the field that binds the bytes of the commit.
+    let names_request = tally.named_request(id).is_some();
+    if tally.is_for_forge(id) && !has_permitted_commit(objects, proposal, names_request)? {
+        return Err(BindingError::Differs(BoundField::State));
+    }
     let proposed = ProposedMove {
         charter: &node.charter,
         base: proposal.base,

@@ -39,11 +39,11 @@ pub enum Trust {
 }
 
 impl Trust {
-    pub(super) fn reads(self) -> bool {
+    pub(crate) fn reads(self) -> bool {
         self != Self::Nothing
     }
 
-    pub(super) fn writes(self) -> bool {
+    pub(crate) fn writes(self) -> bool {
         self == Self::Cache
     }
 }

@@ -4,19 +4,16 @@
 //! Tools make renewals and batches with this code. Tools, gates and verifiers check them with it.
 //! Only [`Carrier::store`] writes objects.
 
-use std::collections::BTreeMap;
-
 use super::budget::Budget;
-use super::changed_paths::{ChangedPaths, ChangedSince, folded};
-use super::file_merge::{FileMerge, FileMerger, MergedFile, Versions};
+use super::changed_paths::{ChangedPaths, ChangedSince};
+use super::file_merge::FileMerger;
+use super::file_plan::{FileConflict, FilePlan, Rules};
 use super::renewal::RenewalCommit;
-use super::returning::SortedFiles;
 use crate::charter::Charter;
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::lines;
-use crate::repo::{Carried, ChangedFile, Objects, RepoError, TreeFile};
+use crate::repo::{Carried, Objects, RepoError};
 
 /// How a change fits on the value of a ref.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,29 +22,6 @@ pub(crate) enum Fit {
     Conflicts,
     /// The ref has all of its edits already, so a renewal would change no file.
     NothingLeft,
-}
-
-/// A file that keeps a change from being carried over.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FileConflict {
-    /// The path.
-    pub path: Vec<u8>,
-    /// The pieces that conflict. Empty if the file is not merged line by line.
-    pub pieces: Vec<lines::Conflict>,
-}
-
-/// What a change does to the latest value of its ref.
-#[derive(Default)]
-struct FilePlan {
-    /// The files that differ afterwards, by path.
-    files: Vec<ChangedFile>,
-    /// Those that are merged line by line.
-    merged: BTreeMap<Vec<u8>, MergedFile>,
-    /// Whether a file is left out, because the ref has its result already.
-    leaves_out: bool,
-    conflicts: Vec<FileConflict>,
-    /// The bytes that all merges so far have cost, with these.
-    cost: usize,
 }
 
 /// Carries changes to the value of a decision, each on top of the one before.
@@ -229,10 +203,7 @@ impl<'a> Carrier<'a> {
 
     fn plan(&mut self, change: &RefProposal) -> Result<FilePlan, RepoError> {
         let own = self.objects.changed_files(change.from, change.to)?;
-        let mut plan = FilePlan {
-            cost: self.cost,
-            ..FilePlan::default()
-        };
+        let mut plan = FilePlan::after(self.cost);
         let Some(mut later) = self.since.changes(change)? else {
             for file in own {
                 plan.add_conflict(file.path, Vec::new());
@@ -240,101 +211,7 @@ impl<'a> Carrier<'a> {
             return Ok(plan);
         };
         later.extend(&self.carried);
-        let merges_equal_edits = self.charter.version().merges_equal_edits;
-        let mut sorted = SortedFiles::default();
-        for file in own {
-            let name = folded(&file.path);
-            let meeting: Vec<_> = later
-                .iter()
-                .copied()
-                .filter(|paths| paths.meets(&name))
-                .collect();
-            if meeting.is_empty() {
-                plan.files.push(file.clone());
-                sorted.untouched.push(file);
-            } else if merges_equal_edits && has_result(&file, &meeting) {
-                plan.leaves_out = true;
-                sorted.equal.push(file);
-            } else if let Some(merging) = self.charter.merging_of(&file.path)
-                && let Some(versions) = versions(&file, &meeting)
-            {
-                match self.merger.merge(merging, &versions, &mut plan.cost)? {
-                    FileMerge::Clean(merged) => {
-                        plan.add_merged(&file.path, versions.latest, merged.clone());
-                        sorted.merged.push((file, versions.latest, merged));
-                    }
-                    FileMerge::Lines(pieces) => plan.add_conflict(file.path, pieces),
-                    FileMerge::Impossible => plan.add_conflict(file.path, Vec::new()),
-                }
-            } else {
-                plan.add_conflict(file.path, Vec::new());
-            }
-        }
-        if merges_equal_edits
-            && plan.conflicts.is_empty()
-            && let Some(path) = sorted.returning(&mut self.merger, &mut plan.cost)?
-        {
-            plan.add_conflict(path.to_vec(), Vec::new());
-        }
+        plan.add_files(own, &later, Rules::Of(self.charter), &mut self.merger)?;
         Ok(plan)
     }
-}
-
-impl FilePlan {
-    fn is_permitted(&self) -> bool {
-        self.conflicts.is_empty() && !self.has_nothing_left()
-    }
-
-    /// Whether the change has files, and the ref has all their edits.
-    fn has_nothing_left(&self) -> bool {
-        self.files.is_empty() && (self.leaves_out || !self.merged.is_empty())
-    }
-
-    fn merged_files(&self) -> BTreeMap<&[u8], TreeFile> {
-        self.merged
-            .iter()
-            .map(|(path, merged)| (path.as_slice(), merged.file))
-            .collect()
-    }
-
-    fn add_merged(&mut self, path: &[u8], latest: TreeFile, merged: MergedFile) {
-        if merged.file != latest {
-            self.files.push(ChangedFile {
-                path: path.to_vec(),
-                old: Some(latest),
-                new: Some(merged.file),
-            });
-        }
-        self.merged.insert(path.to_vec(), merged);
-    }
-
-    fn add_conflict(&mut self, path: Vec<u8>, pieces: Vec<lines::Conflict>) {
-        self.conflicts.push(FileConflict { path, pieces });
-    }
-}
-
-/// Returns whether the later changes that meet a file leave it as its own change would, and no other
-/// path meets it.
-fn has_result(file: &ChangedFile, meeting: &[&ChangedPaths]) -> bool {
-    let later: Option<Vec<_>> = meeting
-        .iter()
-        .map(|paths| paths.sole_file(&file.path))
-        .collect();
-    later.is_some_and(|later| later.last().is_some_and(|last| last.new == file.new))
-}
-
-/// Returns the versions of a file in its change, and in the later changes that meet it. Returns `None`
-/// if the file is absent in one of them, or if another path meets it.
-fn versions(file: &ChangedFile, meeting: &[&ChangedPaths]) -> Option<Versions> {
-    let mut since = Vec::new();
-    for paths in meeting {
-        let later = paths.sole_file(&file.path)?;
-        since.extend([later.old?, later.new?]);
-    }
-    Some(Versions {
-        old: file.old?,
-        new: file.new?,
-        latest: *since.last()?,
-        since,
-    })
 }

@@ -40,6 +40,25 @@ impl Repo {
         Ok(parse_oids("rev-list", &output.stdout)?)
     }
 
+    /// Returns all best common ancestors of two commits, sorted. The list is empty if they have no
+    /// common history.
+    pub fn merge_bases(&self, one: Oid, other: Oid) -> Result<Vec<Oid>, RepoError> {
+        // Unlike `git merge-base`, this succeeds if there is no common history.
+        let output = self
+            .git("rev-parse")
+            .config("core.commitGraph", "false")
+            .arg(format!("{one}...{other}"))
+            .run()?;
+        let mut bases = Vec::new();
+        for line in output.text().lines() {
+            if let Some(base) = line.strip_prefix('^') {
+                bases.push(parse_oid("rev-parse", base.as_bytes())?);
+            }
+        }
+        bases.sort();
+        Ok(bases)
+    }
+
     /// Returns whether two commits have a common ancestor.
     pub(crate) fn have_common_history(&self, one: Oid, other: Oid) -> Result<bool, RepoError> {
         let commits = [one.to_string(), other.to_string()];

@@ -162,7 +162,11 @@ pub(super) fn parse_tag(raw: &[u8], format: ObjectFormat) -> Result<Oid, &'stati
 }
 
 /// Parses a line of `word` and an object id. Returns the id and the bytes after the line.
-fn id_line<'a>(raw: &'a [u8], word: &[u8], format: ObjectFormat) -> Option<(Oid, &'a [u8])> {
+pub(super) fn id_line<'a>(
+    raw: &'a [u8],
+    word: &[u8],
+    format: ObjectFormat,
+) -> Option<(Oid, &'a [u8])> {
     let (hex, rest) = raw
         .strip_prefix(word)?
         .split_at_checked(2 * format.id_bytes())?;
