@@ -22,6 +22,7 @@ pub(crate) mod sample;
 mod set_back;
 pub mod uri;
 mod verification;
+pub mod walk;
 pub(crate) mod weakening;
 
 pub use arrivals::{Arrival, Arrivals, RefHistory, arrivals, commits_let_in, decisions_about};
