@@ -28,7 +28,11 @@ impl Draft {
                 }
             }
         }
-        tally.unfinished().any(|clearance| {
+        let mut clearances = tally
+            .voted_again
+            .iter()
+            .filter_map(|id| tally.proposal(*id));
+        clearances.any(|clearance| {
             !tally.decided_before(clearance.id, end_of_own_entry) && self.is_missed(clearance)
         })
     }

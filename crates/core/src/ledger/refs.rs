@@ -353,7 +353,7 @@ mod tests {
             "lane/a/b",
             "lane1/a",
             "lane03/a",
-            "lane4/a",
+            "lane999/a",
             "lane",
             "proposal/07",
             "x",

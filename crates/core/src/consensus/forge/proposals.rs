@@ -1,5 +1,7 @@
 //! Forge proposals: their requests, and which of them tools still look at.
 
+use std::collections::BTreeSet;
+
 use super::period::Period;
 use crate::charter::MemberName;
 use crate::consensus::slot::Slot;
@@ -62,11 +64,35 @@ impl Tally {
 
     /// Returns all proposals of the request of a forge proposal, by id. The list is empty if the
     /// proposal has no request.
+    ///
+    /// A local change counts for every request to which a member has bound it. Otherwise a faulty
+    /// member could take it away from the objections of its true request.
     pub fn proposals_of_same_request(&self, id: EntryId) -> Vec<EntryId> {
-        match (self.period_of(id), self.request_of(id)) {
-            (Some(period), Some(request)) => self.proposals_of_request(&period, request.number),
-            _ => Vec::new(),
+        let Some(period) = self.period_of(id) else {
+            return Vec::new();
+        };
+        let mut proposals = BTreeSet::new();
+        for number in self.request_numbers(id) {
+            let claimed = self.requests.get(&(period.key(), number));
+            for other in claimed.into_iter().flatten() {
+                if self
+                    .named_request(*other)
+                    .is_none_or(|it| it.number == number)
+                {
+                    proposals.insert(*other);
+                }
+            }
         }
+        proposals.into_iter().collect()
+    }
+
+    /// Returns the number that the entry of a proposal names, or else all to which it is bound.
+    fn request_numbers(&self, id: EntryId) -> BTreeSet<u64> {
+        if let Some(named) = self.named_request(id) {
+            return BTreeSet::from([named.number]);
+        }
+        let bound = self.requests_for(id).into_iter();
+        bound.map(|it| it.statement.number).collect()
     }
 
     /// Returns the forge proposals of all periods that are the same change as this one, by id. The
@@ -99,7 +125,8 @@ impl Tally {
     /// Returns the forge proposals of the present periods that tools still look at, by id.
     ///
     /// Leaves out those that a least quorum has revoked, which includes the merged ones. Also
-    /// leaves out withdrawn proposals that need no revocation, and decided follow-ups.
+    /// leaves out withdrawn proposals that need no revocation, and decided follow-ups. A proposal
+    /// with a prevote quorum stays until it is decided.
     pub fn unfinished(&self) -> impl Iterator<Item = &Proposal> {
         let proposals = self.unfinished.iter().filter_map(|id| self.proposal(*id));
         proposals.filter(|it| self.root(self.charter_in_force(), &it.slot.subject) == Some(it.root))

@@ -135,12 +135,26 @@ impl Tally {
         }
     }
 
+    /// Updates the indexes of a forge proposal after a vote for it that counts.
+    pub(in crate::consensus) fn record_forge_vote(&mut self, id: EntryId) {
+        let ballots = self.proposal(id).and_then(|it| self.ballots.get(&it.slot));
+        let rounds = ballots.into_iter().flat_map(|it| it.values()).flatten();
+        if rounds.count() > 1 {
+            self.voted_again.insert(id);
+        }
+        self.update_unfinished(id);
+    }
+
     /// Notes whether tools still look at a forge proposal: see [`Tally::unfinished`].
     pub(in crate::consensus) fn update_unfinished(&mut self, id: EntryId) {
         let is_over = self.is_withdrawn(id) || (self.is_follow_up(id) && self.is_decided(id));
         let is_finished = self.are_from_least_quorum(self.revocations(id))
             || (is_over && !self.are_from_more_than_f(self.tips_for(id)));
-        if is_finished {
+        // A request can be merged and revoked before its last precommit, and its receipt needs the
+        // decision.
+        let lacks_precommits =
+            !self.is_decided(id) && self.proposal(id).is_some_and(|it| self.is_past_doubt(it));
+        if is_finished && !lacks_precommits {
             self.unfinished.remove(&id);
         } else {
             self.unfinished.insert(id);

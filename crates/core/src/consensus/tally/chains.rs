@@ -94,8 +94,8 @@ impl Tally {
     /// the ref, or if the question is not known.
     ///
     /// The root of a ref is the first charter of the lineage that has protected the ref without a
-    /// gap, and in the same mode, up to `charter`. The root of the charter's own chain is the first charter. The root of a
-    /// question is the question itself.
+    /// gap, and in the same mode, up to `charter`. The root of the charter's own chain is the first
+    /// charter. The root of a question is the question itself.
     pub(in crate::consensus) fn root(
         &self,
         charter: EntryId,

@@ -130,6 +130,9 @@ tally! {
     pub(super) breaks: LazyMap<(Subject, EntryId), usize>,
     /// The forge proposals that tools still look at. See [`Tally::unfinished`].
     pub(super) unfinished: BTreeSet<EntryId>,
+    /// The forge proposals with votes in several rounds, or under several charters. A voter can
+    /// have missed only their decisions.
+    pub(super) voted_again: BTreeSet<EntryId>,
     /// The forge proposals, by their change and ref.
     pub(super) forge_changes: LazyMap<(Digest, RefName), BTreeSet<EntryId>>,
     /// The statements about forge branches, in the order of insertion.

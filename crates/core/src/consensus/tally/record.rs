@@ -320,6 +320,9 @@ impl Tally {
                 }
             }
         }
+        if self.is_for_forge(proposal) {
+            self.record_forge_vote(proposal);
+        }
         Ok(())
     }
 
