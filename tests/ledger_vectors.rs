@@ -542,9 +542,9 @@ fn every_ledger_is_named_for_the_rule_that_it_shows() {
 
 // ---------------------------------------------------------------- the rules are those of the page
 
-/// The text of `deciding.md`, `charter.md` and `duties.md`, with each line break replaced by a space.
+/// The text of the pages with rules, with each line break replaced by a space.
 fn page() -> String {
-    let text = ["deciding.md", "charter.md", "duties.md"]
+    let text = ["deciding.md", "charter.md", "duties.md", "pull-requests.md"]
         .map(|page| fs::read_to_string(spec().join(page)).unwrap())
         .concat();
     text.split_whitespace().collect::<Vec<_>>().join(" ")

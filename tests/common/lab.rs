@@ -2,6 +2,9 @@
 //! files.
 #![allow(dead_code, reason = "each test uses a part of it")]
 
+#[path = "lab_forge.rs"]
+pub mod forge;
+
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::valid::Valid;
 use super::{
-    invalid_form, invalid_payload, invalid_place, invalid_policy, invalid_signature,
+    invalid_forge, invalid_form, invalid_payload, invalid_place, invalid_policy, invalid_signature,
     invalid_version,
 };
 use crate::lab::sign;
@@ -47,6 +47,7 @@ pub fn all(valid: &Valid) -> Vec<Case> {
     invalid_signature::add(&mut cases);
     invalid_version::add(&mut cases);
     invalid_policy::add(&mut cases);
+    invalid_forge::add(&mut cases);
     cases.list
 }
 

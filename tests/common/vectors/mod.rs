@@ -5,6 +5,7 @@
 mod bundle;
 pub mod craft;
 pub mod invalid;
+mod invalid_forge;
 mod invalid_form;
 mod invalid_payload;
 mod invalid_place;
@@ -16,6 +17,7 @@ mod merges;
 mod paths;
 pub mod proofs;
 pub mod valid;
+mod valid_forge;
 
 use std::collections::BTreeMap;
 

@@ -69,6 +69,7 @@ pub fn all() -> Valid {
     add_upgrade(&mut valid);
     add_version_3(&mut valid);
     add_second_upgrade(&mut valid);
+    super::valid_forge::add(&mut valid);
     valid.time = time;
     valid
 }
@@ -152,7 +153,7 @@ impl Valid {
         encode(payload, &self.oids(parents), self.time).unwrap()
     }
 
-    fn add(
+    pub(super) fn add(
         &mut self,
         (name, about): (&str, &str),
         (member, charter): (&str, &str),
@@ -187,11 +188,11 @@ impl Valid {
         self.file(about, context, craft.with_signature(member, &signature));
     }
 
-    fn found(&mut self, about: (&str, &str), member: &str, charter: Charter) {
+    pub(super) fn found(&mut self, about: (&str, &str), member: &str, charter: Charter) {
         self.found_in(ObjectFormat::Sha1, about, member, charter);
     }
 
-    fn found_in(
+    pub(super) fn found_in(
         &mut self,
         format: ObjectFormat,
         about: (&str, &str),
@@ -247,7 +248,13 @@ impl Valid {
     }
 
     /// Returns a precommit in the ledger with this genesis, under its first charter.
-    fn precommit_in(&self, ledger: &str, member: &str, proposal: &str, round: u32) -> Statement {
+    pub(super) fn precommit_in(
+        &self,
+        ledger: &str,
+        member: &str,
+        proposal: &str,
+        round: u32,
+    ) -> Statement {
         let round = Round::new(round);
         let (genesis, proposal) = (self.id(ledger), self.id(proposal));
         let body = agreement_statement(&self.tallies[ledger], genesis, proposal, round).unwrap();
@@ -1204,7 +1211,7 @@ fn add_second_upgrade(valid: &mut Valid) {
     );
 }
 
-fn proposing(base: EntryId, next: Charter) -> Statement {
+pub(super) fn proposing(base: EntryId, next: Charter) -> Statement {
     Statement::ProposeCharter(CharterProposal {
         base,
         charter: ProposedCharter::Known(Box::new(next)),

@@ -5,6 +5,7 @@ mod acceptance;
 mod batch;
 mod charter_change;
 mod evidence;
+mod forge_statements;
 mod judgement;
 mod older_charter;
 mod order;
@@ -14,6 +15,7 @@ pub mod rules;
 mod story;
 mod version_2;
 mod version_3;
+mod version_4;
 mod voting;
 
 pub use story::Named;
@@ -33,6 +35,8 @@ pub fn all() -> Vec<Named> {
         evidence::vectors(),
         version_2::vectors(),
         version_3::vectors(),
+        version_4::vectors(),
+        forge_statements::vectors(),
     ]
     .into_iter()
     .flatten()

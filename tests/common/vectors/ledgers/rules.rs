@@ -304,6 +304,43 @@ pub const RULES: &[Rule] = &[
     ),
     rule("version 3, override", "holds `override` under C too"),
     of_verifiers("version 3, objection", "No rule of validity reads them"),
+    rule(
+        "version 4, upgrade",
+        "The upgrade adds the first value of `forge`",
+    ),
+    rule(
+        "version 4, root",
+        "have the same item for it in `branches` as C",
+    ),
+    of_verifiers("version 4, slot", "*the proposal's own id* as its base"),
+    rule("version 4, base", "`base` must be the ref's root"),
+    rule(
+        "version 4, no renewal",
+        "`renews` must be `null` (NOT_A_RENEWAL)",
+    ),
+    rule(
+        "version 4, no batch",
+        "must not have `carries` (NOT_A_BATCH)",
+    ),
+    rule("version 4, account", "**The author's account.**"),
+    rule(
+        "version 4, earlier author",
+        "is never an *earlier proposal*",
+    ),
+    rule(
+        "version 4, proposal of statement",
+        "must be a forge proposal (NOT_PROTECTED)",
+    ),
+    rule("version 4, tip", "P is accepted at the statement"),
+    rule(
+        "version 4, signer",
+        "The member is an owner (NOT_AN_OVERRIDER)",
+    ),
+    of_verifiers("version 4, judgement", "They are judgements, not votes"),
+    rule(
+        "version 4, agreement",
+        "`predicateType` is `urn:git-quorum:clearance:v1`",
+    ),
 ];
 
 /// The name of a vector's file, without its ending.

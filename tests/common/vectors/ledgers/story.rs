@@ -219,6 +219,14 @@ impl Story {
         id
     }
 
+    /// Adds an entry that begins with a valid forge proposal for main. Its slot has its own id as
+    /// the base.
+    pub fn propose_for_forge(&mut self, member: &str, said: Vec<Statement>) -> EntryId {
+        let id = self.say(member, said);
+        self.slots.insert(id, (MAIN.to_owned(), id));
+        id
+    }
+
     /// Adds a valid proposal to move a ref, in an entry with exactly these parents.
     pub fn entry_proposing(
         &mut self,

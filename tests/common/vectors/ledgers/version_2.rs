@@ -34,7 +34,7 @@ fn with_steps() -> Charter {
 }
 
 /// Returns change number `n` for the first slot of main.
-fn change(story: &Story, n: u8, touches: &[&str]) -> RefProposal {
+pub fn change(story: &Story, n: u8, touches: &[&str]) -> RefProposal {
     let Statement::Propose(change) = propose_touching(story.genesis(), n, touches) else {
         panic!()
     };
