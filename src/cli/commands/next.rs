@@ -13,8 +13,10 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, Failure, environment, hints, shell, texts};
 use crate::client::changes::attention::NeedKind;
+use crate::client::changes::forge::branches::ForgeBranchView;
+use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
-use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
+use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_with_requests};
 use crate::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
 use crate::id::EntryId;
 use crate::quote;
@@ -90,6 +92,9 @@ pub struct Listed {
     /// What needs the owner, the most urgent first. Absent unless this is her clone.
     #[serde(skip_serializing_if = "Option::is_none")]
     for_owner: Option<Bounded<ListedNeed>>,
+    /// The branches that a forge merges. Absent if there are none, with --wait, and in `prime`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    forge_branches: Vec<ForgeBranchView>,
     /// How the wait ended. Absent without --wait.
     #[serde(flatten)]
     state: Option<InboxState>,
@@ -109,6 +114,9 @@ struct ListedStack {
 struct ListedTask {
     #[serde(flatten)]
     task: Task,
+    /// The pull request of the proposal. Absent if it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    request: Option<RequestView>,
     /// The exact command. Words in capitals are yours to fill in.
     command: String,
 }
@@ -125,7 +133,15 @@ impl Listed {
             waiting: agenda.waiting,
             stacked: stacked.collect(),
             for_owner: None,
+            forge_branches: Vec::new(),
             state: None,
+        }
+    }
+
+    /// Adds the pull request of each task that has one.
+    pub fn add_requests(&mut self, requests: &Requests) {
+        for listed in &mut self.tasks.shown {
+            listed.request = requests.get(&listed.task.proposal).cloned();
         }
     }
 
@@ -157,7 +173,11 @@ impl Listed {
 fn with_command(task: Task) -> ListedTask {
     let hint = hints::step(&task.step);
     let command = hint.command.unwrap_or(hint.text);
-    ListedTask { task, command }
+    ListedTask {
+        task,
+        request: None,
+        command,
+    }
 }
 
 pub const EXAMPLES: Examples = &[
@@ -194,7 +214,11 @@ pub fn run(args: NextArgs) -> CommandResult {
     } else {
         (TASKS_SHOWN, ROOM)
     };
-    let mut answer = next(&session, args.member.as_deref(), limit)?.map(Listed::of);
+    let found = next(&session, args.member.as_deref(), limit)?;
+    let requests = session.requests_of(&found.view)?;
+    let mut answer = found.map(Listed::of);
+    answer.view.add_requests(&requests);
+    answer.view.forge_branches = session.forge_branches()?;
     if let Some(owner) = owner {
         answer
             .view
@@ -224,7 +248,8 @@ fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
 
 fn text_with_needs(listed: &Listed, room: usize) -> Text {
     let Some(needs) = &listed.for_owner else {
-        return text(listed, room);
+        let troubles = texts::request::troubles(&listed.forge_branches);
+        return Text::lines(std::iter::once(text(listed, room)).chain(troubles));
     };
     let mut lines = Vec::new();
     if !listed.tasks.shown.is_empty() || !listed.stacked.is_empty() {
@@ -256,11 +281,13 @@ fn wait(args: NextArgs) -> CommandResult {
         agent: args.agent,
         ..WriteOptions::default()
     };
-    let found = await_tasks(&shell::open_repo()?, &shell::context(), &options, &request)?;
-    let listed = Listed {
+    let repo = shell::open_repo()?;
+    let (found, requests) = await_with_requests(&repo, &shell::context(), &options, &request)?;
+    let mut listed = Listed {
         state: Some(found.view.state),
         ..Listed::of(found.view.agenda)
     };
+    listed.add_requests(&requests);
     let mut text = inbox_text(&listed);
     let mut next = found.next;
     // An idle member gets this output again and again, so it has one line.
@@ -366,10 +393,16 @@ fn tasks_text(listed: &Listed, room: usize) -> Text {
 }
 
 /// A task in one line: what, why, and the command.
-fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> String {
-    let title = format!("\"{}\"", start_of(&task.title, TITLE_CHARS));
+fn line(listed: &ListedTask, longest_reason: usize) -> String {
+    let ListedTask { task, command, .. } = listed;
+    let mut title = format!("\"{}\"", start_of(&task.title, TITLE_CHARS));
+    let mut author = task.proposer.to_string();
+    if let Some(request) = &listed.request {
+        title = format!("#{} {title}", request.number);
+        author = request.real_author(&task.proposer);
+    }
     let what = match task.kind {
-        TaskKind::Review => format!("review {title} by {}", task.proposer),
+        TaskKind::Review => format!("review {title} by {author}"),
         TaskKind::Check => format!("check {title}"),
         TaskKind::Answer => format!("answer {title}"),
         TaskKind::Revise => format!("fix {title}"),
@@ -377,9 +410,9 @@ fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> Str
         TaskKind::Propose => format!("propose the stacked {title}"),
         TaskKind::Vote => format!("vote for {title}"),
         TaskKind::Land => format!("land {title}"),
-        TaskKind::SpotCheck => format!("spot-check the decided {title} by {}", task.proposer),
+        TaskKind::SpotCheck => format!("spot-check the decided {title} by {author}"),
         TaskKind::Comment => format!("read a comment on {title}"),
-        TaskKind::Question => format!("read the question {title} by {}", task.proposer),
+        TaskKind::Question => format!("read the question {title} by {author}"),
     };
     let reason = if task.reason.is_empty() {
         String::new()

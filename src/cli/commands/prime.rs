@@ -8,7 +8,8 @@ use crate::charter::{Charter, MemberName};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, shell};
+use crate::cli::{CommandResult, Failure, shell, texts};
+use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::next::{TASKS_SHOWN, next};
 use crate::client::setup::install::configured_remote;
 use crate::client::{Answer, Bounded, NextStep, Session};
@@ -24,6 +25,11 @@ const OBJECTIONS: &str = "
 One rejection stops a change here. Reject only for a fault that you can name; approving ends your objection.
 If approve shows another's objection, check it. Right: reject too. Wrong:
   git quorum approve ID --overrule MEMBER -m WHY
+";
+
+/// What both guides add if a forge merges a protected branch.
+const PULL_REQUESTS: &str = "\
+The panel opens a pull request for your change, and merges it after CI. '#17' works as an ID.
 ";
 
 /// The line that leads an agent to this command.
@@ -57,6 +63,9 @@ struct Primer {
     quorum: usize,
     /// What waits for the member. `None` if it only proposes.
     due: Option<Listed>,
+    /// The branches that a forge merges. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    forge_branches: Vec<ForgeBranchView>,
 }
 
 pub const EXAMPLES: Examples = &[("git quorum prime", "The first command of an agent.")];
@@ -71,7 +80,7 @@ pub fn run(args: PrimeArgs) -> CommandResult {
         agenda = Some(next(&session, args.member.as_deref(), TASKS_SHOWN)?.view);
     }
     let member = agenda.as_ref().map(|agenda| agenda.member.clone());
-    let (guide, step) = match &member {
+    let (mut guide, step) = match &member {
         Some(member) if only_proposes(charter, member) => {
             // The tasks of this member may be those of other agents, on other branches.
             agenda = None;
@@ -80,13 +89,22 @@ pub fn run(args: PrimeArgs) -> CommandResult {
         Some(_) => (full_guide(charter), Some(NextStep::AwaitTasks(None))),
         None => (full_guide(charter), Some(NextStep::Join)),
     };
+    if !charter.forge().branches.is_empty() {
+        guide.push_str(PULL_REQUESTS);
+    }
+    let mut due = None;
+    if let Some(agenda) = agenda {
+        let requests = session.requests_of(&agenda)?;
+        due.insert(Listed::of(agenda)).add_requests(&requests);
+    }
     let protected = charter.protected().iter().map(ToString::to_string);
     let primer = Primer {
         guide: guide.replace("origin/main", &start_point(&session)?),
         member,
         protected: Bounded::first(protected.collect(), REFS_SHOWN),
         quorum: charter.threshold().q,
-        due: agenda.map(Listed::of),
+        due,
+        forge_branches: session.forge_branches()?,
     };
     let notes = session.daily_notes(primer.member.as_ref());
     reply(Answer::yes(primer).next(step).notes(notes), text, never)
@@ -145,5 +163,6 @@ fn text(primer: &Primer) -> Text {
         primer.protected.shown.join(", ")
     );
     let due = primer.due.iter().map(|due| next::text(due, next::ROOM));
-    Text::lines(std::iter::once(Text::from(head)).chain(due))
+    let troubles = texts::request::troubles(&primer.forge_branches);
+    Text::lines(std::iter::once(Text::from(head)).chain(troubles).chain(due))
 }

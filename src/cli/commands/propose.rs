@@ -46,6 +46,10 @@ const FILES_NAMED: usize = 3;
 /// member objects or a check fails (6), the time is over (8), or the change needs the owner (9). Run
 /// again, it waits for the same change, or replaces it if the branch has new commits. After the
 /// landing, a clean branch moves to the landed commit.
+///
+/// If a forge merges the branch, your commits become one commit on top of their merge base. Once it is
+/// approved, the panel opens a pull request, waits for CI, and merges it. Such a change cannot be
+/// stacked, and --rewrite, --delete, --ratify and --keep-commits do not apply.
 #[derive(Debug, clap::Args)]
 pub struct ProposeArgs {
     /// The commit to propose.

@@ -86,9 +86,10 @@ fn proposal_text(proposal: &ProposalView) -> Text {
         ),
         _ => texts::proposal::waits_for(proposal).unwrap_or("nobody is left to ask".to_owned()),
     };
-    let (title, author) = (&proposal.title, &proposal.proposer);
+    let (title, author) = (&proposal.title, proposal.author());
     let mut text = texts::proposal::heading(proposal);
     text.push_str(&format!(" {title}\n    by {author}; {waits_for}"));
+    text.push_str(&texts::request::line(proposal));
     for objection in &proposal.status.objections {
         text.push_str(&texts::proposal::objection_line(objection));
     }

@@ -8,7 +8,8 @@ use crate::cli::dashboard::{Site, Source};
 use crate::cli::output::{note, print_one};
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
-use crate::cli::texts::event::{event_text, goes_on};
+use crate::cli::texts::event::goes_on;
+use crate::cli::texts::request::event_text;
 use crate::cli::{CommandResult, Reply, environment, notes, shell};
 use crate::http::{Request, Response};
 use crate::interrupt;
@@ -110,7 +111,7 @@ fn print_news(news: PanelNews) -> ControlFlow<()> {
                 "{} {}: {}",
                 event.time,
                 event.panel,
-                event_text(&event.event)
+                event_text(&event.event, event.request.as_ref())
             );
             let reply = Reply::new(&event, text);
             reply.map_or(Ok(()), |it| print_one("serve", &it, shell::is_json()))

@@ -9,6 +9,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, shell, texts};
+use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
@@ -24,12 +25,15 @@ use crate::wording::{and_more, duration};
 /// was decided first, it conflicts, is superseded, or is contained (the ref has all of it). A
 /// change stays listed until it lands, or its author replaces or withdraws it.
 ///
+/// If a forge merges the branch, each change has its pull request. It is cleared when the forge may
+/// merge it. Commits that reached such a branch without a clearance are reported too.
+///
 /// The last lines say what is pending from each member, and since when this clone has seen that.
 /// If you run a panel for the clone, its health follows. In a clone of `git quorum start`, the
 /// command fetches from the panel first, and each change has its branch and one line.
 #[derive(Debug, clap::Args)]
 pub struct StatusArgs {
-    /// A proposal's id; the first digits are enough.
+    /// A proposal's id; the first digits are enough. Or '#17', or the address of a pull request.
     id: Option<String>,
     /// List all open proposals, refs and statements that do not count, not only fifty of each.
     #[arg(long, conflicts_with = "id")]
@@ -59,6 +63,9 @@ struct WithPending<V> {
     view: V,
     /// What is pending from whom, the longest wait first.
     owed: Bounded<Owed>,
+    /// The branches that a forge merges. Absent if there are none, and for one proposal.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    forge_branches: Vec<ForgeBranchView>,
     /// What `start --again` has replaced. Absent a week later.
     #[serde(skip_serializing_if = "Option::is_none")]
     takeover: Option<ListedNeed>,
@@ -78,12 +85,13 @@ pub fn run(args: StatusArgs) -> CommandResult {
         let answer = change_status(&session, &typed)?;
         let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
         let lines = with_pending(proposal_status_text(&answer.view), &owed);
-        return reply_with_panel(&session, panel, answer, owed, lines);
+        return reply_with_panel(&session, panel, answer, (owed, Vec::new()), lines);
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
     let mut answer = overview(&session, limit, args.mine)?;
     let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
-    let lines = if has_service(&session.repo) && !has_trouble(&answer.view) {
+    let branches = session.forge_branches()?;
+    let mut lines = if has_service(&session.repo) && !has_trouble(&answer.view) {
         if !shell::is_json() {
             // `start` has said what the panel is worth.
             answer
@@ -94,9 +102,10 @@ pub fn run(args: StatusArgs) -> CommandResult {
     } else if args.mine {
         with_pending(proposals_text(&answer.view), &owed)
     } else {
-        with_pending(overview_text(&answer.view), &owed)
+        with_pending(overview_text(&answer.view, &branches), &owed)
     };
-    reply_with_panel(&session, panel, answer, owed, lines)
+    lines.extend(texts::request::branch_lines(&branches));
+    reply_with_panel(&session, panel, answer, (owed, branches), lines)
 }
 
 /// Returns whether the ledger has something that only the words of the protocol can say.
@@ -119,7 +128,7 @@ fn reply_with_panel<V: Serialize>(
     session: &Session,
     panel: Option<PanelHealth>,
     mut found: Answer<V>,
-    owed: Bounded<Owed>,
+    (owed, forge_branches): (Bounded<Owed>, Vec<ForgeBranchView>),
     text: Vec<Text>,
 ) -> CommandResult {
     let takeover = needs::takeover(session)?.map(ListedNeed::from);
@@ -136,6 +145,7 @@ fn reply_with_panel<V: Serialize>(
     let answer = found.map(|view| WithPending {
         view,
         owed,
+        forge_branches,
         takeover,
     });
     reply(
@@ -183,7 +193,7 @@ fn proposals_text(view: &Overview) -> Text {
     Text::lines(lines)
 }
 
-fn overview_text(view: &Overview) -> Text {
+fn overview_text(view: &Overview, branches: &[ForgeBranchView]) -> Text {
     let pinned = if view.pinned { "" } else { "  UNPINNED" };
     let charter = view.charter.short();
     let mut lines = vec![
@@ -194,8 +204,10 @@ fn overview_text(view: &Overview) -> Text {
         )),
         Text::from(format!("{} entries", view.entries)),
     ];
-    let subjects = view.subjects.shown.iter();
-    lines.extend(subjects.map(|subject| Text::from(subject_line(subject))));
+    for subject in &view.subjects.shown {
+        let branch = branches.iter().find(|it| it.name == subject.name);
+        lines.push(Text::from(subject_line(subject, branch)));
+    }
     lines.extend(Text::left_out(
         view.subjects.more,
         "more refs: git quorum status --all",
@@ -216,8 +228,18 @@ fn overview_text(view: &Overview) -> Text {
     Text::lines(lines)
 }
 
-fn subject_line(subject: &SubjectView) -> String {
+fn subject_line(subject: &SubjectView, branch: Option<&ForgeBranchView>) -> String {
     let value = subject.value.map_or("absent".to_owned(), |oid| oid.short());
+    if let Some(branch) = branch {
+        let line = format!(
+            "{} is {value}: the forge merges pull requests",
+            subject.name
+        );
+        return match branch.counts.backed + branch.counts.merged_differently {
+            0 => line,
+            merges => format!("{line}, {merges} verified so far"),
+        };
+    }
     let decided = subject.decided.shown.len() + subject.decided.more;
     let mut line = format!(
         "{} is {value}: {} of {decided} decisions landed",

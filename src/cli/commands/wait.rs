@@ -21,6 +21,9 @@ use crate::wording::with_commas;
 /// that it would bring. 6: it will not be decided, or not in time. Your own change also ends the
 /// wait if a reviewer program rejects it, or leaves it to the person. The id may be that of a
 /// stacked change.
+///
+/// If a forge merges the branch, the wait goes on until the merge, and ends earlier on an objection,
+/// a failed check or a conflict. With '#17', it follows each new version of that pull request.
 #[derive(Debug, clap::Args)]
 pub struct WaitArgs {
     /// The proposal's id; the first digits are enough.
@@ -63,6 +66,15 @@ fn waiting_line(waited: &Waited) -> String {
         let (id, lower) = (proposal.id.short(), stack.waits_for.short());
         return format!("Waiting for {lower}, which {id} is built on");
     }
+    if let (Some(request), Some(words)) = (
+        &proposal.status.request,
+        texts::proposal::waits_for(proposal),
+    ) {
+        return format!("Waiting for {}: it {words}", request.link());
+    }
+    if let Some(words) = texts::request::waits_for(proposal) {
+        return format!("Waiting for {}: it {words}", proposal.change_id.short());
+    }
     format!(
         "Waiting for {}: {} from {}{}",
         waited.proposal.change_id.short(),
@@ -102,6 +114,9 @@ fn not_decided(waited: &Waited) -> String {
     if let Some(lost) = &waited.lost
         && let Some(obstacle) = lost.obstacle()
     {
+        if proposal.status.is_for_forge {
+            return format!("Proposal {id} is not merged{objection}. It {obstacle}.");
+        }
         return format!(
             "Proposal {id} is {}{objection}, and {obstacle}.",
             proposal.state
@@ -109,6 +124,12 @@ fn not_decided(waited: &Waited) -> String {
     }
     if proposal.status.needs_person.is_some() {
         return format!("Proposal {id} needs the owner{objection}.");
+    }
+    if proposal.is_under_way()
+        && proposal.status.is_for_forge
+        && let Some(words) = texts::proposal::waits_for(proposal)
+    {
+        return format!("Proposal {id} is not merged{objection}. It {words}.");
     }
     if !proposal.state.is_open() {
         return format!("Proposal {id} is {}{objection}.", proposal.state);

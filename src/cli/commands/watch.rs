@@ -5,16 +5,21 @@ use std::ffi::OsString;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use schemars::JsonSchema;
+use serde::Serialize;
+
 use crate::cli::output::{note, note_if_possible, print_one};
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::{TIMEOUT, check_options};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
-use crate::cli::texts::event::{event_text, goes_on};
+use crate::cli::texts::event::goes_on;
+use crate::cli::texts::request::event_text;
 use crate::cli::{CommandResult, Reply, confining, notes};
 use crate::client::WriteOptions;
+use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::runtime::jobs::Checker;
-use crate::client::runtime::watch::{Event, News, Watch, Watched, watch_and_check};
+use crate::client::runtime::watch::{Event, News, Watch, Watched, watch_with_requests};
 use crate::interrupt;
 
 /// Sync and vote in a loop, and print what happens.
@@ -68,7 +73,17 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Event, Watched>();
+/// Something that happened.
+#[derive(Debug, Serialize, JsonSchema)]
+struct WatchedEvent {
+    #[serde(flatten)]
+    event: Event,
+    /// The pull request of the proposal. Absent if it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    request: Option<RequestView>,
+}
+
+pub const DATA: Data = Data::either::<WatchedEvent, Watched>();
 
 pub fn run(args: WatchArgs) -> CommandResult {
     let context = shell::context();
@@ -93,20 +108,24 @@ pub fn run(args: WatchArgs) -> CommandResult {
             checker.only_approved()
         }
     });
-    let answer = watch_and_check(&repo, &context, &options, request, checker, print_news)?;
+    let answer = watch_with_requests(&repo, &context, &options, request, checker, print_news)?;
     let text = |it: &Watched| if it.events == 0 { "nothing new" } else { "" };
     reply(answer, text, never)
 }
 
 /// Prints an event or a note. Breaks when nobody reads any more.
-fn print_news(news: News) -> ControlFlow<()> {
+fn print_news(news: News, requests: &Requests) -> ControlFlow<()> {
     // A signal also makes git fail. Exit before that failure is printed as an event.
     interrupt::end_if_asked();
     goes_on(match news {
         News::Note(found) => note(notes::describe(&found)),
-        News::Event(event) => match Reply::new(&event, event_text(&event)) {
-            Ok(reply) => print_one("watch", &reply, shell::is_json()),
-            Err(_) => Ok(()),
-        },
+        News::Event(event) => {
+            let request = event.change_id.and_then(|id| requests.get(&id)).cloned();
+            let text = event_text(&event, request.as_ref());
+            match Reply::new(&WatchedEvent { event, request }, text) {
+                Ok(reply) => print_one("watch", &reply, shell::is_json()),
+                Err(_) => Ok(()),
+            }
+        }
     })
 }

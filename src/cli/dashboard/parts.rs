@@ -5,6 +5,8 @@ use maud::{Markup, html};
 use crate::charter::RefName;
 use crate::cli::clean;
 use crate::cli::hints::Hint;
+use crate::client::changes::forge::request::RequestView;
+use crate::client::changes::proposal::ProposalView;
 use crate::client::{parse_date, rfc3339};
 use crate::quote;
 use crate::wording::duration;
@@ -75,6 +77,24 @@ pub fn sentence(text: &str) -> Markup {
 /// Shows the name of a ref, and that of a branch in short.
 pub fn branch(name: &str) -> Markup {
     line(RefName::shorten(name))
+}
+
+/// Shows the number of a pull request, as a link if it has an address.
+pub fn request(request: Option<&RequestView>) -> Markup {
+    html! {
+        @if let Some(request) = request {
+            @match &request.url {
+                // The address of this page has its token, which the forge must not learn.
+                Some(url) => a href=(url) rel="noreferrer" { "#" (request.number) },
+                None => span { "#" (request.number) },
+            }
+        }
+    }
+}
+
+/// Shows who wrote a change.
+pub fn author(view: &ProposalView) -> Markup {
+    html! { @if view.status.request.is_some() { bdi { (view.author()) } } @else { (view.proposer) } }
 }
 
 /// Shows untrusted text with its line breaks.

@@ -55,6 +55,9 @@ pub fn event_text(event: &Event) -> String {
         EventKind::Reviewing => format!("review{by} begins: {title}"),
         EventKind::Reviewed => format!("review{by} says {reason}: {title}"),
         EventKind::Unreviewed => format!("no review{by}: {title}: {continued}"),
+        EventKind::NeedsPerson if id.is_empty() => {
+            format!("needs the owner: {line}; `git quorum audit` says more")
+        }
         EventKind::NeedsPerson => {
             format!("needs the owner: {title} ({line}); `git quorum next` says what to do")
         }

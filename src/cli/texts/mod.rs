@@ -13,4 +13,5 @@ pub mod plain_status;
 pub mod progress;
 pub mod proposal;
 pub mod question;
+pub mod request;
 pub mod shown;

@@ -60,6 +60,7 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
     let (role, what) = match need.kind {
         NeedKind::Takeover | NeedKind::Stopped | NeedKind::Failure => (Role::Bad, title),
         NeedKind::RedMain => (Role::Bad, format!("{title} is red")),
+        NeedKind::Gaps => (Role::Bad, format!("look at {title}")),
         NeedKind::Login => (Role::Bad, format!("log {title} in")),
         NeedKind::Charter => (Role::Pending, format!("judge the charter \"{title}\"")),
         NeedKind::Approve => (Role::Pending, format!("approve \"{title}\"")),
@@ -73,6 +74,9 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
     let reason = quote::line(&need.reason);
     let details = quote::indented(&need.details.join("\n"));
     let mut text = Text::of(role, what).with(Role::Plain, format!(": {reason}{details}"));
+    if let Some(request) = &need.request {
+        text.push_str(&format!("\n  {}", request.link_with_author()));
+    }
     for (index, hint) in need.steps.iter().map(hints::step).enumerate() {
         let command = match need.kind {
             // Without their words, these commands would mislead.

@@ -44,6 +44,9 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
                 format!(" ({branch})")
             });
         }
+        if let Some(request) = &change.status.request {
+            text.push_str(&format!("\n    {}", request.link_with_author()));
+        }
         let usage = panel.and_then(|it| it.usage_of(&session.loaded.tally, change.change_id));
         let waiting = panel.and_then(|it| health::waiting(it, &change));
         let state = state(&Progress::of(session, change)?, waiting);
@@ -65,6 +68,11 @@ fn state(progress: &Progress, waiting: Option<String>) -> String {
         .iter()
         .map(|it| it.check.as_ref().unwrap_or(&it.member));
     let who = with_and(Vec::from_iter(who));
+    if matches!(progress.stage, Stage::Pending | Stage::Outdated)
+        && let Some(words) = super::request::pending(&progress.proposal)
+    {
+        return format!("it {words}");
+    }
     match progress.stage {
         Stage::Landed => "it has landed".to_owned(),
         Stage::Objection => format!("rejected by {who}; it waits for its author"),

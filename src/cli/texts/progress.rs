@@ -5,6 +5,7 @@ use crate::charter::RefName;
 use crate::cli::panel_health::now;
 use crate::cli::style::{Role, Text};
 use crate::client::changes::findings::Finding;
+use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::progress::{Complaint, Progress, Stage};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Blocker;
@@ -12,7 +13,7 @@ use crate::client::runtime::propose_wait::Awaited;
 use crate::consensus::ConditionKind;
 use crate::id::EntryId;
 use crate::quote;
-use crate::service::health::PanelHealth;
+use crate::service::health::{PanelHealth, PanelState};
 use crate::wording::with_and;
 
 /// How many findings of one reviewer are printed.
@@ -70,7 +71,12 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
     match progress.stage {
         Stage::Landed => {}
         Stage::Pending => {
-            let work = panel.and_then(|health| work_on(health, view, now()));
+            // The panel's other jobs do not delay a change that waits for the forge.
+            let has_turn =
+                view.status.request.is_none() || view.status.blocker == Some(Blocker::Reviews);
+            let work = panel
+                .filter(|it| has_turn || it.state != PanelState::Running)
+                .and_then(|health| work_on(health, view, now()));
             let why = work.unwrap_or_else(|| pending(view));
             lines.push(format!("{id} is pending: {why}"));
         }
@@ -84,6 +90,13 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
             ));
         }
         Stage::Objection | Stage::FailedCheck if !progress.complaints.is_empty() => {}
+        Stage::Outdated if view.status.is_for_forge => {
+            let words = super::request::waits_for(view).unwrap_or_default();
+            lines.push(match &progress.reason {
+                Some(why) => format!("{id} {words}: {}", quote::line(why)),
+                None => format!("{id} {words}"),
+            });
+        }
         _ => {
             let stack = view.status.stack.as_ref();
             lines.push(match stack.and_then(|it| it.obstacle.as_ref()) {
@@ -92,6 +105,7 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
             });
         }
     }
+    lines.extend(view.status.request.as_ref().map(RequestView::link));
     lines.join("\n")
 }
 
@@ -127,6 +141,9 @@ fn landed(progress: &Progress) -> String {
 }
 
 fn pending(view: &ProposalView) -> String {
+    if let Some(words) = super::request::pending(view) {
+        return format!("it {words}");
+    }
     let waits = match view.status.blocker {
         Some(Blocker::Checks) => "it waits for its checks".to_owned(),
         Some(Blocker::Queue | Blocker::Batch) => {

@@ -32,7 +32,7 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
             "\n    ACCEPTS A MOVE THAT NOBODY DECIDED: from {decided} to {found}"
         ));
     }
-    text.push_str(&format!("\n    by {}, ", proposal.proposer));
+    text.push_str(&format!("\n    by {}, ", proposal.author()));
     if let Some(renewer) = &status.renewed_by {
         text.push_str(&format!("renewed by {renewer}, "));
     }
@@ -72,12 +72,13 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
             unmet.push(name.to_string());
         }
     }
-    if !unmet.is_empty() && proposal.state.is_open() && status.open_batch.is_none() {
+    if !unmet.is_empty() && proposal.is_under_way() && status.open_batch.is_none() {
         text.push_str(&format!(", without {}", unmet.join(", ")));
     }
     if let Some(words) = waits_for(proposal) {
         text.push_str(&format!("; {words}"));
     }
+    text.push_str(&super::request::line(proposal));
     for objection in &status.objections {
         text.push_str(&objection_line(objection));
     }
@@ -127,12 +128,19 @@ pub fn objection_line(objection: &ObjectionView) -> String {
 pub fn heading(proposal: &ProposalView) -> Text {
     let state = match (proposal.state, proposal.status.blocker) {
         (ProposalState::Superseded, Some(Blocker::Conflict)) => "conflicts",
+        (_, Some(Blocker::Conflict)) if proposal.status.is_for_forge => "conflicts",
+        (_, Some(Blocker::Merge)) => "cleared",
         (ProposalState::Withdrawn, _) if proposal.status.replaced_by.is_some() => "replaced",
         (state, _) => state.as_str(),
     };
+    let role = if proposal.is_under_way() {
+        Role::Pending
+    } else {
+        Role::of_state(proposal.state)
+    };
     Text::of(Role::Id, proposal.change_id.short())
         .with(Role::Plain, "  ")
-        .with(Role::of_state(proposal.state), format!("{state:<10}"))
+        .with(role, format!("{state:<10}"))
 }
 
 /// What a proposal waits for, and from whom. `None` if it waits for no member.
@@ -143,6 +151,9 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
     }
     if let Some(why) = &status.needs_person {
         return Some(format!("needs the owner ({})", quote::line(why)));
+    }
+    if let Some(words) = super::request::waits_for(proposal) {
+        return Some(words);
     }
     if status.waits_for_author() {
         let why = match status.blocker? {

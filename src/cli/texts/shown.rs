@@ -41,7 +41,7 @@ pub fn shown_text(shown: &Shown, is_full: bool, is_diff_next: bool) -> Text {
         page.text += &values(view, change.rewrite);
     }
     page.text += &proposal::conditions(&view.conditions);
-    page.text += &format!("\n    {} proposes: {}", view.proposer, view.title);
+    page.text += &format!("\n    {} proposes: {}", view.author(), view.title);
     // The text of an answer is what members approve, so they see all of it.
     page.add(
         &description,

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::forge::clearance::is_final;
 use super::squash_text::rank_as_title;
 use super::stack_files::{Lower, StackFiles};
 use super::status::ProposalState;
@@ -54,14 +55,15 @@ impl Branch {
         if squashes {
             add_marks_by_files(session, name, &branch.commits, &mut marks)?;
         }
-        let is_linear = session.charter()?.1.policy().history == History::Linear;
+        let is_linear = session.charter()?.1.policy().history == History::Linear
+            || session.loaded.tally.period(name).is_some();
         let waiting = StackFiles::of(session).waiting()?;
         for &commit in &branch.commits {
             for &id in marks.get(&commit).into_iter().flatten() {
-                let state = session.view(session.latest_version(id))?.state;
+                let view = session.view(session.latest_version(id))?;
                 let has_landed =
-                    state == ProposalState::Contained || is_decided_within(session, id, from);
-                if state.is_open() {
+                    view.state == ProposalState::Contained || is_decided_within(session, id, from);
+                if view.is_under_way() {
                     branch.open.push(Lower { id, commit });
                 } else if squashes && has_landed {
                     branch.landed.push(Lower { id, commit });
@@ -134,7 +136,7 @@ fn is_decided_within(session: &Session, id: EntryId, from: Oid) -> bool {
 
 fn was_decided(session: &Session, id: EntryId) -> bool {
     let tally = &session.loaded.tally;
-    tally.is_decided(tally.current_version(session.successor(id).unwrap_or(id)))
+    is_final(tally, session.successor(id).unwrap_or(id))
 }
 
 /// Finds the proposals of these commits, and of the commits that `propose` made of them.

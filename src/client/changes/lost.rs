@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::forge::clearance::why_stale;
 use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::renewable::next_move;
@@ -43,7 +44,7 @@ pub struct LostProposal {
     /// Members whose latest review rejects it.
     pub rejections: BTreeSet<MemberName>,
     /// Who rejects the proposal or reports a check that cannot pass, and the start of the latest
-    /// reason. Empty if nobody does.
+    /// reason. For a change that the forge would merge, also why it is stale. Empty otherwise.
     pub reason: String,
     /// The files that conflict with the value that the ref will have. Empty unless the next step is
     /// to merge both.
@@ -157,7 +158,9 @@ impl Session {
     /// that would be the next step.
     pub(crate) fn lost_proposal(&self, view: &ProposalView, tries_merge: bool) -> LostProposal {
         let tally = &self.loaded.tally;
-        let slot = tally.proposal(view.id).map(|proposal| &proposal.slot);
+        // A forge proposal has a slot of its own, and so no rival.
+        let proposal = tally.proposal(view.id).filter(|it| !it.is_for_forge());
+        let slot = proposal.map(|proposal| &proposal.slot);
         let decided = slot.and_then(|slot| tally.decided_in(slot).into_iter().next());
         let winner = decided.and_then(|id| tally.proposal(id)).map(|won| Winner {
             id: won.id,
@@ -186,6 +189,8 @@ impl Session {
             repeat,
             reason: if needs_revision {
                 self.objection(view.id)
+            } else if view.status.is_for_forge && view.state == ProposalState::Stale {
+                why_stale(tally, view.id)
             } else {
                 String::new()
             },

@@ -36,6 +36,7 @@ pub(crate) mod pause;
 pub mod pending;
 pub(crate) mod progress;
 pub mod proposal;
+mod proposal_state;
 pub(crate) mod proposal_step;
 pub mod propose;
 mod propose_request;

@@ -156,6 +156,9 @@ impl Session {
                     Duty::Check { .. } => {
                         tasks.push(Task::of(TaskKind::Check, proposal, String::new(), step));
                     }
+                    Duty::ProposeAgain if proposal.status.is_for_forge => {
+                        tasks.push(self.lost_task(proposal, true));
+                    }
                     Duty::Revise | Duty::ProposeAgain => {
                         tasks.push(self.revise_task(proposal, step));
                         // Whatever else is due is about a version that she is to replace.
@@ -332,7 +335,9 @@ impl Session {
         let lost = self.lost_proposal(proposal, tries_merge);
         let obstacle = lost.obstacle().unwrap_or_default();
         let step = self.for_own_branch(lost.next(), proposal, Some(&proposal.proposer));
+        let needs_revision = proposal.status.due_from(&Duty::Revise).next().is_some();
         let reason = match &lost.winner {
+            _ if !lost.reason.is_empty() && !needs_revision => lost.reason.clone(),
             // An objection comes before a conflict: members would object to the same commit again.
             _ if !lost.reason.is_empty() => return self.revise_task(proposal, step),
             _ if !obstacle.is_empty() => obstacle,

@@ -4,7 +4,7 @@
 use crate::charter::MemberName;
 use crate::client::excerpt::start_of;
 use crate::consensus::Tally;
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::ledger::{Comment, Statement};
 
 /// A comment that tools read. A ledger holds it as a line of English.
@@ -127,7 +127,20 @@ fn unanswered_need(tally: &Tally, id: EntryId, answers: &[EntryId]) -> Option<St
         }
     }
     let (_, member, why) = latest?;
-    Some(format!("{member}: {}", start_of(why, SHOWN_CHARS)))
+    let (reason, _) = split_head(why);
+    Some(format!("{member}: {}", start_of(reason, SHOWN_CHARS)))
+}
+
+/// Splits a notice into its reason and the head that a last line `head: COMMIT` names.
+///
+/// If the forge's CI never reports, that line is all that tells which head the owner waives it for.
+pub(crate) fn split_head(text: &str) -> (&str, Option<Oid>) {
+    if let Some((reason, commit)) = text.rsplit_once("\nhead: ")
+        && let Ok(head) = commit.parse()
+    {
+        return (reason, Some(head));
+    }
+    (text, None)
 }
 
 /// Returns the last notice of a reviewer program that has still not reviewed a change.

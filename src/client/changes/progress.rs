@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::attention::{NeedKind, need_of_change, owner_of};
 use super::finding_state::{TrackedFinding, findings_of, held_approvals};
 use super::findings::Finding;
+use super::forge::clearance::why_stale;
 use super::notices::is_disputed;
 use super::objection::{failed_version, failures};
 use super::proposal::{ProposalState, ProposalView};
@@ -80,9 +81,12 @@ pub(crate) struct Progress {
     /// Whether a voter has said nothing yet about a change that another one rejects.
     #[serde(skip)]
     pub may_get_findings: bool,
+    /// Whether a tool may propose the same commits again without asking.
+    #[serde(skip)]
+    pub is_repeatable: bool,
     /// The rejections and the failed checks that stop it.
     pub complaints: Vec<Complaint>,
-    /// Why it needs the owner. Absent in other stages.
+    /// Why it needs the owner, or why a change for a pull request is stale. Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
 }
@@ -126,12 +130,16 @@ impl Progress {
             stood_in_for: BTreeSet::new(),
             notes: Vec::new(),
             may_get_findings: stage == Stage::Objection && has_silent_voter(session, deciding)?,
+            is_repeatable: stage == Stage::Outdated && is_repeatable(session, &proposal),
             proposal: proposal.clone(),
             built_on: built_on.clone(),
         };
         match stage {
             Stage::Landed => progress.add_landing(session),
             Stage::Pending => return Ok(progress),
+            Stage::Outdated if deciding.status.is_for_forge && deciding.state.is_lost() => {
+                progress.reason = Some(why_stale(&session.loaded.tally, deciding.id));
+            }
             _ => progress.complaints = complaints(session, deciding)?,
         }
         progress.notes = findings_of(&session.loaded.tally, session.charter()?.1, deciding.id);
@@ -183,9 +191,26 @@ impl Progress {
 pub(super) fn is_outdated(view: &ProposalView) -> bool {
     let is_due = |duty| view.status.due_from(duty).next().is_some();
     match view.state {
+        _ if view.status.is_for_forge => {
+            matches!(
+                view.status.blocker,
+                Some(Blocker::Outdated | Blocker::Conflict)
+            )
+        }
         ProposalState::Stale | ProposalState::Superseded => !is_due(&Duty::Revise),
         _ => is_due(&Duty::ProposeAgain),
     }
+}
+
+/// Voters also revoke a change because somebody has closed its pull request. Proposing it again
+/// would reopen that request.
+fn is_repeatable(session: &Session, view: &ProposalView) -> bool {
+    if !view.status.is_for_forge {
+        return view.state.is_lost();
+    }
+    let tally = &session.loaded.tally;
+    let charter = tally.proposal(view.id).map(|it| it.charter);
+    view.status.blocker == Some(Blocker::Conflict) || charter != Some(tally.charter_in_force())
 }
 
 fn stage_of(session: &Session, view: &ProposalView) -> Stage {

@@ -82,6 +82,28 @@ pub struct ProposalView {
     pub open_steps: OpenSteps,
 }
 
+impl ProposalView {
+    /// Returns who wrote the change, quoted for a line: the login for a pull request, and otherwise
+    /// the proposer.
+    pub(crate) fn author(&self) -> String {
+        match &self.status.request {
+            Some(request) => request.real_author(&self.proposer),
+            None => self.proposer.to_string(),
+        }
+    }
+
+    /// Returns whether the change can still land without a new proposal, and needs more than `land`
+    /// for that. A clearance is under way until the forge merges it.
+    pub(crate) fn is_under_way(&self) -> bool {
+        self.state.is_open() || (self.status.is_for_forge && self.state == ProposalState::Decided)
+    }
+
+    /// Returns whether nothing can stop the change any more.
+    pub(crate) fn is_done(&self) -> bool {
+        self.state.is_done() && !self.is_under_way()
+    }
+}
+
 /// A move of a ref that nobody decided.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ForcedMove {

@@ -82,19 +82,18 @@ impl Session {
         };
         match blocker {
             _ if status.state.is_lost() => None,
-            Blocker::FailedCheck | Blocker::Conflict => {
-                Some(self.after_objection(proposal, member))
-            }
+            _ if status.waits_for_author() => Some(self.after_objection(proposal, member)),
+            Blocker::FailedCheck => Some(self.after_objection(proposal, member)),
             Blocker::Landing if !self.may_land() => None,
             Blocker::Landing if status.lands_directly => Some(NextStep::Land(Some(id))),
             Blocker::Landing => Some(NextStep::Land(None)),
             Blocker::CannotLand => self.step_when_stuck(proposal.subject.ref_name()?),
             Blocker::Checks => Some(NextStep::OthersCheck(id)),
-            Blocker::Votes
-            | Blocker::Queue
-            | Blocker::Batch
-            | Blocker::Request
-            | Blocker::Merge => Some(NextStep::OthersSync(id)),
+            // No member's sync helps a forge proposal, so the advice is only to wait.
+            Blocker::Votes | Blocker::Request | Blocker::Merge if status.is_for_forge => {
+                Some(NextStep::OthersCheck(id))
+            }
+            Blocker::Votes | Blocker::Queue | Blocker::Batch => Some(NextStep::OthersSync(id)),
             _ => Some(NextStep::OthersReview(id)),
         }
     }

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::branch::Branch;
 use super::draft::Wanted;
+use super::forge::clearance::{forge_state, is_final};
 use super::merged::shown_paths;
 use super::overruling::check_may_override;
 use super::proposal::{ProposalState, ProposalView};
@@ -104,6 +105,9 @@ impl Proposed {
 ///
 /// A commit that is built on an open proposal is only recorded: its state is
 /// [`ProposalState::Stacked`]. The member's first sync after that decision proposes it.
+///
+/// For a branch that a forge merges, the proposal is one commit on top of the merge base, and cannot
+/// be stacked. A panel opens its pull request once it is approved.
 pub fn propose(
     writer: &mut Writer,
     context: &Context,
@@ -153,6 +157,7 @@ pub fn propose_with(
     };
     let intent = intent_of(session, (request, options), title, inherited)?;
     let merges = intent.name.as_str().starts_with("refs/heads/")
+        && session.loaded.tally.period(&intent.name).is_none()
         && request.replaces.is_some()
         && !replaced.as_ref().is_some_and(|old| old.change.rewrite);
     let target = match &request.target {
@@ -313,6 +318,8 @@ struct Replaced {
     id: EntryId,
     change: RefProposal,
     is_withdrawn: bool,
+    /// Whether it is a forge proposal that only a new proposal can revive.
+    is_stale: bool,
 }
 
 impl Replaced {
@@ -337,7 +344,8 @@ impl Replaced {
         let (tally, dag) = (&session.loaded.tally, session.loaded.tally.dag());
         let first = tally.proposal(tally.first_version(self.id));
         let node = first.and_then(|it| dag.charter(dag.entry(it.place.entry).charter));
-        node.is_some_and(|node| node.charter.policy().history == History::Linear)
+        tally.is_for_forge(self.id)
+            || node.is_some_and(|node| node.charter.policy().history == History::Linear)
     }
 
     /// Whether its author asked to keep the commits, under linear history.
@@ -377,9 +385,7 @@ fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
         let message = format!("Proposal {short} is by {author}, so only {author} can replace it.");
         return Err(Error::new(Code::WouldNotCount, message).next(NextStep::Show(id)));
     }
-    // A renewal or a batch may have brought the change.
-    let latest = tally.current_version(id);
-    if tally.is_decided(latest) {
+    if is_final(tally, id) {
         let message = format!("Proposal {short} is decided, so nothing can replace it.");
         return Err(
             Error::new(Code::AlreadyDecided, message).next(NextStep::Status(session.change_id(id)))
@@ -393,6 +399,9 @@ fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
         id,
         change,
         is_withdrawn: tally.is_withdrawn(id),
+        is_stale: tally
+            .proposal(id)
+            .is_some_and(|it| it.is_for_forge() && forge_state(tally, it) == ProposalState::Stale),
     })
 }
 
@@ -406,7 +415,10 @@ fn continuing_version(
     replaced: &Replaced,
     request: &Propose,
 ) -> Result<Option<EntryId>> {
-    if replaced.is_withdrawn || !asks_for_the_same(writer.session(), replaced, request)? {
+    if replaced.is_withdrawn
+        || writer.session().loaded.tally.is_for_forge(replaced.id)
+        || !asks_for_the_same(writer.session(), replaced, request)?
+    {
         return Ok(None);
     }
     vote_and_renew(writer)?;
@@ -472,7 +484,7 @@ fn answers_to_cite(session: &Session, questions: &[String]) -> Result<Vec<EntryI
 
 /// Refuses to replace a proposal by the same one: its reviews would be lost for nothing.
 fn check_differs(replaced: &Replaced, wanted: &Wanted) -> Result<()> {
-    if replaced.is_withdrawn || !wanted.is_proposed_by(&replaced.change) {
+    if replaced.is_withdrawn || replaced.is_stale || !wanted.is_proposed_by(&replaced.change) {
         return Ok(());
     }
     let message = format!("Proposal {} proposes exactly this.", replaced.id.short());

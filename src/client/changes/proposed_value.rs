@@ -3,6 +3,8 @@
 use super::branch::Branch;
 use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
+use super::forge::clearance::forge_state;
+use super::forge::local_change::{cannot_stack, check_options, starting_commit};
 use super::own_hooks;
 use super::own_merge::Merger;
 use super::propose_request::Target;
@@ -10,6 +12,7 @@ use super::review::{ReviewOptions, review_with};
 use super::squash::Squash;
 use super::stack::Below;
 use super::stack_files::{Intent, Lower, StackFiles, Stage, stacked_id};
+use super::status::ProposalState;
 use crate::charter::{History, RefName};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -59,6 +62,13 @@ impl Order<'_> {
     pub fn prepare(&self, writer: &Writer) -> Result<Prepared> {
         let (session, name) = (writer.session(), &self.intent.name);
         let (base, from) = expected_value(writer, name)?;
+        if let Some(period) = session.loaded.tally.period(name) {
+            check_options(&period, self.target, self.ratify, self.keep_commits)?;
+            if from.is_none() {
+                let message = format!("{name} is absent here, and only the forge can create it.");
+                return Err(Error::new(Code::NotFetched, message).next(NextStep::SyncAndFetch));
+            }
+        }
         let commit = self.commit(session, from);
         let moved = session.forced_move(name, base, from)?;
         // A proposal of the decided value undoes the forced move, so it has nothing to ratify.
@@ -98,7 +108,7 @@ impl Order<'_> {
         if from == ready.wanted.to {
             return Err(has_value(session, name, from)?);
         }
-        check_file_sizes(session, from, ready.wanted.to)?;
+        check_file_sizes(session, ready.wanted.from, ready.wanted.to)?;
         Ok(Prepared::Ready(Box::new(ready)))
     }
 
@@ -146,12 +156,18 @@ impl Order<'_> {
         ready: &mut Ready,
     ) -> Result<Option<Prepared>> {
         let (session, intent) = (writer.session(), self.intent);
-        let squashes =
-            session.charter()?.1.policy().history == History::Linear && !self.keep_commits;
+        let period = session.loaded.tally.period(&intent.name);
+        let is_linear = session.charter()?.1.policy().history == History::Linear;
+        let squashes = (is_linear || period.is_some()) && !self.keep_commits;
         let branch = Branch::read(session, &intent.name, (from, commit), squashes)?;
+        let parent = match (&period, self.target) {
+            (Some(period), Target::Commit(_)) => starting_commit(session, period, &branch, from)?,
+            _ => from,
+        };
+        ready.wanted.from = Some(parent);
         let mut squash = None;
         if squashes {
-            let whole = squash.insert(Squash::of(session, &branch, from)?);
+            let whole = squash.insert(Squash::of(session, &branch, parent)?);
             // The commit may land as it is, and its cherry-pick gets the title. Both must agree.
             if has_service(&session.repo)
                 && let Some(subject) = whole.only_subject()
@@ -171,13 +187,16 @@ impl Order<'_> {
             && !self.ratify
             && let Some(lower) = self.lower(writer, &branch, from)?
         {
-            return Ok(Some(Prepared::Waits { commit, lower }));
+            return match &period {
+                Some(period) => Err(cannot_stack(period, lower.id)),
+                None => Ok(Some(Prepared::Waits { commit, lower })),
+            };
         }
         let repeated = branch.repeated.iter().map(|it| it.id);
         ready.notes.extend(repeated.map(Note::DecidedBefore));
         let merger = self.merger(writer);
         if let Some(squash) = squash {
-            squash_into(ready, &merger, &squash, &branch, from)?;
+            squash_into(ready, &merger, &squash, &branch, parent)?;
             self.inherit_sources(session, &branch, ready)?;
             return Ok(None);
         }
@@ -453,10 +472,10 @@ pub(super) fn approve_own(writer: &mut Writer, id: EntryId, intent: &Intent) -> 
     }
 }
 
-/// Approves an undecided proposal with an override.
+/// Approves a proposal with an override, unless its decision is final.
 pub(super) fn override_own(writer: &mut Writer, id: EntryId, reason: &str) -> Result<()> {
     let tally = &writer.session().loaded.tally;
-    if tally.is_decided(tally.current_version(id)) {
+    if tally.is_decided(tally.current_version(id)) && !tally.is_for_forge(id) {
         return Ok(());
     }
     let review = approval(writer.session().latest_version(id), reason);
@@ -528,6 +547,12 @@ fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId> {
             && wanted.is_proposed_by(change)
         {
             match tally.state(id) {
+                _ if proposal.is_for_forge() => {
+                    let state = forge_state(tally, proposal);
+                    if !matches!(state, ProposalState::Withdrawn | ProposalState::Stale) {
+                        return Some(id);
+                    }
+                }
                 Some(State::Decided) => return Some(id),
                 // Others may still decide a withdrawn proposal, but its author cannot rely on it.
                 Some(State::Open | State::Approved) if !tally.is_withdrawn(id) => return Some(id),

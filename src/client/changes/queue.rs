@@ -132,6 +132,8 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
         let conflicts = match paths {
             // A batch has the files of its parts, which are in line themselves.
             Ok(_) if !proposal.parts.is_empty() => Some(Bounded::default()),
+            // The forge merges by lines, so a common file is no conflict.
+            Ok(_) if proposal.status.is_for_forge => Some(Bounded::default()),
             Ok(all) => {
                 let paths = all.without_edits_merged_under(session.charter()?.1);
                 let apart = before
@@ -156,7 +158,7 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
 /// Returns the rank of a change in the queue. Lower numbers come first.
 fn turn(proposal: &ProposalView) -> usize {
     match proposal.status.blocker {
-        Some(Blocker::Landing) => 0,
+        Some(Blocker::Landing | Blocker::Merge) => 0,
         Some(Blocker::Votes) => 1,
         _ if !proposal.parts.is_empty() => 2,
         Some(Blocker::Batch) => 3,

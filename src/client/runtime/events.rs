@@ -7,6 +7,8 @@ use serde::Serialize;
 
 use super::jobs::{CheckNews, CheckStage};
 use crate::charter::MemberName;
+use crate::client::changes::forge::branches::ForgeBranchView;
+use crate::client::changes::forge::request::Requests;
 use crate::client::changes::notices::{Notice, may_ask_for_person};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::{Blocker, ProposalState};
@@ -80,7 +82,8 @@ pub enum EventKind {
     Reviewed,
     /// A reviewer program had no result.
     Unreviewed,
-    /// No program takes a change further. The reason says why.
+    /// No program takes a change further. The reason says why. Without a proposal, a branch that a
+    /// forge merges has a new gap, or was rewritten.
     #[serde(rename = "needs-person")]
     NeedsPerson,
     /// A check fails on the main branch. The reason names the log.
@@ -160,6 +163,10 @@ pub(crate) struct Moment {
     remarks: BTreeMap<EntryId, Event>,
     /// Those that are not settled, or that have not landed, by change id.
     pub open: BTreeMap<EntryId, ProposalView>,
+    /// The pull requests of the changes that the last [`Moment::advance`] has looked at.
+    pub requests: Requests,
+    /// The branches that a forge merges.
+    branches: Vec<ForgeBranchView>,
 }
 
 impl Moment {
@@ -167,6 +174,8 @@ impl Moment {
         let open = session.open_proposals(usize::MAX)?.shown.into_iter();
         Ok(Self {
             remarks: remarks(session),
+            requests: Requests::new(),
+            branches: session.forge_branches()?,
             known: session.loaded.tally.proposals().map(|it| it.id).collect(),
             open: open.map(|view| (view.change_id, view)).collect(),
         })
@@ -190,6 +199,9 @@ impl Moment {
                 Some(open) => open,
                 None => &session.view(session.latest_version(id))?,
             };
+            if let Some(request) = &view.status.request {
+                self.requests.insert(id, request.clone());
+            }
             let old = before.open.get(&id);
             events.extend(progress(session, old, view));
             if member == Some(&view.proposer) {
@@ -199,8 +211,22 @@ impl Moment {
         let remarks = self.remarks.iter();
         let new = remarks.filter(|(entry, _)| !before.remarks.contains_key(entry));
         events.extend(new.map(|(_, event)| event.clone()));
+        for branch in &mut self.branches {
+            let earlier = before.branches.iter().find(|it| it.name == branch.name);
+            if let (Some(earlier), Some(_)) = (earlier, &branch.error) {
+                // Otherwise the old gaps would be news once the missing commits have arrived.
+                branch.clone_from(earlier);
+            } else if branch.is_worse_than(earlier) {
+                events.extend(gap_event(branch));
+            }
+        }
         Ok(events)
     }
+}
+
+fn gap_event(branch: &ForgeBranchView) -> Option<Event> {
+    let reason = format!("{} {}", branch.short_name(), branch.trouble()?);
+    Some(Event::of_remote(EventKind::NeedsPerson, reason))
 }
 
 /// Returns an event for each question and comment, by entry.
@@ -246,6 +272,9 @@ fn progress(session: &Session, old: Option<&ProposalView>, new: &ProposalView) -
             let renewer = new.status.renewed_by.as_ref().unwrap_or(&new.proposer);
             add(EventKind::Proposed, Some(renewer), "renewed");
         }
+        Some(old) if old.status.request.is_none() && new.status.request.is_some() => {
+            add(EventKind::Proposed, None, "opened");
+        }
         Some(_) => {}
     }
     for member in new.approvals.iter().filter(|it| **it != new.proposer) {
@@ -272,15 +301,16 @@ fn progress(session: &Session, old: Option<&ProposalView>, new: &ProposalView) -
 
 /// What only the author learns: her change has begun to wait for her.
 fn setback(session: &Session, old: Option<&ProposalView>, new: &ProposalView) -> Option<Event> {
-    let is_known = old.is_some_and(|old| old.status.blocker == Some(Blocker::FailedCheck));
+    let blocker = new.status.blocker;
+    let is_known = old.is_some_and(|old| old.status.blocker == blocker);
     if !new.status.waits_for_author() {
         None
-    } else if new.state.is_lost() {
+    } else if new.state.is_lost() || (blocker == Some(Blocker::Conflict) && !is_known) {
         Some(Event {
             obstacle: session.lost_proposal(new, true).obstacle(),
             ..Event::of_proposal(session, new.id, EventKind::Lost, new.state.to_string())
         })
-    } else if is_known {
+    } else if is_known || blocker != Some(Blocker::FailedCheck) {
         None
     } else {
         let reason = session.objection(new.id);

@@ -11,6 +11,7 @@ pub use super::member_loop::Outage;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
+use crate::client::changes::forge::request::Requests;
 use crate::client::changes::next::{Agenda, Task, TaskKind};
 use crate::client::changes::pending::record_owed;
 use crate::client::error::Result;
@@ -67,6 +68,16 @@ pub fn await_tasks(
     options: &WriteOptions,
     request: &AwaitTasks,
 ) -> Result<Answer<Inbox>> {
+    await_with_requests(repo, context, options, request).map(|(answer, _)| answer)
+}
+
+/// The same as [`await_tasks`], and also returns the pull requests of the tasks.
+pub(crate) fn await_with_requests(
+    repo: &Repo,
+    context: &Context,
+    options: &WriteOptions,
+    request: &AwaitTasks,
+) -> Result<(Answer<Inbox>, Requests)> {
     let plan = LoopOptions {
         interval: INTERVAL,
         timeout: Some(request.timeout),
@@ -81,9 +92,9 @@ pub fn await_tasks(
             return Ok(ControlFlow::Continue(()));
         }
         let is_last = step.is_last;
-        let answer = new_tasks(step, context, &name, request)?;
+        let (answer, requests) = new_tasks(step, context, &name, request)?;
         if is_last || !answer.view.agenda.tasks.shown.is_empty() {
-            return Ok(ControlFlow::Break(answer));
+            return Ok(ControlFlow::Break((answer, requests)));
         }
         Ok(ControlFlow::Continue(()))
     })
@@ -95,7 +106,7 @@ fn new_tasks(
     context: &Context,
     member: &MemberName,
     request: &AwaitTasks,
-) -> Result<Answer<Inbox>> {
+) -> Result<(Answer<Inbox>, Requests)> {
     let session = &step.member.session;
     let open = session.open_proposals(usize::MAX)?.shown;
     record_owed(session, &*context.clock, &open);
@@ -127,9 +138,11 @@ fn new_tasks(
     };
     let next = NextStep::AwaitTasks(Some(state.seen.clone()));
     let agenda = Agenda { tasks, ..all };
-    Ok(Answer::yes(Inbox { agenda, state })
+    let requests = session.requests_of(&agenda)?;
+    let answer = Answer::yes(Inbox { agenda, state })
         .next(next)
-        .notes(session.daily_notes(Some(member))))
+        .notes(session.daily_notes(Some(member)));
+    Ok((answer, requests))
 }
 
 /// Returns a digest that stays the same while a task asks for the same judgement, also across

@@ -93,12 +93,12 @@ pub(crate) fn propose_and_wait(
             ..LoopOptions::default()
         };
         let answer = follow(repo, (context, write), (id, waiting), &mut report)?;
-        let Progress {
-            stage, proposal, ..
-        } = &answer.view.progress;
         let may_repeat = head.is_some() && order.request.replaces.is_none();
-        let is_lost = *stage == Stage::Outdated && proposal.state.is_lost();
-        if !is_lost || !may_repeat || repetitions == REPETITIONS || left().is_zero() {
+        if !answer.view.progress.is_repeatable
+            || !may_repeat
+            || repetitions == REPETITIONS
+            || left().is_zero()
+        {
             break answer;
         }
         repetitions += 1;
@@ -163,7 +163,14 @@ fn follow(
     member.run(|step| {
         let session = &step.member.session;
         let progress = Progress::of(session, session.change_view(id)?)?;
-        let goes_on = progress.stage == Stage::Pending || progress.may_get_findings;
+        // The receipt of a merge can arrive before its commit.
+        let lacks_merge = match progress.commit {
+            Some(commit) if progress.proposal.status.is_for_forge => {
+                !session.loaded.objects().contains(commit)?
+            }
+            _ => false,
+        };
+        let goes_on = progress.stage == Stage::Pending || progress.may_get_findings || lacks_merge;
         if goes_on && !step.is_last && report(&progress).is_continue() {
             return Ok(ControlFlow::Continue(()));
         }
@@ -189,6 +196,7 @@ fn tags_left(session: &Session, change: EntryId, head: Option<Head>) -> Result<V
     let mut notes = Vec::new();
     if let (Some(landed), Some(head)) = (session.decided_value(change), head)
         && landed != head.tip
+        && session.loaded.objects().contains(landed)?
         // The tag of a hotfix must not get what a later release has.
         && session.repo.tags_between(head.tip, landed)?.is_empty()
     {

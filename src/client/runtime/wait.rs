@@ -58,6 +58,9 @@ pub struct Waited {
 /// It is positive when the ref has everything that the proposal would bring. For the author it is
 /// also negative when a reviewer program rejects the change, or leaves it to the person. A stacked
 /// change is proposed when its turn comes, and the wait goes on for that proposal.
+///
+/// If a forge merges the ref, the wait goes on after the decision until the merge. It is negative
+/// for everybody after an objection, a failed check or a conflict.
 pub fn wait(
     repo: &Repo,
     context: &Context,
@@ -114,15 +117,16 @@ pub fn wait(
             lost: None,
             outage: step.outage,
         };
-        let (proposal, state) = (&view.proposal, view.proposal.state);
-        let goes_on = state.is_open()
-            && !(member == Some(&proposal.proposer) && session.is_stopped(proposal));
+        let proposal = &view.proposal;
+        // The author of a pull request is not its proposer.
+        let may_be_author = member == Some(&proposal.proposer) || proposal.status.is_for_forge;
+        let goes_on = proposal.is_under_way() && !(may_be_author && session.is_stopped(proposal));
         if goes_on && !step.is_last {
             progress(&view);
             return Ok(ControlFlow::Continue(()));
         }
         let next = session.next_step(proposal, member);
-        let answer = if state.is_done() {
+        let answer = if proposal.is_done() {
             Answer::yes(view).next(next)
         } else if goes_on {
             Answer::no(Code::Timeout, view).next(next)

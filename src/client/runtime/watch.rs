@@ -12,6 +12,7 @@ use super::jobs::Checker;
 use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions};
 use crate::client::answer::Answer;
+use crate::client::changes::forge::request::Requests;
 use crate::client::changes::pending::record_owed;
 use crate::client::error::Result;
 use crate::client::note::Note;
@@ -73,6 +74,20 @@ pub fn watch_and_check(
     checker: Option<Checker>,
     mut report: impl FnMut(News) -> ControlFlow<()>,
 ) -> Result<Answer<Watched>> {
+    watch_with_requests(repo, context, options, request, checker, |news, _| {
+        report(news)
+    })
+}
+
+/// The same as [`watch_and_check`], and `report` also gets the pull requests that events are about.
+pub(crate) fn watch_with_requests(
+    repo: &Repo,
+    context: &Context,
+    options: &WriteOptions,
+    request: Watch,
+    checker: Option<Checker>,
+    mut report: impl FnMut(News, &Requests) -> ControlFlow<()>,
+) -> Result<Answer<Watched>> {
     if checker.is_some() {
         // An observer would wait for ever.
         Identity::resolve(repo, options)?;
@@ -131,7 +146,7 @@ pub fn watch_and_check(
             .chain(events.into_iter().map(News::Event))
         {
             count += usize::from(matches!(news, News::Event(_)));
-            if report(news).is_break() {
+            if report(news, &moment.requests).is_break() {
                 return Ok(ControlFlow::Break(()));
             }
         }

@@ -6,6 +6,7 @@ use super::Reader;
 use super::progress::Progress;
 use crate::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use crate::client::changes::attention::Need;
+use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Duty;
 use crate::client::evidence::fault::{FaultView, first_faults};
@@ -30,6 +31,8 @@ pub(crate) struct Board {
     pub changes: Bounded<Progress>,
     /// What needs the owner, the most urgent first.
     pub needs: Vec<Need>,
+    /// The branches that a forge merges.
+    pub forge_branches: Vec<ForgeBranchView>,
     /// What is due from the member of this clone. Empty in the clone of a panel.
     pub turns: Vec<OwnTurn>,
     pub health: Option<PanelHealth>,
@@ -68,6 +71,7 @@ impl Reader {
             refs: Bounded::first(self.refs(charter)?, FEW),
             changes: Bounded { shown, more },
             needs,
+            forge_branches: session.forge_branches()?,
             turns,
             health: self.health.clone(),
             questions: session.unanswered_questions(),

@@ -17,7 +17,7 @@ use crate::client::changes::show::charter_difference;
 use crate::client::changes::successor::replaced_changes;
 use crate::client::evidence::decision_record::{Dossier, dossier};
 use crate::client::{Error, Result};
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::repo::objects::patch::{NumberedFile, Pathspecs};
 use crate::service::state::Usage;
 
@@ -27,6 +27,8 @@ const PATCH_BYTES: usize = 300_000;
 pub(crate) struct Change {
     pub progress: Progress,
     pub record: Dossier,
+    /// The commit that it has or will have on its ref. `None` while only the forge knows that.
+    pub commit: Option<Oid>,
     /// What it needs from the owner.
     pub need: Option<Need>,
     pub comments: Vec<Comment>,
@@ -79,6 +81,11 @@ impl Reader {
         Ok(Change {
             tracked: latest_forms(&tracked),
             usage: self.health.as_ref().and_then(|it| it.usage_of(tally, id)),
+            commit: if view.status.is_for_forge {
+                session.decided_value(view.id)
+            } else {
+                record.cherry_pick.or(record.to)
+            },
             record,
             need,
             comments: self.comments(view.id),

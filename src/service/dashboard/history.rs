@@ -6,7 +6,9 @@ use super::Reader;
 use crate::client::Result;
 use crate::client::changes::finding_likeness::latest_forms;
 use crate::client::changes::finding_state::{TrackedFinding, findings_of};
-use crate::client::changes::status::ProposalState;
+use crate::client::changes::forge::clearance::last_merges;
+use crate::client::changes::forge::request::RequestView;
+use crate::client::changes::status::{ProposalState, Status};
 use crate::client::evidence::decision_record::{Dossier, dossier};
 use crate::consensus::{State, Subject};
 use crate::id::EntryId;
@@ -21,6 +23,7 @@ pub(crate) struct History {
 pub(crate) struct Landed {
     pub change_id: EntryId,
     pub record: Dossier,
+    pub request: Option<RequestView>,
 }
 
 /// Among how many landed changes notes are looked for.
@@ -54,6 +57,10 @@ impl Reader {
             Some(Landed {
                 change_id: session.change_id(*id),
                 record: dossier(tally, session.loaded.objects(), *id)?,
+                request: match tally.proposal(*id) {
+                    Some(it) if it.is_for_forge() => Status::of_forge_proposal(tally, it).request,
+                    _ => None,
+                },
             })
         });
         Ok(History {
@@ -88,6 +95,7 @@ impl Reader {
                 timed.push((latest, change));
             }
         }
+        timed.extend(last_merges(tally, end.saturating_add(1)));
         timed.sort_by_key(|(time, _)| Reverse(*time));
         Ok(timed.into_iter().map(|(_, id)| id).collect())
     }

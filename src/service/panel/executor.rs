@@ -238,6 +238,7 @@ impl<'a> Panel<'a> {
         if has_synced || entries != self.moment.1 {
             let events = self.moment.0.advance(session, None)?;
             self.moment.1 = entries;
+            self.publisher.requests.clone_from(&self.moment.0.requests);
             self.publisher.publish(link, events);
         }
         if has_synced {

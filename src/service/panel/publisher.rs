@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use super::notify::Notifier;
 use super::runner::{Link, PanelEvent, PanelNews};
+use crate::client::changes::forge::request::Requests;
 use crate::client::note::Note;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::{Context, Error};
@@ -15,6 +16,8 @@ pub(crate) struct Publisher<'a> {
     directory: PathBuf,
     context: &'a Context,
     pub(super) notifier: Option<Notifier>,
+    /// The pull requests that events can be about.
+    pub(super) requests: Requests,
     is_interrupted: fn() -> bool,
     /// The failures of the last step, which were published.
     failures: BTreeSet<String>,
@@ -33,6 +36,7 @@ impl<'a> Publisher<'a> {
             directory,
             context,
             notifier: None,
+            requests: Requests::new(),
             is_interrupted,
             failures: BTreeSet::new(),
             noted: Vec::new(),
@@ -45,7 +49,11 @@ impl<'a> Publisher<'a> {
             return;
         }
         for event in events {
-            let event = PanelEvent::now(&self.name, self.context, event);
+            let request = event.change_id.and_then(|id| self.requests.get(&id));
+            let event = PanelEvent {
+                request: request.cloned(),
+                ..PanelEvent::now(&self.name, self.context, event)
+            };
             // An event has only texts and numbers, so it always serializes.
             let line = serde_json::to_string(&event).unwrap_or_default();
             append_to_log(&self.directory, &line);

@@ -13,6 +13,7 @@ use serde::Serialize;
 
 use super::planner::Load;
 use super::queue::{Queue, Wake, Waker};
+use crate::client::changes::forge::request::RequestView;
 use crate::client::note::Note;
 use crate::client::runtime::events::Event;
 use crate::client::{Context, Error, Result};
@@ -44,6 +45,9 @@ pub(crate) struct PanelEvent {
     pub time: String,
     #[serde(flatten)]
     pub event: Event,
+    /// The pull request of the proposal. Absent if it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request: Option<RequestView>,
 }
 
 impl PanelEvent {
@@ -52,6 +56,7 @@ impl PanelEvent {
             panel: panel.to_owned(),
             time: rfc3339_of_millis(context.clock.now()),
             event,
+            request: None,
         }
     }
 }

@@ -8,7 +8,7 @@ use super::needs::{cards, count};
 use super::sidebar::sidebar;
 use super::status::{label, location, steps};
 use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{ago, line, notice, sentence};
+use crate::cli::dashboard::parts::{ago, author, line, notice, request, sentence};
 use crate::cli::{notes, texts};
 use crate::client::Result;
 use crate::client::changes::attention::{Need, NeedKind};
@@ -37,6 +37,10 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
             @for check in board.health.iter().flat_map(|it| it.work.red_checks()) {
                 (notice(&format!("The branch is red: {check}")))
             }
+        }
+        // The same holds for gaps.
+        @if board.needs.iter().all(|need| need.kind != NeedKind::Gaps) {
+            @for text in texts::request::troubles(&board.forge_branches) { (notice(&text.plain())) }
         }
         @for note in &board.notes { (notice(&notes::describe(note))) }
         @if !board.faults.shown.is_empty() {
@@ -103,7 +107,8 @@ fn row(change: &Progress, needs: &[Need], place: &Place<'_>) -> Markup {
                 p.meta {
                     span.state.(tone.class()) title=[texts::proposal::waits_for(view)] { (words) }
                     code { (view.change_id.short()) }
-                    span { (view.proposer) }
+                    (request(view.status.request.as_ref()))
+                    span { (author(view)) }
                     @if let Some(time) = change.proposed { (ago(time, place.now)) }
                     @if view.status.waits_for_author() && view.status.needs_person.is_none() { span { "waits for its author" } }
                 }

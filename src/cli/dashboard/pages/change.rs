@@ -8,7 +8,9 @@ use super::patch::content;
 use super::remarks::remarks;
 use super::status::{label, step_words};
 use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{ago, branch, hint, line, notice, prose, seconds};
+use crate::cli::dashboard::parts::{
+    ago, author, branch, hint, line, notice, prose, request, seconds,
+};
 use crate::cli::hints;
 use crate::cli::texts::{self, decision_record};
 use crate::client::evidence::decision_record::DecisionFact;
@@ -30,7 +32,8 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
             p.meta {
                 span.state.(tone.class()) { (words) }
                 code { (view.change_id.short()) }
-                span { (view.proposer) " to " (branch(&format!("{:#}", view.subject))) }
+                (request(view.status.request.as_ref()))
+                span { (author(view)) " to " (branch(&format!("{:#}", view.subject))) }
                 @if let Some(time) = change.progress.proposed { (ago(time, place.now)) }
                 @if let Some(usage) = &change.usage { span { (texts::health::usage(usage, "of reviewers")) } }
                 @if let Some(words) = texts::proposal::waits_for(view) { (line(&words)) }
@@ -69,7 +72,7 @@ fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Markup {
                     ". " (decision.quorum) " of " (decision.voters) " had to agree"
                     (decision_record::grounds_clause(decision)) "."
                 }
-                @if let Some(commit) = record.cherry_pick.or(record.to) {
+                @if let Some(commit) = change.commit {
                     p.fact { "Commit " code { (commit) } }
                 }
                 @for fact in facts { p.fact { (line(&fact)) } }

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{Tone, ago, line, seconds};
+use crate::cli::dashboard::parts::{Tone, ago, line, request, seconds};
 use crate::cli::texts::decision_record::signers;
 use crate::client::Result;
 use crate::client::evidence::decision_record::Dossier;
@@ -37,13 +37,17 @@ pub fn landed_list(history: &History, place: &Place<'_>) -> Markup {
     }
 }
 
-fn row(Landed { change_id, record }: &Landed, place: &Place<'_>) -> Markup {
+fn row(landed: &Landed, place: &Place<'_>) -> Markup {
+    let Landed {
+        change_id, record, ..
+    } = landed;
     html! {
         li.row.brief id={ "landed-" (change_id.short()) } {
             (Tone::Good.icon())
             a.title href=(place.links.change(*change_id)) { (line(&record.title)) }
             @if let Some(decision) = &record.decision {
                 p.meta {
+                    (request(landed.request.as_ref()))
                     @if let Some(words) = exception(record) { span.state.attention { (words) } }
                     @if decision.overridden_by.is_empty() {
                         span { "approved by " (signers(&decision.approvals)) }

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use crate::cli::dashboard::frame::Place;
-use crate::cli::dashboard::parts::{Tone, hint, line, output, prose, sentence};
+use crate::cli::dashboard::parts::{Tone, hint, line, output, prose, request, sentence};
 use crate::cli::hints;
 use crate::client::NextStep;
 use crate::client::changes::attention::{Need, NeedKind};
@@ -40,6 +40,7 @@ impl<'a> Card<'a> {
         let (tone, label) = match need.kind {
             NeedKind::Takeover => (Tone::Bad, "New keys"),
             NeedKind::RedMain => (Tone::Bad, "Red branch"),
+            NeedKind::Gaps => (Tone::Bad, "Not cleared"),
             NeedKind::Login => (Tone::Attention, "Log in"),
             NeedKind::Charter => (Tone::Attention, "New rules"),
             NeedKind::Approve => (Tone::Attention, "Your approval"),
@@ -54,6 +55,9 @@ impl<'a> Card<'a> {
         };
         let body = html! {
             div.sentence { (prose(&need.reason)) }
+            @if let Some(it) = &need.request {
+                p.meta { (request(Some(it))) @if !it.is_local { (line(&it.author)) } }
+            }
             @if need.details.is_empty() {
             } @else if matches!(need.kind, NeedKind::RedMain | NeedKind::Mirror) {
                 (output(&need.details.join("\n")))

@@ -3,15 +3,16 @@
 use super::need::{Need, NeedKind};
 use crate::charter::{Charter, MemberName};
 use crate::client::changes::finding_state::{FindingState, findings_of, held_approvals};
+use crate::client::changes::forge::clearance::objecting_owners;
 use crate::client::changes::no_result::could_not_check;
 use crate::client::changes::notices::is_disputed;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::charter_difference;
-use crate::client::changes::status::{Blocker, Duty};
+use crate::client::changes::status::Blocker;
 use crate::client::session::Session;
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Bounded, NextStep, Result, Ruling, SHOWN};
-use crate::consensus::{ConditionKind, State};
+use crate::consensus::{ConditionKind, Need as Lack, ProposalReport, State};
 use crate::ledger::Verdict;
 use crate::quote;
 
@@ -21,7 +22,7 @@ pub(crate) fn need_of_change(
     owner: &MemberName,
     view: &ProposalView,
 ) -> Result<Option<Need>> {
-    let is_settled = view.state.is_decided()
+    let is_settled = (view.state.is_decided() && !view.is_under_way())
         || session.loaded.tally.opinion(owner, view.id) == Some(Verdict::Reject);
     if is_settled || !view.parts.is_empty() {
         return Ok(None);
@@ -39,6 +40,7 @@ pub(crate) fn need_of_change(
         .waiver()?
         .or_else(|| change.overriding())
         .or_else(|| change.approval())
+        .or_else(|| change.notice_of_panel())
         .or_else(|| change.merge()))
 }
 
@@ -93,6 +95,8 @@ impl Change<'_> {
         let reason = if let Some(notice) = could_not_check(&session.loaded.tally, view.id, &tested)
         {
             notice
+        } else if let Some(why) = self.notice_about_checks(&tested) {
+            why
         } else if !has_failed {
             return Ok(None);
         } else if self.is_merge() {
@@ -118,6 +122,29 @@ impl Change<'_> {
         )))
     }
 
+    /// Returns the notice on a forge proposal that lacks nothing but checks, such as late CI.
+    fn notice_about_checks(&self, report: &ProposalReport) -> Option<String> {
+        if self.view.status.is_for_forge && report.needs == Lack::Checks {
+            self.view.status.needs_person.clone()
+        } else {
+            None
+        }
+    }
+
+    /// Returns the need for a notice on an approved forge proposal, such as one about a refused
+    /// merge. The owner's review ends it.
+    fn notice_of_panel(&self) -> Option<Need> {
+        if !self.view.status.is_for_forge {
+            return None;
+        }
+        let reason = self.view.status.needs_person.clone()?;
+        let ruling = Ruling::Approve {
+            overrides: false,
+            seen: None,
+        };
+        Some(self.need(NeedKind::Override, reason, Vec::new(), Some(ruling)))
+    }
+
     fn overriding(&self) -> Option<Need> {
         let status = &self.view.status;
         let reason = match &status.needs_person {
@@ -140,9 +167,8 @@ impl Change<'_> {
     }
 
     fn approval(&self) -> Option<Need> {
-        let mut duties = self.view.status.duties_of(&self.view.proposer);
-        let is_authors_turn = duties.any(|duty| matches!(duty, Duty::Revise | Duty::ProposeAgain));
-        let reason = if is_authors_turn {
+        let status = &self.view.status;
+        let reason = if status.has_turn_of_author() || status.waits_for_author() {
             return None;
         } else if self.has_own_objection() {
             "it revises a change that the owner has rejected"
@@ -172,7 +198,7 @@ impl Change<'_> {
     }
 
     fn is_merge(&self) -> bool {
-        self.view.proposer.as_str() == FORGE_MEMBER
+        self.view.proposer.as_str() == FORGE_MEMBER && !self.view.status.is_for_forge
     }
 
     /// Returns whether a quorum or an override backs the change, and no other member objects.
@@ -185,6 +211,7 @@ impl Change<'_> {
     fn has_own_objection(&self) -> bool {
         let mut objections = self.view.status.objections.iter();
         objections.any(|it| it.member == *self.owner)
+            || objecting_owners(&self.session.loaded.tally, self.view.id).contains(self.owner)
     }
 
     /// Returns the names of the requirements that wait for the owner.
@@ -276,6 +303,7 @@ impl Change<'_> {
         Need {
             kind,
             change_id: Some(id),
+            request: self.view.status.request.clone(),
             title: self.view.title.clone(),
             reason,
             details,

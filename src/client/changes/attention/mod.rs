@@ -6,6 +6,7 @@ mod need;
 pub(crate) use change::need_of_change;
 pub(crate) use need::{Need, NeedKind};
 
+use super::forge::branches::ForgeBranchView;
 use super::proposal::ProposalView;
 use crate::charter::{Charter, MemberName};
 use crate::client::session::Session;
@@ -28,9 +29,21 @@ pub(crate) fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Resul
     for view in open.iter().chain(&rejected) {
         needs.extend(need_of_change(session, owner, view)?);
     }
+    needs.extend(session.forge_branches()?.iter().filter_map(need_of_branch));
     let paused = session.paused_reviewers();
     needs.extend(paused.iter().map(|name| paused_reviewer(owner, name)));
     Ok(needs)
+}
+
+fn need_of_branch(branch: &ForgeBranchView) -> Option<Need> {
+    let reason = format!("it {}", branch.trouble()?);
+    let step = NextStep::Do("to see what you would acknowledge: git quorum audit".to_owned());
+    Some(Need::of(
+        NeedKind::Gaps,
+        branch.name.short(),
+        &reason,
+        vec![step],
+    ))
 }
 
 fn paused_reviewer(owner: &MemberName, name: &MemberName) -> Need {

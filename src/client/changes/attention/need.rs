@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::client::NextStep;
+use crate::client::changes::forge::request::RequestView;
 use crate::id::{Digest, EntryId};
 
 /// Something that the owner has to do or to know.
@@ -14,6 +15,9 @@ pub(crate) struct Need {
     /// The change. Absent if it is about something else.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub change_id: Option<EntryId>,
+    /// The pull request of the change. Absent if it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request: Option<RequestView>,
     /// The title of the change, or the name of what else it is about.
     pub title: String,
     /// Why it needs the owner, in one line.
@@ -37,6 +41,8 @@ pub(crate) enum NeedKind {
     Failure,
     /// A check fails on the main branch.
     RedMain,
+    /// A branch that a forge merges has commits that nobody cleared, or was rewritten.
+    Gaps,
     /// A reviewer has no login.
     Login,
     /// Somebody proposes another charter.
@@ -74,6 +80,7 @@ impl Need {
         Self {
             kind,
             change_id: None,
+            request: None,
             title: title.to_owned(),
             reason: lines.next().unwrap_or_default(),
             details: lines.collect(),

@@ -4,11 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::charter::MemberName;
-use crate::client::changes::status::ProposalState;
+use crate::client::changes::notices::{Notice, may_ask_for_person, split_head};
+use crate::client::changes::proposal_state::ProposalState;
 use crate::client::changes::successor::successor;
-use crate::consensus::{Proposal, ProposalReport, Signed, State, Tally};
+use crate::client::excerpt::{REASON, start_of};
+use crate::consensus::{
+    Proposal, ProposalReport, Signed, State, Tally, head_evidence, head_of_report,
+};
 use crate::id::{EntryId, Oid};
-use crate::ledger::{Receipt, Revoke};
+use crate::ledger::{CheckReport, ForgeStatement, Receipt, Revoke};
 
 /// Returns the state of a forge proposal. A rejection or a failed check leaves it open, because its
 /// request stays open too.
@@ -48,6 +52,39 @@ pub(crate) fn merge_of(tally: &Tally, id: EntryId) -> Option<Receipt> {
     if had_ended { None } else { Some(receipt) }
 }
 
+/// Returns the last `count` merged clearances, the newest first, each with the time that its first
+/// receipt claims. Reads little more than their own statements.
+pub(crate) fn last_merges(tally: &Tally, count: usize) -> Vec<(u64, EntryId)> {
+    let total = tally.forge_statement_count();
+    let mut read = count.max(1);
+    loop {
+        let mut merges = Vec::new();
+        let mut known = BTreeSet::new();
+        for signed in tally.forge_statements_from(total.saturating_sub(read)) {
+            if let ForgeStatement::Receipt(receipt) = signed.statement
+                && known.insert(receipt.proposal)
+                && merge_of(tally, receipt.proposal).is_some()
+            {
+                merges.push((tally.dag().entry(signed.place.entry).time, receipt.proposal));
+            }
+        }
+        // The oldest one may have earlier receipts, so it does not count.
+        if merges.len() > count || read >= total {
+            return merges.into_iter().rev().take(count).collect();
+        }
+        read = read.saturating_mul(4);
+    }
+}
+
+/// Returns whether a change is decided for good. A clearance is not until the forge has merged it.
+pub(crate) fn is_final(tally: &Tally, id: EntryId) -> bool {
+    if tally.is_for_forge(id) {
+        merge_of(tally, id).is_some()
+    } else {
+        tally.is_decided(tally.current_version(id))
+    }
+}
+
 fn receipts_by_range(tally: &Tally, id: EntryId) -> BTreeMap<Receipt, Vec<Signed<'_, Receipt>>> {
     let mut ranges: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for signed in tally.receipts_for(id) {
@@ -57,7 +94,7 @@ fn receipts_by_range(tally: &Tally, id: EntryId) -> BTreeMap<Receipt, Vec<Signed
 }
 
 /// Returns the revocations of a proposal, without those that only follow its merge.
-pub(crate) fn stops(tally: &Tally, id: EntryId) -> Vec<Signed<'_, Revoke>> {
+fn stops(tally: &Tally, id: EntryId) -> Vec<Signed<'_, Revoke>> {
     let mut merges = BTreeSet::new();
     for (receipt, equal) in receipts_by_range(tally, id) {
         if tally.are_from_more_than_f(equal) {
@@ -70,13 +107,40 @@ pub(crate) fn stops(tally: &Tally, id: EntryId) -> Vec<Signed<'_, Revoke>> {
 }
 
 /// Returns whether so many voters have revoked a proposal that tools take it no further.
-pub(crate) fn is_revoked(tally: &Tally, id: EntryId) -> bool {
+fn is_revoked(tally: &Tally, id: EntryId) -> bool {
     tally.are_from_more_than_f(stops(tally, id))
         || (!tally.is_decided(id) && tally.are_from_least_quorum(tally.revocations(id)))
 }
 
-/// Returns the head that the latest tip or report on a check names. Returns `None` if all of them
-/// are about the proposed commit itself.
+/// Returns why a stale forge proposal has ended, in a few words.
+pub(crate) fn why_stale(tally: &Tally, id: EntryId) -> String {
+    let charter = tally.proposal(id).map(|it| it.charter);
+    if charter != Some(tally.charter_in_force()) {
+        return "the charter has changed".to_owned();
+    }
+    let last = stops(tally, id).into_iter().max_by_key(|it| it.place);
+    match last.filter(|it| !it.statement.text.is_empty()) {
+        Some(it) => start_of(
+            &format!("{} revoked it: {}", it.member, it.statement.text),
+            REASON,
+        ),
+        None => "the voters have revoked it".to_owned(),
+    }
+}
+
+/// Makes a report that names no head one about the present head, if the ledger knows that head.
+/// Tools would not read it otherwise.
+pub(crate) fn name_present_head(tally: &Tally, report: &mut CheckReport) {
+    if tally.is_for_forge(report.proposal)
+        && head_of_report(report).is_none()
+        && let Some(head) = present_head(tally, report.proposal)
+    {
+        report.evidence.insert(0, head_evidence(head));
+    }
+}
+
+/// Returns the head that the latest tip, report on a check or notice for the owner names. Returns
+/// `None` if all of them are about the proposed commit itself.
 pub(crate) fn present_head(tally: &Tally, id: EntryId) -> Option<Oid> {
     let proposed = tally.ref_change(id)?.to;
     let mut named = Vec::new();
@@ -87,6 +151,14 @@ pub(crate) fn present_head(tally: &Tally, id: EntryId) -> Option<Oid> {
     for tip in tally.tips_for(id) {
         if let Some(head) = &tip.statement.head {
             named.push((tip.place.entry, head.commit));
+        }
+    }
+    for (entry, comment) in tally.comments(id) {
+        if let Some(Notice::NeedsPerson(text)) = Notice::parse(&comment.text)
+            && may_ask_for_person(tally, id, &entry.member)
+        {
+            let (_, head) = split_head(text);
+            named.extend(tally.dag().find(entry.id).zip(head));
         }
     }
     named.retain(|(_, head)| Some(*head) != proposed);

@@ -2,6 +2,9 @@
 //!
 //! Everything here reads the ledger and the clone alone. Only a panel asks the forge.
 
+pub(crate) mod branches;
 pub(crate) mod clearance;
+pub(super) mod local_change;
+mod lookup;
 pub mod request;
 mod status;

@@ -3,8 +3,10 @@
 //! A forge proposal is never renewed, batched or landed by a member. Its decision is not final
 //! either: an objection or a failed check still stops it until the forge has merged it.
 
-use super::clearance::{forge_state, has_tips, objecting_owners, present_report};
-use super::request::RequestView;
+use std::collections::BTreeSet;
+
+use super::clearance::{forge_state, has_tips, objecting_owners, present_head, present_report};
+use super::request::{RequestStage, RequestView, is_web_address};
 use crate::charter::MemberName;
 use crate::client::changes::no_result::could_not_check;
 use crate::client::changes::notices::{could_not_review, needs_person, needs_person_since_checks};
@@ -15,7 +17,7 @@ use crate::client::session::Session;
 use crate::consensus::{Need, Proposal, ProposalReport, State, Tally};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
-use crate::store::charter_in_force;
+use crate::store::{MergedOnto, charter_in_force, merged_onto};
 
 impl Status {
     /// Returns what the ledger says about a forge proposal.
@@ -151,8 +153,73 @@ impl Session {
             status.blocker = None;
             status.turns.clear();
         }
+        let is_fixed_first = matches!(
+            status.blocker,
+            Some(Blocker::Objection | Blocker::FailedCheck)
+        );
+        let is_live = status.state.is_open() || status.state == ProposalState::Decided;
+        if is_live && !is_fixed_first && self.conflicts_with_branch(proposal.id) {
+            status.blocker = Some(Blocker::Conflict);
+            status.needs_person = None;
+            status.lacks = (Need::Nothing, BTreeSet::new());
+            status.turns.clear();
+            status.ask([proposal.author.clone()], &Duty::ProposeAgain);
+        }
         status.request = RequestView::of(tally, proposal.id, &status);
         status
+    }
+
+    /// Returns whether a change does not merge onto its branch. Commits that are not here count as
+    /// free of conflicts.
+    fn conflicts_with_branch(&self, id: EntryId) -> bool {
+        let tally = &self.loaded.tally;
+        let Some(change) = tally.ref_change(id) else {
+            return false;
+        };
+        let Ok(Some(value)) = self.ref_value(change.name.as_str()) else {
+            return false;
+        };
+        // Once the branch has the change, later commits may edit its lines.
+        change.from != Some(value)
+            && !tally.are_from_more_than_f(tally.receipts_for(id))
+            && matches!(
+                merged_onto(self.loaded.objects(), change, value),
+                Ok(MergedOnto::Conflict(_))
+            )
+    }
+}
+
+impl RequestStage {
+    fn of(status: &Status) -> Self {
+        match (status.state, status.blocker) {
+            (ProposalState::Landed, _) => Self::Merged,
+            _ if status.replaced_by.is_some() => Self::Replaced,
+            (ProposalState::Withdrawn, _) => Self::Closed,
+            (_, Some(Blocker::Reviews)) => Self::Reviews,
+            (_, Some(Blocker::Checks)) => Self::Checks,
+            (_, Some(Blocker::Objection)) => Self::Objection,
+            (_, Some(Blocker::FailedCheck)) => Self::FailedCheck,
+            (_, Some(Blocker::Conflict)) => Self::Conflict,
+            (_, Some(Blocker::Person)) => Self::NeedsPerson,
+            (_, Some(Blocker::Votes)) => Self::Votes,
+            (_, Some(Blocker::Merge)) => Self::Cleared,
+            _ => Self::Outdated,
+        }
+    }
+}
+
+impl RequestView {
+    /// Returns `None` for a local change that has no request yet.
+    fn of(tally: &Tally, id: EntryId, status: &Status) -> Option<Self> {
+        let request = tally.request_of(id)?;
+        Some(Self {
+            number: request.number,
+            author: request.login.clone(),
+            url: is_web_address(&request.url).then(|| request.url.clone()),
+            stage: RequestStage::of(status),
+            head: present_head(tally, id),
+            is_local: tally.named_request(id).is_none(),
+        })
     }
 }
 
