@@ -54,6 +54,8 @@ pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
     /// The proposals that this writer has withdrawn for their refused commits, since it last
     /// finished.
     given_up: Vec<RefusedProposal>,
+    /// The forge proposals for which the member may vote.
+    confirmed: BTreeSet<EntryId>,
 }
 
 impl Writer {
@@ -130,6 +132,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             appended: Vec::new(),
             judged: Vec::new(),
             given_up: Vec::new(),
+            confirmed: BTreeSet::new(),
         }
     }
 
@@ -141,6 +144,11 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     /// Returns the workspace, so that the caller can change it between two steps.
     pub fn workspace_mut(&mut self) -> &mut W {
         &mut self.workspace
+    }
+
+    /// Lets the member vote for these forge proposals. The caller has asked the forge about them.
+    pub(crate) fn confirm(&mut self, proposals: BTreeSet<EntryId>) {
+        self.confirmed = proposals;
     }
 
     /// Gives the workspace and the timers back.
@@ -679,6 +687,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let (unsound, mismatched) = self.doubted(draft.tally());
         draft.distrust(unsound);
         draft.refute(mismatched);
+        draft.confirm(self.confirmed.clone());
         let must_relay = loop {
             let Some(node) = draft.tally().dag().charter(charter) else {
                 return Err(Error::internal("The charter in force is not known."));

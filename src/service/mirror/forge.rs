@@ -37,15 +37,35 @@ impl ForgeRemote {
 
     /// Returns the values of the branch and of all ledgers.
     pub fn list(&self, branch: &RefName) -> ForgeResult<BTreeMap<String, Oid>> {
-        let patterns = [branch.as_str(), "refs/quorum/*"];
+        self.list_with(branch, &[])
+    }
+
+    /// Also returns the values of the refs that match these patterns.
+    pub fn list_with(&self, branch: &RefName, more: &[&str]) -> ForgeResult<BTreeMap<String, Oid>> {
+        let patterns = [&[branch.as_str(), "refs/quorum/*"], more].concat();
         let listed = self.repo.ls_remote(&self.url, &patterns);
         listed.map_err(|error| self.condition_of(&error))
     }
 
     /// Fetches the commits of the branch. No ref gets them, so a crash leaves no lock behind.
     pub fn fetch(&self, branch: &RefName) -> ForgeResult<()> {
-        let fetched = self.repo.fetch(&self.url, &[branch.to_string()]);
+        self.fetch_refs(&[branch.to_string()])
+    }
+
+    /// The same for any refs.
+    pub fn fetch_refs(&self, names: &[String]) -> ForgeResult<()> {
+        let fetched = self.repo.fetch(&self.url, names);
         fetched.map_err(|error| self.condition_of(&error))
+    }
+
+    /// Pushes a commit and its files of Git LFS to a branch, unless the branch exists.
+    pub fn create_branch(&self, branch: &RefName, commit: Oid) -> ForgeResult<()> {
+        if self.list(branch)?.contains_key(branch.as_str()) {
+            return Ok(());
+        }
+        let parent = self.repo.objects()?.parents(commit)?.first().copied();
+        self.push_lfs_files(branch, parent, commit)?;
+        self.push(branch, &BTreeMap::from([(branch.to_string(), commit)]))
     }
 
     /// Uploads the files of Git LFS that a move of the branch needs.

@@ -79,7 +79,7 @@ impl MirrorSettings {
         Duration::from_secs(self.poll_interval.map_or(POLL_INTERVAL, NonZeroU64::get))
     }
 
-    pub(super) fn push_interval(&self) -> Duration {
+    pub(in crate::service) fn push_interval(&self) -> Duration {
         Duration::from_secs(self.push_interval.map_or(PUSH_INTERVAL, NonZeroU64::get))
     }
 }

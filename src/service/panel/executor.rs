@@ -21,9 +21,10 @@ use crate::client::runtime::jobs::Job;
 use crate::client::runtime::landing::Lander;
 use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
 use crate::client::runtime::tick::{Tick, Ticker};
-use crate::client::{Context, Error, Result, Session, WriteOptions};
-use crate::id::Oid;
+use crate::client::{Code, Context, Error, Result, Session, WriteOptions};
+use crate::id::{EntryId, Oid};
 use crate::service::mirror::Mirror;
+use crate::service::requests::{LiveProposal, Orders, Requests, Step};
 use crate::service::state::Health;
 use crate::service::state::directory::Directory;
 use crate::service::state::memory::Memory;
@@ -61,6 +62,8 @@ pub(crate) struct Panel<'a> {
     jobs: Jobs,
     members: Members,
     mirror: Option<Mirror<'a>>,
+    /// Takes the place of the mirror while the branch is in pull-request mode.
+    requests: Option<Requests>,
     publisher: Publisher<'a>,
     /// The proposed commits whose files of Git LFS were copied from the sources.
     copied: BTreeSet<Oid>,
@@ -118,6 +121,10 @@ impl<'a> Panel<'a> {
             reason += ". The panel has no [testers.NAME], so other members must run the checks";
         }
         let mirror = settings.mirror.as_ref();
+        let requests = settings.pull_requests.clone().zip(mirror.cloned());
+        let requests = requests.map(|(requests, mirror)| {
+            Requests::new(requests, mirror, settings.keys.keys().cloned().collect())
+        });
         let mirror = mirror.map(|it| (it, settings.options_of(&it.member)));
         let duties = LoopOptions {
             lander: settings.land.then(Lander::default),
@@ -136,6 +143,7 @@ impl<'a> Panel<'a> {
             jobs: Jobs::new(programs, stand_ins, testers),
             members: Members::new(settings.keys.keys().cloned()),
             mirror: Mirror::of(mirror, &settings.directory, context),
+            requests,
             publisher,
             copied: BTreeSet::new(),
             opened: Instant::now(),
@@ -214,10 +222,9 @@ impl<'a> Panel<'a> {
             match wait(link, pause, watched, polling) {
                 Some(Wake::Stop) => return Ok(()),
                 Some(wake @ (Wake::Pushed | Wake::ForgeMoved)) => {
-                    if wake == Wake::ForgeMoved
-                        && let Some(mirror) = &mut self.mirror
-                    {
-                        mirror.poll_soon();
+                    if wake == Wake::ForgeMoved {
+                        self.mirror.iter_mut().for_each(Mirror::poll_soon);
+                        self.requests.iter_mut().for_each(Requests::poll_soon);
                     }
                     ticker.wake();
                     next_sync = Duration::ZERO;
@@ -246,6 +253,7 @@ impl<'a> Panel<'a> {
             self.publisher.publish_notes(link, notes);
         }
         self.directory.keep_scratch()?;
+        let is_direct = self.step_requests(link, errors)?;
         let (plan, health) = self.plan_and_start(link, errors)?;
         self.publisher.publish(link, plan.events);
         for rejection in plan.rejections {
@@ -267,21 +275,61 @@ impl<'a> Panel<'a> {
         let failures = self.members.tick(&mut keys, plan.statements, time);
         self.publisher.publish(link, failures);
         errors.extend(self.directory.record(health).err());
-        errors.extend(self.step_mirror(link).err());
+        let until_visit = if is_direct {
+            errors.extend(self.step_mirror(link).err());
+            self.mirror.as_ref().and_then(Mirror::pause)
+        } else {
+            let now = self.context.clock.now();
+            self.requests.as_ref().and_then(|it| it.pause(now))
+        };
         let timers = [
             plan.wake_after,
             self.members.pause(self.opened.elapsed()),
-            self.mirror.as_ref().and_then(Mirror::pause),
+            until_visit,
         ];
         Ok(pause_after_step(self.entries() != entries, &timers))
+    }
+
+    /// Reconciles the pull requests, and tells the members what to sign. Returns `true` instead if
+    /// the panel's branch is in direct mode.
+    fn step_requests(&mut self, link: &Link, errors: &mut Vec<Error>) -> Result<bool> {
+        let session = &self.observer.session;
+        let Some(requests) = &mut self.requests else {
+            return Ok(true);
+        };
+        let Some(period) = requests.period(session)? else {
+            self.members.order(Orders::default(), &session.loaded.tally);
+            return Ok(true);
+        };
+        let mut reviews = self.jobs.descriptions();
+        reviews.retain(|job| job.check.is_none());
+        let step = Step {
+            session,
+            reading: reviews.iter().filter_map(|job| job.change).collect(),
+            alarm: link.queue.waker.alarm(),
+            now: self.context.clock.now(),
+        };
+        let orders = requests.step(step, &period).unwrap_or_else(|error| {
+            errors.push(error);
+            Orders::default()
+        });
+        self.members.order(orders, &session.loaded.tally);
+        let failures = requests.failures();
+        errors.extend(failures.map(|why| Error::new(Code::Unreachable, why)));
+        Ok(false)
     }
 
     /// Collects the jobs that have ended, plans, and ends and starts jobs. Returns the rest of the plan,
     /// and the health to record when its statements are signed.
     fn plan_and_start(&mut self, link: &Link, errors: &mut Vec<Error>) -> Result<(Plan, Health)> {
         let (session, clock) = (&self.observer.session, &*self.context.clock);
+        let live: BTreeMap<EntryId, LiveProposal> = match &self.requests {
+            Some(requests) => requests.live().clone(),
+            None => BTreeMap::new(),
+        };
         let mut around = Surroundings {
             session,
+            live: &live,
             memory: &mut self.memory,
             clock,
             alarm: link.queue.waker.alarm(),
@@ -294,6 +342,7 @@ impl<'a> Panel<'a> {
             moment: &self.moment.0,
             memory: around.memory,
             roster: &self.roster,
+            live: &live,
             clock,
         };
         let situation = self

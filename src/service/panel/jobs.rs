@@ -16,6 +16,7 @@ use crate::client::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
 use crate::client::session::Session;
 use crate::client::{Clock, Error, Result};
 use crate::id::EntryId;
+use crate::service::requests::LiveProposal;
 use crate::service::reviewer::program::Program;
 use crate::service::reviewer::prompt::Assignment;
 use crate::service::reviewer::reading::Reading;
@@ -44,6 +45,8 @@ struct Running {
 /// What jobs read and write in the thread of their panel.
 pub(super) struct Surroundings<'a> {
     pub session: &'a Session,
+    /// The forge proposals that may be reviewed and checked.
+    pub live: &'a BTreeMap<EntryId, LiveProposal>,
     pub memory: &'a mut Memory,
     pub clock: &'a dyn Clock,
     pub alarm: Alarm,
@@ -133,9 +136,12 @@ impl Jobs {
                     ReviewKind::StandIn => (&self.stand_ins, Some(id.reviewer.clone())),
                     _ => (&self.programs, None),
                 };
-                let Some(program) = programs.get(&id.reviewer).cloned() else {
+                let Some(mut program) = programs.get(&id.reviewer).cloned() else {
                     return Err(Error::internal("A review has no program."));
                 };
+                if around.may_be_from_fork(change) {
+                    program = Arc::new(program.without_shell());
+                }
                 let remembered = |key| around.memory.record(key, &id.reviewer).reading();
                 let assignment = match &kind {
                     ReviewKind::Dispute(dispute) => {
@@ -167,7 +173,13 @@ impl Jobs {
             }
             Work::Check(id) => {
                 let names = (&id.member, &id.check);
-                let run = self.testers.on_proposal(session, names, id.proposal)?;
+                let run = match around.live.get(&id.proposal) {
+                    Some(live) => {
+                        self.testers
+                            .on_head(session, names, id.proposal, live.checked)?
+                    }
+                    None => self.testers.on_proposal(session, names, id.proposal)?,
+                };
                 let text = describe_run(&id.check, run.name_and_log().1);
                 around.report(EventKind::Checking, &id.member, id.proposal, text);
                 let description = around.describe(&id.member, Some(id.proposal), Some(&run));
@@ -250,6 +262,12 @@ impl Jobs {
 }
 
 impl Surroundings<'_> {
+    /// Returns whether a proposal is for a pull request that is not known to be from this repository.
+    fn may_be_from_fork(&self, id: EntryId) -> bool {
+        self.session.loaded.tally.named_request(id).is_some()
+            && self.live.get(&id).is_none_or(|live| live.is_from_fork)
+    }
+
     fn report(&mut self, kind: EventKind, member: &MemberName, id: EntryId, reason: String) {
         let event = Event::of_proposal(self.session, id, kind, reason);
         self.events.push(event.by(Some(member)));

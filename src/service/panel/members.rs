@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::forge_duties::{ForgeDuties, digest};
 use super::planner::is_due;
 use crate::charter::MemberName;
 use crate::client::runtime::events::{Event, EventKind};
@@ -13,6 +14,7 @@ use crate::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
 use crate::consensus::{State, Tally};
 use crate::id::Digest;
 use crate::ledger::Statement;
+use crate::service::requests::Orders;
 use crate::store::charter_in_force;
 
 /// After how long a voter looks at news even if no vote seems due. Rare duties rely on that, such as
@@ -67,6 +69,7 @@ struct MemberState {
     reported: Option<String>,
     /// The planner returns the same statements until the ledger has them. These never get there.
     refused: BTreeSet<Digest>,
+    forge: ForgeDuties,
 }
 
 impl Members {
@@ -80,6 +83,13 @@ impl Members {
             members.insert(name, state);
         }
         Self(members)
+    }
+
+    /// Sets what the members sign about pull requests at their next ticks.
+    pub fn order(&mut self, mut orders: Orders, tally: &Tally) {
+        for (name, state) in &mut self.0 {
+            state.forge.take_from(&mut orders, tally, name);
+        }
     }
 
     /// Ticks each member from which something is due, once. Returns the failures.
@@ -132,6 +142,7 @@ impl MemberState {
         let has_news = is_voter && entries != tally.dag().entries().len();
         !self.has_failed
             && (has_statements
+                || self.forge.are_due(tally, is_voter)
                 || (has_news && (uptime >= ticked + HEARTBEAT || has_work_for_voters(tally))))
     }
 
@@ -146,6 +157,7 @@ impl MemberState {
             member,
             statements,
             refused: &mut self.refused,
+            forge: &mut self.forge,
             writer: None,
         };
         let result = self.ticker.tick(&mut node, now);
@@ -178,6 +190,7 @@ struct MemberNode<'a, K: Keys> {
     member: &'a MemberName,
     statements: Vec<Statement>,
     refused: &'a mut BTreeSet<Digest>,
+    forge: &'a mut ForgeDuties,
     /// `None` before the sync.
     writer: Option<WriterOf<K>>,
 }
@@ -207,6 +220,10 @@ impl<K: Keys> Node for MemberNode<'_, K> {
         let (mut events, Some(writer)) = (Vec::new(), &mut self.writer) else {
             return Ok(Vec::new());
         };
+        for error in self.forge.sign(writer)? {
+            let why = format!("{NOT_SIGNED}: {error}");
+            events.push(Event::of_remote(EventKind::Failed, why));
+        }
         for statement in std::mem::take(&mut self.statements) {
             if !is_due(writer.workspace().tally(), self.member, &statement) {
                 continue;
@@ -238,10 +255,6 @@ impl<K: Keys> Node for MemberNode<'_, K> {
     fn may_pass(&self, error: &Error) -> bool {
         self.keys.may_pass(error)
     }
-}
-
-fn digest(statement: &Statement) -> Digest {
-    Digest::of(format!("{statement:?}").as_bytes())
 }
 
 /// Returns whether a proposal waits for votes, or a free slot for a batch.

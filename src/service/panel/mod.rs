@@ -10,6 +10,7 @@ mod cache;
 mod check_directory;
 mod company;
 mod executor;
+mod forge_duties;
 mod job_environment;
 mod jobs;
 mod keys;

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::planner::{
-    MainBranch, OpenChange, Roster, SentBack, Situation, candidates_for_landing, order_changes,
+    MainBranch, OpenChange, Roster, SentBack, Situation, budget_holder, candidates_for_landing,
+    order_changes,
 };
 use super::repetition;
 use crate::client::changes::proposal::ProposalView;
@@ -14,8 +15,9 @@ use crate::client::runtime::events::Moment;
 use crate::client::runtime::jobs::is_safe_to_check;
 use crate::client::session::Session;
 use crate::client::{Clock, Code, Error, Result};
-use crate::consensus::{State, Subject};
+use crate::consensus::{State, Subject, Tally};
 use crate::id::{Digest, EntryId};
+use crate::service::requests::LiveProposal;
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::state::memory::Memory;
 use crate::store::Fit;
@@ -45,6 +47,7 @@ pub(super) struct Sources<'a> {
     pub moment: &'a Moment,
     pub memory: &'a Memory,
     pub roster: &'a Roster,
+    pub live: &'a BTreeMap<EntryId, LiveProposal>,
     pub clock: &'a dyn Clock,
 }
 
@@ -68,6 +71,9 @@ impl Survey {
         }
         let mut changes = Vec::new();
         for view in open.values().filter(|view| view.state.is_open()) {
+            if tally.is_for_forge(view.id) && !sources.live.contains_key(&view.id) {
+                continue;
+            }
             match self.change(sources, view, &unwanted) {
                 Ok(change) => changes.push(change),
                 // A gate drops the commits of a version that has lost its slot. Its renewal brings
@@ -96,6 +102,7 @@ impl Survey {
             charter: session.charter()?.1,
             changes,
             safe_to_check: self.safe_to_check.clone(),
+            live: sources.live.clone(),
             main: main_branch(session)?,
             paused: session.paused_reviewers(),
             sent_back: self.sent_back.clone(),
@@ -140,6 +147,10 @@ impl Survey {
                 verdicts.extend(reading.map(|it| (name.clone(), it)));
             }
         }
+        if was_merged_before(&session.loaded.tally, id) {
+            verdicts.retain(|_, reading| reading.rejects());
+        }
+        let budget = budget_holder(&session.loaded.tally, id, &view.proposer);
         let fingerprint = self.fingerprint(session, id)?;
         let repeats = fingerprint.and_then(|it| self.last_with(it, session, unwanted));
         Ok(OpenChange {
@@ -154,7 +165,7 @@ impl Survey {
             paths: self.paths.get(&id).cloned().unwrap_or_default(),
             conflicts: BTreeSet::new(),
             verdicts,
-            runs_of_author: memory.runs_today(&view.proposer, date(sources.clock)),
+            runs_of_author: memory.runs_today(&budget, date(sources.clock)),
         })
     }
 
@@ -196,12 +207,24 @@ impl Survey {
     }
 }
 
+/// Returns whether the forge has merged the same change before. It may have been reverted for a
+/// reason that its reviewers did not know.
+fn was_merged_before(tally: &Tally, id: EntryId) -> bool {
+    let same = tally.forge_proposals_of_same_change(id).into_iter();
+    same.filter(|other| *other != id)
+        .any(|other| tally.is_follow_up(other) || !tally.receipts_for(other).is_empty())
+}
+
 /// Returns whether a change would conflict once the change `id` has landed.
 fn conflicts_after(session: &Session, id: EntryId, change: EntryId) -> Result<bool> {
     let tally = &session.loaded.tally;
     let (Some(first), Some(change)) = (tally.ref_change(id), tally.ref_change(change)) else {
         return Ok(false);
     };
+    // Pull requests compete for no slot, so none waits for another.
+    if tally.is_for_forge(id) {
+        return Ok(false);
+    }
     let slot = tally.next_slot(&Subject::Ref(change.name.clone()));
     let (Some(slot), true) = (slot, first.name == change.name) else {
         return Ok(false);

@@ -25,6 +25,7 @@ use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::EntryId;
 use crate::repo::Checkout;
+use crate::service::requests::CheckedHead;
 use crate::service::reviewer::isolation::{Host, Isolation};
 use crate::service::state::checks_directory;
 
@@ -160,6 +161,37 @@ impl Testers {
             self.cached(session, (tester, check), tally.is_reviewed(proposal))?;
         Ok(TestRun::InNewDirectory {
             check: CheckRun::on_proposal(session, proposal, check, command, &self.logs)?,
+            cache,
+            keeps_cache: false,
+        })
+    }
+
+    /// Prepares a run on the head of a pull request. After an update from the branch, the head has
+    /// other files than the proposal.
+    pub fn on_head(
+        &self,
+        session: &Session,
+        (tester, check): (&MemberName, &MemberName),
+        proposal: EntryId,
+        CheckedHead { head, base }: CheckedHead,
+    ) -> Result<TestRun> {
+        let tally = &session.loaded.tally;
+        let updated = tally
+            .ref_change(proposal)
+            .filter(|it| it.from != Some(base));
+        let Some(change) = updated else {
+            return self.on_proposal(session, (tester, check), proposal);
+        };
+        if self.has_fixed_directories(tester) {
+            let before = Some(base);
+            let checkout = Checkout::new(&session.repo, change.name.as_str(), (before, head));
+            let run = (checkout, Tested::Proposal { before });
+            return self.warm_run(session, (tester, check), run, &proposal.short());
+        }
+        let (command, cache) =
+            self.cached(session, (tester, check), tally.is_reviewed(proposal))?;
+        Ok(TestRun::InNewDirectory {
+            check: CheckRun::on_commit(&session.repo, head, check, command, &self.logs)?,
             cache,
             keeps_cache: false,
         })

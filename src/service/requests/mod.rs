@@ -1,6 +1,20 @@
 //! Pull requests: a panel proposes them, posts what the quorum says, and records their merges.
-#![allow(dead_code, unused_imports)]
+//!
+//! A `visit` reads the forge into a `sighting`. The pure `reconciler` compares that with the ledger,
+//! and plans what the members sign and what the next visit writes. `running` drives this loop.
 
+mod actions;
+mod attempts;
+mod history;
+mod orders;
+mod reader;
+mod reconciler;
+mod running;
 mod settings;
+mod sighting;
+mod visit;
 
+pub(crate) use orders::Orders;
+pub(crate) use reconciler::{CheckedHead, LiveProposal};
+pub(crate) use running::{Requests, Step};
 pub(crate) use settings::{CI_CHECK, RequestSettings, STATUS};

@@ -17,8 +17,12 @@ pub(crate) const STATUS: &str = "git-quorum";
 /// The name of the charter's check that stands for the forge's CI.
 pub(crate) const CI_CHECK: &str = "ci";
 
-/// Seconds between two polls while nothing happens. An idle poll is one call of the API.
-const POLL_INTERVAL: u64 = 30;
+/// Seconds between two polls while nothing happens. With the reads of old CI, an idle hour then takes
+/// 100 calls of the API.
+const POLL_INTERVAL: u64 = 60;
+
+/// The longest pause between two polls while requests change, or wait for CI.
+const ACTIVE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Seconds after which CI that has no result goes to the owner.
 const CI_TIMEOUT: u64 = 2 * 3600;
@@ -72,6 +76,10 @@ impl RequestSettings {
 
     pub(super) fn poll_interval(&self) -> Duration {
         Duration::from_secs(self.poll_interval.map_or(POLL_INTERVAL, NonZeroU64::get))
+    }
+
+    pub(super) fn active_interval(&self) -> Duration {
+        self.poll_interval().min(ACTIVE_INTERVAL)
     }
 
     pub(super) fn ci_timeout(&self) -> Duration {

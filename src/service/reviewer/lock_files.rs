@@ -33,6 +33,9 @@ const SOURCES: [&str; 4] = ["resolved", "source", "dist", "git"];
 /// How words begin that are only a checksum.
 const CHECKSUMS: [&str; 3] = ["h1:", "sha1-", "sha512-"];
 
+/// So many hexadecimal digits in a row are a hash, and no name.
+const HASH_DIGITS: usize = 20;
+
 /// How many characters of a changed field a summary has.
 const FIELD_CHARS: usize = 300;
 
@@ -40,7 +43,7 @@ const FIELD_CHARS: usize = 300;
 type Packages = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns whether a path names a lock file of a known package manager.
-pub(super) fn is_lock_file(path: &[u8]) -> bool {
+pub(crate) fn is_lock_file(path: &[u8]) -> bool {
     syntax_of(path).is_some()
 }
 
@@ -77,6 +80,39 @@ pub(super) fn summary(path: &[u8], old: &[u8], new: &[u8]) -> Option<Vec<String>
         }
     }
     Some(lines)
+}
+
+/// Returns whether a lock file gains a package or a host. Another version of a package that it has
+/// is not new. A file that cannot be read counts as new.
+pub(crate) fn adds_packages(path: &[u8], old: &[u8], new: &[u8]) -> bool {
+    let words = |bytes| {
+        let packages = packages(syntax_of(path)?, str::from_utf8(bytes).ok()?)?;
+        let labels = packages.keys().flat_map(|label| label.split_whitespace());
+        Some(BTreeSet::from_iter(
+            labels.map(|it| before_version(it).to_owned()),
+        ))
+    };
+    words(new).is_none_or(|new| !new.is_subset(&words(old).unwrap_or_default()))
+}
+
+/// Returns the start of a word, up to its first version number or hash.
+fn before_version(word: &str) -> &str {
+    for (start, _) in word.match_indices(|it: char| it.is_ascii_hexdigit()) {
+        let (before, rest) = word.split_at(start);
+        let after_digits = rest.trim_start_matches(|it: char| it.is_ascii_digit());
+        let after_dot = after_digits
+            .strip_prefix('.')
+            .filter(|_| after_digits != rest);
+        let is_version = after_dot.is_some_and(|it| it.starts_with(|c: char| c.is_ascii_digit()));
+        let hex_digits = rest
+            .bytes()
+            .take(HASH_DIGITS)
+            .take_while(u8::is_ascii_hexdigit);
+        if is_version || hex_digits.count() == HASH_DIGITS {
+            return before;
+        }
+    }
+    word
 }
 
 fn packages(syntax: Syntax, text: &str) -> Option<Packages> {
@@ -192,6 +228,26 @@ mod tests {
             lines("package-lock.json", old, new).unwrap(),
             [r#"changed: a 1: bin={"x":"y"}"#]
         );
+    }
+
+    #[test]
+    fn another_version_is_no_new_package_but_another_name_or_host_is() {
+        let npm = r#"{"packages":{"node_modules/a2":{"version":"1.9","resolved":"https://r.test/a2-1.9.tgz"}}}"#;
+        let yarn = "a2@^1.9:\n  version \"1.9\"\n  resolved \"https://r.test/a2-1.9.tgz\"\n";
+        let cargo = "[[package]]\nname = \"a2\"\nversion = \"1.9\"\nsource = \"https://r.test\"\n";
+        let go = "r.test/a2 v1.9 h1:x\nr.test/a2 v1.9/go.mod h1:y\n";
+        for (path, old) in [
+            ("package-lock.json", npm),
+            ("yarn.lock", yarn),
+            ("Cargo.lock", cargo),
+            ("go.sum", go),
+        ] {
+            let adds = |new: String| adds_packages(path.as_bytes(), old.as_bytes(), new.as_bytes());
+            assert!(!adds(old.replace("1.9", "1.10")), "{path}");
+            assert!(adds(old.replace("a2", "a3")), "{path}");
+            assert!(adds(old.replace("r.test", "s.test")), "{path}");
+        }
+        assert!(adds_packages(b"Cargo.lock", cargo.as_bytes(), b"not TOML"));
     }
 
     #[test]

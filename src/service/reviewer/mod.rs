@@ -10,7 +10,7 @@ pub(crate) mod conclusion;
 pub(crate) mod export;
 pub(crate) mod installation;
 pub(crate) mod isolation;
-mod lock_files;
+pub(crate) mod lock_files;
 mod loose_json;
 mod material;
 pub(crate) mod no_result;

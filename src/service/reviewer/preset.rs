@@ -57,7 +57,11 @@ impl ReviewerSettings {
             && let Some(mode) = args.iter_mut().find(|it| *it == "danger-full-access")
         {
             "read-only".clone_into(mode);
-            args.extend(["-c", "features.shell_tool=false"].map(String::from));
+            let no_shell = ["-c", "features.shell_tool=false"].map(String::from);
+            args.extend(no_shell.clone());
+            self.unconfined_args
+                .get_or_insert_default()
+                .extend(no_shell);
             self.reads_files = Some(false);
         }
     }

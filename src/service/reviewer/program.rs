@@ -142,6 +142,21 @@ impl Program {
         Ok(())
     }
 
+    /// Returns the same program without a shell, for code that a stranger has written.
+    pub fn without_shell(&self) -> Self {
+        let mut settings = self.settings.clone();
+        settings.remove_shell();
+        Self {
+            settings,
+            base: self.base.clone(),
+            host: self.host.clone(),
+            isolation: self.isolation.clone(),
+            environment: self.environment.clone(),
+            home: self.home.clone(),
+            exports: self.exports.clone(),
+        }
+    }
+
     /// Runs one review. Its prompt, its output and its answer stay in the directory `kept`.
     pub fn review(
         &self,

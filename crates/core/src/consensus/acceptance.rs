@@ -341,17 +341,25 @@ impl<'a> Conditions<'a> {
     pub(super) fn support_by(&self, touched: Touched<'_>, member: &Member) -> Support {
         let Touched { kind, condition } = touched;
         let proposal = self.proposal.id;
-        let reported = || {
-            self.tally
-                .last_reported_head(proposal, &condition.name, &member.name)
-        };
         match kind {
-            ConditionKind::Check if self.head.is_some() && self.head != reported() => {
+            ConditionKind::Check if self.is_about_another_head(&condition.name, member) => {
                 Support::default()
             }
             ConditionKind::Check => self.tally.pass_by(&member.name, &condition.name, proposal),
             ConditionKind::Quorum | ConditionKind::Requirement => self.approval_by(member),
         }
+    }
+
+    /// An owner waives a check with a report that names no head, and that holds for every head.
+    fn is_about_another_head(&self, check: &CheckName, member: &Member) -> bool {
+        let Some(head) = self.head else {
+            return false;
+        };
+        let id = self.proposal.id;
+        let reported = self.tally.last_reported_head(id, check, &member.name);
+        let is_waiver = self.electorate.policy().may_override(member)
+            && reported == self.tally.ref_change(id).and_then(|change| change.to);
+        reported != Some(head) && !is_waiver
     }
 
     /// Returns the approvals of the proposal under the charter. If the charter carries approvals

@@ -3,7 +3,7 @@
 
 use crate::charter::MemberName;
 use crate::consensus::Tally;
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 
 /// One member's run of a check on a proposal.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -11,6 +11,8 @@ pub(crate) struct CheckId {
     pub proposal: EntryId,
     pub check: MemberName,
     pub member: MemberName,
+    /// The head of a pull request on which it runs. `None` in direct mode.
+    pub head: Option<Oid>,
     /// Another charter may name another command.
     charter: EntryId,
 }
@@ -22,14 +24,20 @@ impl CheckId {
             proposal,
             check: check.clone(),
             member: member.clone(),
+            head: None,
             charter: tally.charter_in_force(),
         }
     }
 
     /// Returns whether the report of this run can still matter, if its proposal is open.
     pub fn is_wanted(&self, tally: &Tally) -> bool {
-        self.charter == tally.charter_in_force()
-            && !has_reported(tally, self.proposal, &self.check, &self.member)
+        let is_reported = match self.head {
+            Some(head) => {
+                tally.last_reported_head(self.proposal, &self.check, &self.member) == Some(head)
+            }
+            None => has_reported(tally, self.proposal, &self.check, &self.member),
+        };
+        self.charter == tally.charter_in_force() && !is_reported
     }
 }
 

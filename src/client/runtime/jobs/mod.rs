@@ -19,7 +19,9 @@ pub use checker::{CheckNews, CheckStage, Checker};
 pub(crate) use command::{CheckCommand, SecondOpinion, passed_again, runner, unconfirmed_failure};
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
 pub(crate) use confined::refuse_runner;
-pub(crate) use due::{CheckId, has_reported};
+pub(crate) use due::CheckId;
+#[cfg(test)]
+pub(crate) use due::has_reported;
 pub(crate) use extra_files::ExtraFiles;
 pub(crate) use job::{Alarm, Job};
 pub(crate) use log::{Logs, RunLog, is_name_of_secret, masked, secrets, without_colors};

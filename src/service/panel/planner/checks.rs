@@ -12,8 +12,8 @@ use crate::client::Result;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::no_result::no_result_notices;
 use crate::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
-use crate::consensus::{ConditionKind, DueCheck, ProposalReport, State, Tally};
-use crate::id::EntryId;
+use crate::consensus::{ConditionKind, DueCheck, ProposalReport, State, Tally, head_evidence};
+use crate::id::{EntryId, Oid};
 use crate::ledger::Statement;
 use crate::service::state::MainCheck;
 
@@ -102,7 +102,10 @@ impl Checks {
         self.runs.retain(|id, run| {
             let first = tally.first_version(id.proposal);
             let is_early = changes.iter().any(|it| it.id == first) && !tally.is_reviewed(first);
-            let is_open = is_early || tally.state(id.proposal) == Some(State::Open);
+            let is_open = match id.head {
+                Some(head) => head_to_check(planning, id.proposal) == Some(head),
+                None => is_early || tally.state(id.proposal) == Some(State::Open),
+            };
             let is_wanted = is_open && id.is_wanted(tally);
             if !is_wanted && run.since.is_some() {
                 planning.end_test(id);
@@ -116,7 +119,8 @@ impl Checks {
         for (id, run) in &self.runs {
             match &run.result {
                 Some(Ok(outcome)) => {
-                    let report = check_report(id.proposal, &id.check, outcome);
+                    let mut report = check_report(id.proposal, &id.check, outcome);
+                    report.evidence.extend(id.head.map(head_evidence));
                     planning.sign(&id.member, Statement::Check(report));
                 }
                 Some(Err(error)) => {
@@ -130,7 +134,8 @@ impl Checks {
         }
     }
 
-    /// Tests the approved version that comes first in each slot.
+    /// Tests the approved version that comes first in each slot, and the head of each approved pull
+    /// request.
     pub fn test_for_landing(&mut self, planning: &mut Planning<'_>) {
         let (tally, safe) = (planning.tally, &planning.situation.safe_to_check);
         for slot in tally.next_ref_slots() {
@@ -144,6 +149,14 @@ impl Checks {
                 {
                     break;
                 }
+            }
+        }
+        for id in planning.situation.live.keys() {
+            if let Some(report) = report_on_head(planning, *id)
+                && report.state == State::Open
+                && report.has_quorum()
+            {
+                self.run_due(planning, &report, Priority::Landing);
             }
         }
     }
@@ -162,7 +175,12 @@ impl Checks {
             let mut runs = self.runs.iter().filter(|(id, _)| id.proposal == *version);
             runs.any(|(_, run)| run.is_at_work()) || !tally.check_results(*version).is_empty()
         });
-        let Some(report) = tally.report(begun.unwrap_or(change.version)) else {
+        let report = if tally.is_for_forge(change.id) {
+            report_on_head(planning, change.id)
+        } else {
+            tally.report(begun.unwrap_or(change.version))
+        };
+        let Some(report) = report else {
             return Tests::Later;
         };
         if self.run_due(planning, &report, Priority::Early) != Activity::None {
@@ -189,7 +207,8 @@ impl Checks {
             let (mut at_work, mut idle) = (0, Vec::new());
             for tester in testers_of(planning, due, priority) {
                 activity = activity.max(Activity::Resting);
-                let id = CheckId::new(tally, report.id, &due.name, tester);
+                let mut id = CheckId::new(tally, report.id, &due.name, tester);
+                id.head = head_to_check(planning, report.id);
                 match self.runs.get(&id) {
                     Some(run) if run.is_at_work() => at_work += 1,
                     Some(run) if planning.waits_for(run.backoff.left(planning.situation.now)) => {}
@@ -249,6 +268,18 @@ impl Checks {
             }
         }
     }
+}
+
+/// Returns the commit on which the checks of a forge proposal run. `None` if none may run.
+fn head_to_check(planning: &Planning<'_>, id: EntryId) -> Option<Oid> {
+    let live = planning.situation.live.get(&id)?;
+    (!live.is_from_fork).then_some(live.checked.head)
+}
+
+fn report_on_head(planning: &Planning<'_>, id: EntryId) -> Option<ProposalReport> {
+    planning
+        .tally
+        .report_on_head(id, head_to_check(planning, id)?)
 }
 
 /// Returns the holders of a check that the panel runs now. Stand-ins wait for the testers.

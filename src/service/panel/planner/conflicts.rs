@@ -50,6 +50,9 @@ fn goes_first(
     longest: Duration,
 ) -> Option<EntryId> {
     let (tally, situation) = (planning.tally, planning.situation);
+    if tally.is_for_forge(change.id) {
+        return None;
+    }
     let keeps_turn = |id| times_sent_back(tally, id) >= CONFLICTS;
     let has_turn = keeps_turn(change.id);
     for other in &situation.changes {

@@ -8,6 +8,7 @@ use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::{Obstacle, Referral};
 use super::review_text::{HearingVerdict, Remarks, retraction};
+use super::situation::budget_holder;
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::client::changes::finding_state::{Mark, TrackedFinding, findings_of};
@@ -153,7 +154,7 @@ impl Hearing<'_> {
         let work = Work::Review {
             id: id.clone(),
             change: self.change,
-            author: self.author.clone(),
+            author: budget_holder(planning.tally, self.change, self.author),
             earlier: Vec::new(),
             kind: ReviewKind::Dispute(Dispute { findings, reply }),
         };

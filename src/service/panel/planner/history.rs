@@ -77,7 +77,8 @@ impl History {
 fn is_same_work(tally: &Tally, old: EntryId, new: EntryId) -> bool {
     let [old, new] = [old, new].map(|id| {
         let proposal = tally.proposal(id)?;
-        Some((&proposal.author, tally.content(proposal).title()))
+        let account = tally.named_request(id).map(|request| &request.account);
+        Some((&proposal.author, account, tally.content(proposal).title()))
     });
     old == new
 }

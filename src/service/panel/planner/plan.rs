@@ -12,10 +12,10 @@ use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::notices::{Notice, needs_person};
 use crate::client::runtime::events::Event;
-use crate::client::runtime::jobs::{CheckId, has_reported};
+use crate::client::runtime::jobs::CheckId;
 use crate::client::runtime::member_loop::SHORTEST;
 use crate::client::{Error, Result};
-use crate::consensus::Tally;
+use crate::consensus::{Tally, head_of_report};
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Statement, Verdict};
 use crate::service::reviewer::no_result::NoResult;
@@ -269,7 +269,11 @@ pub(crate) fn is_due(tally: &Tally, member: &MemberName, statement: &Statement) 
             Some(Verdict::Approve) => review.verdict == Verdict::Approve,
             Some(_) => Remarks::parse(&review.text).retracts,
         },
-        Statement::Check(report) => !has_reported(tally, report.proposal, &report.name, member),
+        Statement::Check(report) => {
+            let mut id = CheckId::new(tally, report.proposal, &report.name, member);
+            id.head = head_of_report(report);
+            id.is_wanted(tally)
+        }
         Statement::Comment(comment) => match Notice::parse(&comment.text) {
             Some(Notice::NeedsPerson(_)) => needs_person(tally, comment.proposal).is_none(),
             _ => {

@@ -9,7 +9,7 @@ use super::history::{History, is_rejected_by_owner};
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::{Referral, VERSIONS};
-use super::situation::OpenChange;
+use super::situation::{OpenChange, budget_holder};
 use crate::charter::MemberName;
 use crate::client::changes::notices::Notice;
 use crate::client::changes::status::{Blocker, ProposalState};
@@ -364,7 +364,8 @@ impl<'a> Standing<'a> {
         if history.rejected_versions() >= VERSIONS {
             return Some(Referral::TooManyVersions);
         }
-        let (author, limit) = (&change.author, planning.roster.reviews_per_day);
+        let author = &budget_holder(planning.tally, change.id, &change.author);
+        let limit = planning.roster.reviews_per_day;
         if change.runs_of_author + planning.reviews_of(author) >= limit {
             if !is_begun {
                 let author = author.clone();

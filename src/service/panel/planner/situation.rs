@@ -8,6 +8,7 @@ use crate::charter::{Charter, MemberName, RefName};
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
+use crate::service::requests::LiveProposal;
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 
@@ -75,6 +76,8 @@ pub(crate) struct Situation<'a> {
     pub changes: Vec<OpenChange>,
     /// The proposals with a quorum whose files are what members judged.
     pub safe_to_check: BTreeSet<EntryId>,
+    /// The forge proposals that may be reviewed and checked, also those that are decided.
+    pub live: BTreeMap<EntryId, LiveProposal>,
     pub main: Option<MainBranch>,
     /// The reviewers that the owner has paused.
     pub paused: BTreeSet<MemberName>,
@@ -86,6 +89,14 @@ pub(crate) struct Situation<'a> {
     pub now: i64,
     /// For how long the panel has run. The time that a machine sleeps does not count.
     pub uptime: Duration,
+}
+
+/// Returns whose daily limit the reviews of a change count for. One member proposes all pull
+/// requests, so each account on the forge has a limit of its own.
+pub(crate) fn budget_holder(tally: &Tally, change: EntryId, author: &MemberName) -> MemberName {
+    let request = tally.named_request(change);
+    let name = request.and_then(|it| format!("account-{}", it.account).parse().ok());
+    name.unwrap_or_else(|| author.clone())
 }
 
 /// A proposal that can still be decided.

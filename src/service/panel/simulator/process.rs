@@ -268,6 +268,7 @@ impl Disk {
             charter: self.ledger.charter(),
             changes,
             safe_to_check: candidates_for_landing(tally),
+            live: BTreeMap::new(),
             main: Some(self.main()),
             paused: paused_reviewers(tally),
             sent_back,

@@ -132,6 +132,11 @@ impl Tally {
         proposals.filter(|it| self.root(self.charter_in_force(), &it.slot.subject) == Some(it.root))
     }
 
+    /// Returns whether tools still look at a forge proposal of any period.
+    pub fn is_unfinished(&self, id: EntryId) -> bool {
+        self.unfinished.contains(&id)
+    }
+
     /// Returns whether a slot can be decided next under the charter in force: it is the end of its
     /// chain, or belongs to a forge proposal of the present period.
     pub fn is_next(&self, slot: &Slot) -> bool {

@@ -1,0 +1,70 @@
+//! What the members of a panel sign about pull requests, entry by entry.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::reconciler::{NewProposal, Plan};
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::session::Session;
+use crate::consensus::Period;
+use crate::id::EntryId;
+use crate::ledger::{Statement, Withdraw};
+use crate::store::{ForgeDraft, request_proposal};
+
+/// The statements that the reconciler has planned, and the proposals that it has confirmed.
+#[derive(Debug, Default)]
+pub(crate) struct Orders {
+    /// The entries with a proposal that each member signs.
+    pub proposals: BTreeMap<MemberName, Vec<Vec<Statement>>>,
+    /// Its other statements, in order.
+    pub statements: BTreeMap<MemberName, Vec<Statement>>,
+    /// The forge proposals for which voters may vote.
+    pub ready: BTreeSet<EntryId>,
+}
+
+impl Orders {
+    /// Writes the commits of the planned proposals. One that cannot be made becomes an error of the
+    /// plan, and stops no other.
+    pub(super) fn of(
+        plan: &mut Plan,
+        session: &Session,
+        (period, proposer): (&Period, &MemberName),
+    ) -> Self {
+        let mut entries = Vec::new();
+        let errors = &mut plan.errors;
+        plan.proposals
+            .retain(|new| match entry(session, period, new) {
+                Ok(statements) => {
+                    entries.push(statements);
+                    true
+                }
+                Err(mut error) => {
+                    error.message =
+                        format!("Pull request #{}: {}", new.request.number, error.message);
+                    errors.push(error);
+                    false
+                }
+            });
+        Self {
+            proposals: BTreeMap::from([(proposer.clone(), entries)]),
+            statements: plan.statements.clone(),
+            ready: plan.ready.clone(),
+        }
+    }
+}
+
+fn entry(session: &Session, period: &Period, new: &NewProposal) -> Result<Vec<Statement>> {
+    let draft = ForgeDraft::new(
+        period,
+        session.charter()?.1,
+        new.from,
+        &new.title,
+        &new.text,
+    );
+    let loaded = &session.loaded;
+    let proposal = request_proposal(&loaded.tally, loaded.objects(), draft, new.tree)?;
+    let mut statements = vec![proposal.into(), new.request.clone().into()];
+    statements.extend(new.receipt.map(Statement::from));
+    statements.extend(new.replaces.map(|proposal| Withdraw { proposal }.into()));
+    Ok(statements)
+}

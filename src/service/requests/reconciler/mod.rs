@@ -1,0 +1,76 @@
+//! What a panel does about pull requests (`ledger-spec/pull-requests.md`, section 10).
+//!
+//! [`reconcile`] compares the forge's requests, the ledger and the panel's earlier posts, and returns
+//! what to sign, post and merge. It remembers nothing and does no I/O. So a crash repeats nothing,
+//! and the simulation runs the same rules.
+
+mod checks;
+mod intake;
+mod live;
+mod local;
+mod merged;
+mod merging;
+mod open;
+mod plan;
+mod review;
+mod revoking;
+mod scene;
+mod status;
+mod tips;
+mod untrusted;
+
+pub(super) use plan::{Action, NewProposal, Plan};
+pub(crate) use plan::{CheckedHead, LiveProposal};
+pub(super) use review::reviewed_change;
+pub(super) use scene::{HeadFacts, History, Scene};
+
+use super::sighting::SightedRequest;
+use crate::client::Result;
+use plan::Planning;
+use revoking::Cause;
+
+/// Returns what to do now. A second call, after the plan is carried out, plans none of it again.
+pub(super) fn reconcile(scene: &Scene<'_>) -> Plan {
+    let mut planning = Planning::new(scene);
+    tips::sign_value(&mut planning);
+    if scene.sighting.is_current {
+        for sighted in scene.sighting.requests.values() {
+            if let Err(mut error) = advance(&mut planning, sighted) {
+                let number = sighted.request.number;
+                error.message = format!("Pull request #{number}: {}", error.message);
+                planning.plan.errors.push(error);
+                planning.plan.requests.insert(number);
+            }
+        }
+        local::advance_all(&mut planning);
+        merging::advance(&mut planning);
+        status::post_all(&mut planning);
+    }
+    for proposal in scene.unfinished() {
+        let request = scene.tally.request_of(proposal);
+        planning.plan.requests.extend(request.map(|it| it.number));
+        revoking::advance(&mut planning, proposal);
+    }
+    planning.plan
+}
+
+fn advance<'a>(planning: &mut Planning<'a>, sighted: &'a SightedRequest) -> Result<()> {
+    let scene = planning.scene;
+    let proposals = scene.proposals_of(sighted);
+    if proposals.iter().any(|id| scene.is_unfinished(*id)) {
+        planning.plan.requests.insert(sighted.request.number);
+    }
+    let cause = if !scene.is_for_branch(sighted) {
+        Cause::Retargeted
+    } else if let Some(commit) = sighted.merge_commit() {
+        return merged::advance(planning, sighted, &proposals, commit);
+    } else if sighted.is_open() {
+        return open::advance(planning, sighted, &proposals);
+    } else {
+        Cause::Closed
+    };
+    for id in proposals {
+        revoking::end(planning, id, cause);
+    }
+    Ok(())
+}

@@ -1,0 +1,329 @@
+//! Pull requests as a running panel sees them: it reconciles after each visit and each new entry, and
+//! starts the next visit when one is due.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, TryRecvError, channel};
+use std::time::Duration;
+
+use git_quorum_forge::{Error as ForgeError, Forge};
+
+use super::attempts::Attempts;
+use super::history::{Branch, Memo};
+use super::orders::Orders;
+use super::reader::Reader;
+use super::reconciler::{LiveProposal, Plan, Scene, reconcile};
+use super::settings::RequestSettings;
+use super::visit::{Visit, VisitReport};
+use crate::backoff::{Backoff, time_between};
+use crate::charter::MemberName;
+use crate::client::runtime::jobs::Alarm;
+use crate::client::session::Session;
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::{Code, Error, Result};
+use crate::consensus::Period;
+use crate::id::{EntryId, Oid};
+use crate::service::mirror::{ForgeRemote, MirrorSettings, follow_forge, refs_to_publish};
+
+/// The longest pause after a visit that has failed.
+const LONGEST_PAUSE: Duration = Duration::from_secs(300);
+
+/// The pull requests of a panel's branch.
+pub(crate) struct Requests {
+    settings: RequestSettings,
+    mirror: MirrorSettings,
+    /// The members whose keys the panel has.
+    members: Vec<MemberName>,
+    /// `None` until the token is read, and after the forge has refused it.
+    forge: Option<Arc<dyn Forge>>,
+    reader: Reader,
+    memo: Memo,
+    plan: Plan,
+    /// The number of entries and the running reviews on which the plan rests. `None` if it is stale.
+    basis: Option<(usize, BTreeSet<EntryId>)>,
+    attempts: Attempts,
+    visit: Option<Receiver<VisitReport>>,
+    /// When the last visit began. `None` if the next one is due at once.
+    visited_at: Option<i64>,
+    outage: Backoff,
+    /// Why the last visit failed.
+    failures: Vec<String>,
+    /// The refs of the ledger that the forge has, and when a push was last tried.
+    published: (BTreeMap<String, Oid>, i64),
+    /// Whether the ledger has refs that the forge lacks.
+    is_unpublished: bool,
+    stop: Arc<AtomicBool>,
+}
+
+/// What the panel tells [`Requests::step`].
+pub(crate) struct Step<'a> {
+    pub session: &'a Session,
+    /// The proposals that a reviewer is reading.
+    pub reading: BTreeSet<EntryId>,
+    /// Is called when a visit has ended.
+    pub alarm: Alarm,
+    /// Milliseconds since 1970.
+    pub now: i64,
+}
+
+impl Requests {
+    pub fn new(
+        settings: RequestSettings,
+        mirror: MirrorSettings,
+        members: Vec<MemberName>,
+    ) -> Self {
+        Self {
+            settings,
+            mirror,
+            members,
+            forge: None,
+            reader: Reader::default(),
+            memo: Memo::default(),
+            plan: Plan::default(),
+            basis: None,
+            attempts: Attempts::default(),
+            visit: None,
+            visited_at: None,
+            outage: Backoff::default(),
+            failures: Vec::new(),
+            published: (BTreeMap::new(), 0),
+            is_unpublished: false,
+            stop: Arc::default(),
+        }
+    }
+
+    /// Returns the present period of the panel's branch. Returns `None` in direct mode.
+    pub fn period(&self, session: &Session) -> Result<Option<Period>> {
+        let branch = choose_ref(session, self.mirror.branch.as_deref())?;
+        Ok(session.loaded.tally.period(&branch))
+    }
+
+    /// Returns the proposals that the panel may review and check.
+    pub fn live(&self) -> &BTreeMap<EntryId, LiveProposal> {
+        &self.plan.live
+    }
+
+    /// Reconciles, and starts a visit if one is due. Returns what the members sign now.
+    pub fn step(&mut self, step: Step<'_>, period: &Period) -> Result<Orders> {
+        let session = step.session;
+        self.take_report(step.now)?;
+        if let (Some(copy), Some(value)) = (&self.settings.copy, self.reader.sighting.value)
+            && session.ref_value(period.name.as_str())? != Some(value)
+        {
+            follow_forge(&session.repo, copy, &period.name, value)?;
+        }
+        let basis = (session.loaded.tally.dag().entries().len(), step.reading);
+        let mut reconciled = Ok(());
+        if self.basis.as_ref() != Some(&basis) {
+            reconciled = self.reconcile(session, period, &basis.1, step.now);
+            self.is_unpublished =
+                self.mirror.publish_ledger && refs_to_publish(session)? != self.published.0;
+            self.basis = reconciled.is_ok().then_some(basis);
+        }
+        // Another visit may fetch what the reconciler lacks.
+        if self.pause(step.now).is_some_and(|pause| pause.is_zero()) {
+            self.start_visit(session, period, step.alarm, step.now)?;
+        }
+        reconciled?;
+        Ok(Orders::of(
+            &mut self.plan,
+            session,
+            (period, &self.mirror.member),
+        ))
+    }
+
+    /// Returns why requests wait.
+    pub fn failures(&self) -> impl Iterator<Item = &str> {
+        let of_visits = self.failures.iter().chain(self.attempts.failures());
+        let of_plan = self.plan.errors.iter().map(|error| &error.message);
+        of_visits.chain(of_plan).map(String::as_str)
+    }
+
+    /// Brings the next poll forward.
+    pub fn poll_soon(&mut self) {
+        self.visited_at = None;
+    }
+
+    /// Returns how long it takes until the next visit is due. `None` while one runs.
+    pub fn pause(&self, now: i64) -> Option<Duration> {
+        if self.visit.is_some() || self.mirror.paused {
+            return None;
+        }
+        let left = |since: i64, pause: Duration| pause.saturating_sub(time_between(since, now));
+        let interval = self.reader.interval(&self.settings, now);
+        let mut pause = self
+            .visited_at
+            .map_or(Duration::ZERO, |at| left(at, interval));
+        if !self.plan.intents.is_empty() {
+            pause = Duration::ZERO;
+        }
+        for action in &self.plan.actions {
+            pause = pause.min(self.attempts.pause_before(action, now));
+        }
+        if self.is_unpublished {
+            pause = pause.min(left(self.published.1, self.mirror.push_interval()));
+        }
+        Some(pause.max(self.outage.left(now)))
+    }
+
+    fn reconcile(
+        &mut self,
+        session: &Session,
+        period: &Period,
+        reading: &BTreeSet<EntryId>,
+        now: i64,
+    ) -> Result<()> {
+        let sighting = &self.reader.sighting;
+        // A review that runs is not cancelled only because the forge is silent.
+        self.plan = Plan {
+            live: std::mem::take(&mut self.plan.live),
+            requests: std::mem::take(&mut self.plan.requests),
+            commits: std::mem::take(&mut self.plan.commits),
+            ..Plan::default()
+        };
+        let Some(value) = sighting.value else {
+            return Ok(());
+        };
+        let charter = session.charter()?.1;
+        let mut voters = self.members.clone();
+        voters.retain(|name| charter.votes(name));
+        let mut plan = reconcile(&Scene {
+            tally: &session.loaded.tally,
+            charter,
+            period,
+            settings: &self.settings,
+            proposer: &self.mirror.member,
+            voters: &voters,
+            sighting,
+            value,
+            history: &Branch::walk(session, period, value, &mut self.memo)?,
+            reading,
+            now,
+        });
+        if sighting.is_current {
+            self.attempts.keep(&plan.actions);
+        } else {
+            plan.live = std::mem::take(&mut self.plan.live);
+            plan.requests.extend(sighting.requests.keys());
+            plan.commits = std::mem::take(&mut self.plan.commits);
+        }
+        self.plan = plan;
+        Ok(())
+    }
+
+    fn start_visit(
+        &mut self,
+        session: &Session,
+        period: &Period,
+        alarm: Alarm,
+        now: i64,
+    ) -> Result<()> {
+        self.visited_at = Some(now);
+        let visit = match self.next_visit(session, period, now) {
+            Ok(visit) => visit,
+            Err(error) => {
+                self.outage
+                    .fail(now, self.settings.active_interval(), LONGEST_PAUSE);
+                self.failures = vec![error.message];
+                return Ok(());
+            }
+        };
+        let reader = self.reader.clone();
+        let stop = self.stop.clone();
+        let (sender, receiver) = channel();
+        std::thread::spawn(move || {
+            // Only a panel that has ended no longer listens.
+            let _ = sender.send(visit.run(reader, &stop));
+            alarm();
+        });
+        self.visit = Some(receiver);
+        Ok(())
+    }
+
+    fn next_visit(&mut self, session: &Session, period: &Period, now: i64) -> Result<Visit> {
+        let forge = match &self.forge {
+            Some(forge) => forge.clone(),
+            None => self.forge.insert(self.settings.connect()?.into()).clone(),
+        };
+        let mut actions = self.plan.actions.clone();
+        actions.retain(|action| self.attempts.pause_before(action, now).is_zero());
+        let mut ledger = None;
+        if self.is_unpublished && time_between(self.published.1, now) >= self.mirror.push_interval()
+        {
+            ledger = Some(refs_to_publish(session)?);
+            self.published.1 = now;
+        }
+        let mut requests = self.plan.requests.clone();
+        if self.basis.is_none() || self.reader.sighting.value.is_none() {
+            // The reconciler has not seen them.
+            requests.extend(self.reader.sighting.requests.keys());
+        }
+        Ok(Visit {
+            forge,
+            remote: ForgeRemote::new(&session.repo, &self.mirror)?,
+            settings: self.settings.clone(),
+            branch: period.name.clone(),
+            actions,
+            intents: self.plan.intents.clone(),
+            requests,
+            commits: self.plan.commits.clone(),
+            ledger,
+            now,
+        })
+    }
+
+    fn take_report(&mut self, now: i64) -> Result<()> {
+        let received = match self.visit.as_ref().map(Receiver::try_recv) {
+            None | Some(Err(TryRecvError::Empty)) => return Ok(()),
+            Some(received) => received,
+        };
+        self.visit = None;
+        let first_pause = self.settings.active_interval();
+        let Ok(report) = received else {
+            self.outage.fail(now, first_pause, LONGEST_PAUSE);
+            return Err(Error::new(
+                Code::Internal,
+                "The visit to the forge crashed.",
+            ));
+        };
+        self.basis = None;
+        self.reader = report.reader;
+        self.failures = report.errors;
+        for (action, failure) in report.attempts {
+            self.attempts.record(action, failure, now, first_pause);
+        }
+        if let Some(refs) = report.published {
+            self.published.0 = refs;
+        }
+        if report.outage.is_some() || self.reader.sighting.value.is_none() {
+            self.outage.fail(now, first_pause, LONGEST_PAUSE);
+        } else {
+            self.outage = Backoff::default();
+        }
+        match report.outage {
+            Some(ForgeError::Unauthorized) => {
+                // The file may get a new token.
+                self.forge = None;
+                self.failures.push(EXPIRED.to_owned());
+            }
+            // The number of seconds would make each report news.
+            Some(ForgeError::RateLimited { .. }) => self.failures.push(RATE_LIMITED.to_owned()),
+            Some(error) => self.failures.push(format!("Pull requests wait: {error}.")),
+            None => {}
+        }
+        Ok(())
+    }
+}
+
+const EXPIRED: &str = "Pull requests wait, because the forge does not accept the token. It may have \
+                       expired. Supply a new one: git quorum start --token-file FILE";
+
+const RATE_LIMITED: &str = "Pull requests wait until the forge's rate limit has passed.";
+
+impl Drop for Requests {
+    fn drop(&mut self) {
+        // The next panel must not find a visit that still posts.
+        self.stop.store(true, Ordering::Relaxed);
+    }
+}

@@ -1,0 +1,208 @@
+//! One visit to the forge: it writes, reads the requests, and only then fetches the branch.
+//!
+//! The signed tips and revocations rely on that order. A visit runs in a thread of its own, so a
+//! silent forge delays no review.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use git_quorum_forge::{Error, Forge};
+
+use super::actions::Writes;
+use super::reader::{Poll, Reader, stops_all_calls};
+use super::reconciler::Action;
+use super::settings::RequestSettings;
+use super::sighting::{Intent, OWN_BRANCH};
+use crate::charter::RefName;
+use crate::id::Oid;
+use crate::service::mirror::{ForgeRemote, ForgeResult, MirrorCondition};
+
+/// How often a visit reads the requests again because the branch has moved meanwhile.
+const REREADS: usize = 3;
+
+/// What a visit does.
+pub(super) struct Visit {
+    pub forge: Arc<dyn Forge>,
+    pub remote: ForgeRemote,
+    pub settings: RequestSettings,
+    pub branch: RefName,
+    pub actions: Vec<Action>,
+    pub intents: BTreeSet<Intent>,
+    /// The requests and commits that the reconciler has asked for.
+    pub requests: BTreeSet<u64>,
+    pub commits: BTreeSet<Oid>,
+    /// The refs of the ledger to publish. `None` if no push is due.
+    pub ledger: Option<BTreeMap<String, Oid>>,
+    /// Milliseconds since 1970.
+    pub now: i64,
+}
+
+/// What came of a visit.
+pub(super) struct VisitReport {
+    pub reader: Reader,
+    /// The actions that were tried, each with its failure.
+    pub attempts: Vec<(Action, Option<String>)>,
+    /// Why the API could not be used. `None` if it could.
+    pub outage: Option<Error>,
+    /// The other failures.
+    pub errors: Vec<String>,
+    /// The refs of the ledger, if the forge has them now.
+    pub published: Option<BTreeMap<String, Oid>>,
+}
+
+impl Visit {
+    /// Runs the visit. Writes nothing more once `stop` is set.
+    pub fn run(self, mut reader: Reader, stop: &AtomicBool) -> VisitReport {
+        reader.forget_closed(&self.requests);
+        let mut report = VisitReport {
+            reader,
+            attempts: Vec::new(),
+            outage: None,
+            errors: Vec::new(),
+            published: None,
+        };
+        self.write(&mut report, stop);
+        let listed = self.read(&mut report);
+        let sighting = &mut report.reader.sighting;
+        sighting.is_current = report.outage.is_none();
+        sighting.prepared = self.intents.clone();
+        match listed {
+            Ok(listed) if !stop.load(Ordering::Relaxed) => self.publish(&listed, &mut report),
+            Ok(_) => {}
+            Err(condition) => {
+                sighting.value = None;
+                report
+                    .errors
+                    .push(git_failure("fetch from the forge", &condition));
+            }
+        }
+        report
+    }
+
+    fn write(&self, report: &mut VisitReport, stop: &AtomicBool) {
+        let mut writes = Writes::new(&*self.forge, &mut report.reader, self.now);
+        for action in &self.actions {
+            if stop.load(Ordering::Relaxed) || writes.must_wait(action) {
+                continue;
+            }
+            let mut failure = self.push_for(action).err();
+            if failure.is_none()
+                && let Err(error) = writes.perform(action)
+            {
+                failure = Some(format!("Cannot {}: {error}.", action.describe()));
+                if stops_all_calls(&error) {
+                    report.outage = Some(error);
+                    report.attempts.push((action.clone(), None));
+                    return;
+                }
+            }
+            report.attempts.push((action.clone(), failure));
+        }
+    }
+
+    /// Pushes the branch that an action needs.
+    fn push_for(&self, action: &Action) -> Result<(), String> {
+        let Action::Open(commit, request) = action else {
+            return Ok(());
+        };
+        let branch = format!("refs/heads/{}", request.branch).parse::<RefName>();
+        let pushed = self
+            .remote
+            .create_branch(&branch.map_err(|it| it.to_string())?, *commit);
+        pushed.map_err(|condition| git_failure(&action.describe(), &condition))
+    }
+
+    /// Reads the requests, and then fetches. Returns the refs that the forge has.
+    fn read(&self, report: &mut VisitReport) -> ForgeResult<BTreeMap<String, Oid>> {
+        let poll = Poll {
+            forge: &*self.forge,
+            settings: &self.settings,
+            branch: self.branch.short(),
+            requests: &self.requests,
+            commits: &self.commits,
+            now: self.now,
+        };
+        let own_branches = format!("refs/heads/{OWN_BRANCH}");
+        let mut listed = BTreeMap::new();
+        // A request that was merged just before the fetch would look open, and revised.
+        for _ in 0..REREADS {
+            if report.outage.is_none() {
+                report.outage = report.reader.poll(&poll, &mut report.errors).err();
+            }
+            listed = self
+                .remote
+                .list_with(&self.branch, &[&format!("{own_branches}*")])?;
+            let value = listed.get(self.branch.as_str()).copied();
+            let before = std::mem::replace(&mut report.reader.sighting.value, value);
+            if before == value {
+                break;
+            }
+        }
+        let names = listed
+            .keys()
+            .filter_map(|name| name.strip_prefix(&own_branches));
+        report.reader.sighting.own_branches = names.filter_map(|id| id.parse().ok()).collect();
+        self.fetch(report)?;
+        Ok(listed)
+    }
+
+    /// Fetches the branch and the heads that are not here. No ref gets them.
+    fn fetch(&self, report: &mut VisitReport) -> ForgeResult<()> {
+        let sighting = &report.reader.sighting;
+        let Some(value) = sighting.value else {
+            let words = format!("it has no branch {}", self.branch.short());
+            return Err(MirrorCondition::Failed { words });
+        };
+        let objects = self.remote.repo.objects()?;
+        if !objects.contains(value)? {
+            self.remote.fetch(&self.branch)?;
+        }
+        let mut missing = Vec::new();
+        for (number, sighted) in &sighting.requests {
+            // Anybody can open a request from a fork, and make it as large as she likes.
+            let is_wanted =
+                !sighted.request.is_fork || sighted.has_label() || self.requests.contains(number);
+            if sighted.is_open()
+                && sighted.request.target == self.branch.short()
+                && is_wanted
+                && !objects.contains(sighted.head)?
+            {
+                missing.push(self.forge.head_ref(*number));
+            }
+        }
+        if self.remote.fetch_refs(&missing).is_err() {
+            // One ref that the forge lacks fails the whole fetch.
+            for name in missing {
+                if let Err(condition) = self.remote.fetch_refs(std::slice::from_ref(&name)) {
+                    report
+                        .errors
+                        .push(git_failure(&format!("fetch {name}"), &condition));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn publish(&self, listed: &BTreeMap<String, Oid>, report: &mut VisitReport) {
+        let Some(ledger) = &self.ledger else {
+            return;
+        };
+        let mut due = ledger.clone();
+        due.retain(|name, value| listed.get(name) != Some(value));
+        let mut pushed = Ok(());
+        if !due.is_empty() {
+            pushed = self.remote.push(&self.branch, &due);
+        }
+        match pushed {
+            Ok(()) => report.published = Some(ledger.clone()),
+            Err(condition) => report
+                .errors
+                .push(git_failure("publish the ledger", &condition)),
+        }
+    }
+}
+
+fn git_failure(what: &str, condition: &MirrorCondition) -> String {
+    format!("Cannot {what}: {}", condition.words().unwrap_or_default())
+}
