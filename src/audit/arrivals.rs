@@ -154,6 +154,7 @@ impl Search<'_> {
         for commit in self.wanted.clone() {
             let decided = tally.decision_with(name, commit).map(|found| found.id);
             if let Some(id) = decided
+                && !tally.is_for_forge(id)
                 && let Some(change) = tally.ref_change(id)
             {
                 self.arrivals.has_decisions = true;
@@ -245,7 +246,8 @@ pub fn commits_let_in(tally: &Tally, objects: &Objects) -> BTreeMap<EntryId, usi
     counts
 }
 
-/// Returns every decided proposal about a subject, also of chains that have ended.
+/// Returns every decided proposal about a subject, also of chains that have ended. Leaves out
+/// clearances, because they move no ref.
 ///
 /// A chain ends when the charter no longer protects its ref. Earlier chains come first, and each
 /// decision comes after the one that it builds on.
@@ -257,6 +259,7 @@ pub fn decisions_about(tally: &Tally, subject: &Subject) -> Vec<EntryId> {
 /// Looks up decided proposals, and sorts them as [`decisions_about`] says.
 fn in_order(tally: &Tally, ids: impl Iterator<Item = EntryId>) -> Vec<&Proposal> {
     let mut sorted: Vec<_> = ids.filter_map(|id| tally.proposal(id)).collect();
+    sorted.retain(|proposal| !proposal.is_for_forge());
     sorted.sort_by_cached_key(|proposal| {
         let root = tally.dag().charter(proposal.root);
         let depth = root.map_or(0, |node| node.depth);

@@ -1,13 +1,15 @@
 //! What an auditor attests about the value of a protected ref: a Source Verification Summary
-//! Attestation of SLSA v1.2. Knows neither keys nor files.
+//! Attestation of SLSA v1.2, or a statement about the merges of a forge branch. Knows neither keys
+//! nor files.
 
 use std::collections::BTreeSet;
 
 use serde_json::json;
 
 use super::grounds::grounds;
+use super::walk::Counts;
 use crate::charter::{MemberKind, RefName, Threshold};
-use crate::consensus::{ConditionKind, PAYLOAD_TYPE, Tally, dsse_encoding};
+use crate::consensus::{ConditionKind, PAYLOAD_TYPE, Period, Tally, dsse_encoding};
 use crate::id::{Digest, EntryId, Oid};
 
 /// The highest source level that needs no persons.
@@ -106,6 +108,34 @@ impl SourceSummary {
         let data = dsse_encoding(PAYLOAD_TYPE, &text);
         (text, data)
     }
+}
+
+/// Returns the in-toto statement about a commit of a forge branch that passes. `counts` are the
+/// results up to that commit.
+///
+/// It has a type of its own, so that no policy takes a branch with gaps for one that a gate guarded.
+pub(crate) fn merges_statement(
+    tally: &Tally,
+    period: &Period,
+    commit: Oid,
+    counts: Counts,
+) -> String {
+    let statement = json!({
+        "_type": "https://in-toto.io/Statement/v1",
+        "predicate": {
+            "backed": counts.backed,
+            "charter": tally.charter_in_force(),
+            "gaps": counts.gaps,
+            "intermediate": counts.intermediate,
+            "ledger": tally.dag().ledger(),
+            "mergedDifferently": counts.merged_differently,
+            "ref": period.name,
+            "start": period.start,
+        },
+        "predicateType": "urn:git-quorum:merges:v1",
+        "subject": [{"digest": {"gitCommit": commit}, "name": period.name}],
+    });
+    statement.to_string()
 }
 
 /// Returns the highest source level that these decisions about one ref permit for the last of them.

@@ -14,16 +14,14 @@ use serde_json::Value;
 use super::dsse::{EnvelopeSignature, payload_text};
 use crate::charter::{Charter, MemberName};
 use crate::consensus::{
-    Decision, PAYLOAD_TYPE, Tally, agreement_statement, pre_authentication_encoding,
+    AGREEMENT_TYPE, CLEARANCE_TYPE, Decision, PAYLOAD_TYPE, Tally, agreement_statement,
+    pre_authentication_encoding,
 };
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Round, Statement, to_canonical};
 
 /// How many signatures a certificate can have. Each one may have to be tried with every key.
 const MAX_SIGNATURES: usize = 1024;
-
-/// The type of the agreement statement.
-const PREDICATE_TYPE: &str = "urn:git-quorum:agreement:v1";
 
 /// A certificate as its file holds it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,7 +109,25 @@ pub fn certify(tally: &Tally, decision: &Decision) -> Option<Certificate> {
 }
 
 /// Checks a certificate: the charter is the signed one, and a quorum of its members has signed.
+///
+/// Refuses the certificate of a clearance, because it does not say that a ref moves.
 pub fn check(certificate: &Certificate) -> Result<Agreed, CertificateError> {
+    match check_either(certificate)? {
+        Proved::Agreement(agreed) => Ok(agreed),
+        Proved::Clearance(_) => Err(malformed("its statement is about a clearance")),
+    }
+}
+
+/// What a valid certificate proves.
+pub(crate) enum Proved {
+    /// A quorum decided to move a ref, to change the charter, or to answer a question.
+    Agreement(Agreed),
+    /// A quorum allowed a forge to merge a change.
+    Clearance(Agreed),
+}
+
+/// The same as [`check`], also for the certificate of a clearance.
+pub(crate) fn check_either(certificate: &Certificate) -> Result<Proved, CertificateError> {
     if certificate.payload_type != PAYLOAD_TYPE {
         return Err(malformed("its payload has another type"));
     }
@@ -122,9 +138,11 @@ pub fn check(certificate: &Certificate) -> Result<Agreed, CertificateError> {
         .ok_or_else(|| malformed("its payload is not text in base64"))?;
     let statement: Value =
         serde_json::from_str(&body).map_err(|_| malformed("its payload is not JSON"))?;
-    if statement.get("predicateType").and_then(Value::as_str) != Some(PREDICATE_TYPE) {
-        return Err(malformed("its statement is not about an agreement"));
-    }
+    let proved = match statement.get("predicateType").and_then(Value::as_str) {
+        Some(AGREEMENT_TYPE) => Proved::Agreement,
+        Some(CLEARANCE_TYPE) => Proved::Clearance,
+        _ => return Err(malformed("its statement is not about an agreement")),
+    };
     let predicate = Predicate::deserialize(statement.get("predicate").unwrap_or(&Value::Null))
         .map_err(|error| CertificateError::Form(error.to_string()))?;
 
@@ -139,7 +157,7 @@ pub fn check(certificate: &Certificate) -> Result<Agreed, CertificateError> {
         let valid = signers.len();
         return Err(CertificateError::TooFew { valid, quorum });
     }
-    Ok(Agreed {
+    Ok(proved(Agreed {
         ledger: predicate.ledger,
         proposal: predicate.proposal,
         charter: predicate.charter_digest,
@@ -150,7 +168,7 @@ pub fn check(certificate: &Certificate) -> Result<Agreed, CertificateError> {
         to: predicate.to,
         signers,
         quorum,
-    })
+    }))
 }
 
 fn malformed(why: &str) -> CertificateError {

@@ -8,7 +8,7 @@ use super::grounds::Precommits;
 use super::judgements::judging;
 use crate::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord};
 use crate::charter::RefName;
-use crate::consensus::{Proposal, Tally};
+use crate::consensus::{Proposal, Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::{EntryIndex, Statement, Verdict};
 use crate::repo::Objects;
@@ -163,7 +163,8 @@ fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
     let mut reverted = HashSet::new();
     for subject in tally.subjects() {
         let (mut by_inverse, mut by_commit) = (HashMap::new(), HashMap::new());
-        for decision in decisions_about(tally, subject) {
+        let decisions = decisions_about(tally, subject).into_iter();
+        for decision in decisions.chain(merged_clearances(tally, subject)) {
             let picks = cherry_picks(tally, objects, decision);
             for id in tally.parts_or_itself(decision) {
                 let change_id = tally.first_version(id);
@@ -195,4 +196,21 @@ fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
         }
     }
     reverted
+}
+
+/// Returns the clearances that an honest member reports as merged, in the order of these reports.
+fn merged_clearances(tally: &Tally, subject: &Subject) -> Vec<EntryId> {
+    let mut merged = Vec::new();
+    for id in tally.decided_about(subject) {
+        let receipts = tally.receipts_for(id);
+        let times = receipts
+            .iter()
+            .map(|it| tally.dag().entry(it.place.entry).time);
+        let time = times.max();
+        if tally.are_from_more_than_f(receipts) {
+            merged.push((time, id));
+        }
+    }
+    merged.sort();
+    merged.into_iter().map(|(_, id)| id).collect()
 }

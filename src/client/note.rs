@@ -249,7 +249,7 @@ pub enum Note {
     NeedsGate,
     /// What the installer reports.
     Install(String),
-    /// What must be done before the draft of a charter can be proposed.
+    /// Something to know or to do, in words, such as what a draft of a charter still needs.
     ToDo(String),
     /// A place where the draft of a charter does not say the same as its source.
     Import(Remark),

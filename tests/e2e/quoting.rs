@@ -67,6 +67,8 @@ const ROWS: &[&[&str]] = &[
     &["verify"],
     &["verify", NAME],
     &["verify", "--genesis", NAME],
+    &["acknowledge", NAME, "--ref", NAME],
+    &["acknowledge", "--path", NAME, "-m", TEXT],
     &["faults"],
     &["faults", "--remote", NAME],
     &["propose", NAME, "-m", TITLE],

@@ -68,7 +68,10 @@ impl Coverage {
             };
             let cover = match earlier.get(&commit) {
                 Some(known) => *known,
-                None => self.find_cover(objects, line, position)?,
+                None => {
+                    let statements = self.acknowledgements.iter().map(|it| &it.statement);
+                    find_cover(objects, line, statements, position)?
+                }
             };
             self.covers.insert(commit, cover);
         }
@@ -79,37 +82,38 @@ impl Coverage {
     pub fn cover_of(&self, commit: Oid) -> Option<&Acknowledgement> {
         self.acknowledgements.get((*self.covers.get(&commit)?)?)
     }
+}
 
-    fn find_cover(
-        &self,
-        objects: &Objects,
-        line: &Line,
-        position: usize,
-    ) -> Result<Option<usize>, RepoError> {
-        let is_before = |commit| line.position(commit).is_some_and(|it| it < position);
-        let mut with_paths = Vec::new();
-        for (index, acknowledgement) in self.acknowledgements.iter().enumerate() {
-            let statement = &acknowledgement.statement;
-            if !statement.from.is_none_or(is_before) || statement.to.is_some_and(is_before) {
-                continue;
-            }
-            if statement.paths.is_empty() {
-                return Ok(Some(index));
-            }
-            with_paths.push((index, &statement.paths));
+/// Returns the index of the first statement that covers the gap at a position. Statements without
+/// paths are preferred, because they need no trees.
+pub(super) fn find_cover<'a>(
+    objects: &Objects,
+    line: &Line,
+    statements: impl Iterator<Item = &'a Acknowledge>,
+    position: usize,
+) -> Result<Option<usize>, RepoError> {
+    let is_before = |commit| line.position(commit).is_some_and(|it| it < position);
+    let mut with_paths = Vec::new();
+    for (index, statement) in statements.enumerate() {
+        if !statement.from.is_none_or(is_before) || statement.to.is_some_and(is_before) {
+            continue;
         }
-        if with_paths.is_empty() {
-            return Ok(None);
+        if statement.paths.is_empty() {
+            return Ok(Some(index));
         }
-        let parent = line.commit_at(position - 1);
-        let changed = match objects.changed_paths(parent, line.commit_at(position)) {
-            Err(error) if error.is_about_content() => return Ok(None),
-            changed => changed?,
-        };
-        let cover = with_paths.into_iter().find(|(_, patterns)| {
-            let is_covered = |path: &Vec<u8>| patterns.iter().any(|it| it.covers(path));
-            changed.iter().all(is_covered)
-        });
-        Ok(cover.map(|(index, _)| index))
+        with_paths.push((index, &statement.paths));
     }
+    if with_paths.is_empty() {
+        return Ok(None);
+    }
+    let parent = line.commit_at(position - 1);
+    let changed = match objects.changed_paths(parent, line.commit_at(position)) {
+        Err(error) if error.is_about_content() => return Ok(None),
+        changed => changed?,
+    };
+    let cover = with_paths.into_iter().find(|(_, patterns)| {
+        let is_covered = |path: &Vec<u8>| patterns.iter().any(|it| it.covers(path));
+        changed.iter().all(is_covered)
+    });
+    Ok(cover.map(|(index, _)| index))
 }

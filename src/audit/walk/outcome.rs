@@ -1,6 +1,7 @@
 //! The finished walk of a branch, and the questions that it answers.
 
 use super::choice::merge_at;
+use super::coverage::find_cover;
 use super::findings::{
     CommitResult, Counts, Merge, Obstacle, ReceiptCode, Rewrite, StartingPoint, Summary,
     WalkedCommit,
@@ -8,7 +9,7 @@ use super::findings::{
 use super::state::{Sources, State};
 use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
-use crate::ledger::Receipt;
+use crate::ledger::{Acknowledge, Receipt};
 use crate::repo::{Objects, RepoError};
 
 /// The result of each commit of a forge branch, and the code of each receipt.
@@ -138,6 +139,22 @@ impl Walk {
     pub fn open_gaps(&self) -> impl DoubleEndedIterator<Item = Oid> {
         let open = self.commits().filter(WalkedCommit::is_open_gap);
         open.map(|gap| gap.commit)
+    }
+
+    /// Returns the open gaps that these acknowledgements would cover, oldest first. Their commits
+    /// must have positions.
+    pub(crate) fn open_gaps_covered_by(
+        &self,
+        objects: &Objects,
+        statements: &[Acknowledge],
+    ) -> Result<Vec<WalkedCommit<'_>>, RepoError> {
+        let mut covered = Vec::new();
+        for gap in self.commits().filter(WalkedCommit::is_open_gap) {
+            if find_cover(objects, &self.state.line, statements.iter(), gap.position)?.is_some() {
+                covered.push(gap);
+            }
+        }
+        Ok(covered)
     }
 
     /// Returns why the branch counts as rewritten. Returns `None` if it does not.

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell};
-use crate::client::evidence::attest::{Attest, Attested, attest};
+use crate::cli::{CommandResult, shell, texts};
+use crate::client::evidence::attest::{Attest, Attestation, Attested, attest_any};
+use crate::client::evidence::attest_merges::AttestedMerges;
 use crate::quote;
 
 /// Attest that a protected ref holds what was decided.
@@ -16,6 +17,9 @@ use crate::quote;
 ///
 /// Its property ORG_SOURCE_QUORUM_3_OF_4 says that 3 of 4 members had to agree to the decision.
 /// A decision that rests on an override has ORG_SOURCE_OVERRIDE instead.
+///
+/// For a branch in pull-request mode, the statement has the type urn:git-quorum:merges:v1 instead. It
+/// counts backed changes and acknowledged gaps, and claims no level.
 ///
 /// The key must not belong to a member. An attestation says what an auditor has seen. It is not
 /// a vote.
@@ -54,7 +58,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Attested>();
+pub const DATA: Data = Data::either::<Attested, AttestedMerges>();
 
 pub fn run(args: AttestArgs) -> CommandResult {
     let request = Attest {
@@ -66,8 +70,24 @@ pub fn run(args: AttestArgs) -> CommandResult {
         verifier: args.verifier,
     };
     let repo = shell::open_repo()?;
-    let answer = attest(repo, &shell::context(), &request)?;
-    reply(answer, attested_text, never)
+    let answer = attest_any(repo, &shell::context(), &request)?;
+    let text = |attestation: &Attestation| match attestation {
+        Attestation::Summary(attested) => attested_text(attested),
+        Attestation::Merges(attested) => merges_text(attested),
+    };
+    reply(answer, text, never)
+}
+
+fn merges_text(attested: &AttestedMerges) -> String {
+    format!(
+        "{}: {} is {}, verified since {}\n    {}\n    this is no SLSA summary, because a forge merges the branch\n    key: {}",
+        quote::path(&attested.file),
+        attested.name,
+        attested.commit.short(),
+        attested.start.short(),
+        texts::merges::counts(&attested.counts),
+        attested.keyid
+    )
 }
 
 fn attested_text(attested: &Attested) -> String {

@@ -3,18 +3,24 @@
 use std::path::PathBuf;
 
 use super::check_proof::pin_state;
+use crate::audit::certificate::Agreed;
 use crate::cli::reply::reply;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
 use crate::client::evidence::certificate::{
-    CheckCertificate, CheckedCertificate, check_certificate,
+    CheckCertificate, Checked, CheckedCertificate, CheckedClearance, LIMITS_OF_A_CLEARANCE,
+    check_any_certificate,
 };
+use crate::quote;
 use crate::wording::with_commas;
 
 /// Check the certificate of a decision.
 ///
 /// Needs no repository and no network. Without --charter the result is UNPINNED: anybody can make a
 /// charter of their own keys. Exit status 7: too few members signed, or UNPINNED.
+///
+/// The certificate of a pull request proves only that a quorum cleared its change. The output then
+/// begins with "cleared", and its JSON has the field `clearance`.
 #[derive(Debug, clap::Args)]
 pub struct CheckCertificateArgs {
     /// The file, as `git quorum certificate ID -o FILE` writes it.
@@ -29,19 +35,33 @@ pub const EXAMPLES: Examples = &[(
     "Check that a quorum of that charter decided it.",
 )];
 
-pub const DATA: Data = Data::of::<CheckedCertificate>();
+pub const DATA: Data = Data::either::<CheckedCertificate, CheckedClearance>();
 
 pub fn run(args: CheckCertificateArgs) -> CommandResult {
     let request = CheckCertificate {
         file: args.file,
         charter: args.charter,
     };
-    reply(check_certificate(&request)?, checked_text, refusal)
+    reply(check_any_certificate(&request)?, checked_text, refusal)
 }
 
-fn checked_text(checked: &CheckedCertificate) -> String {
-    let agreed = &checked.agreed;
-    let what = match (&agreed.name, &agreed.answer) {
+fn checked_text(checked: &Checked) -> String {
+    match checked {
+        Checked::Agreement(CheckedCertificate { agreed, pinned }) => {
+            format!("decided: {}{}", decided(agreed), signers(agreed, *pinned))
+        }
+        Checked::Clearance(CheckedClearance { clearance, pinned }) => format!(
+            "cleared: the change from {} to {} may be merged into {}{}\n{LIMITS_OF_A_CLEARANCE}",
+            texts::proposal::ref_value(clearance.from),
+            texts::proposal::ref_value(clearance.to),
+            quote::line(clearance.name.as_deref().unwrap_or_default()),
+            signers(clearance, *pinned)
+        ),
+    }
+}
+
+fn decided(agreed: &Agreed) -> String {
+    match (&agreed.name, &agreed.answer) {
         (Some(name), _) => format!(
             "{name} moves from {} to {}",
             texts::proposal::ref_value(agreed.from),
@@ -49,10 +69,13 @@ fn checked_text(checked: &CheckedCertificate) -> String {
         ),
         (None, Some(answer)) => format!("the answer {answer:?}"),
         (None, None) => "a charter".to_owned(),
-    };
-    let pin = pin_state(checked.pinned);
+    }
+}
+
+fn signers(agreed: &Agreed, is_pinned: bool) -> String {
+    let pin = pin_state(is_pinned);
     format!(
-        "decided: {what}\n    proposal {} in round {}, ledger {}\n    signed by {}; {} make a quorum\n    charter {} ({pin})",
+        "\n    proposal {} in round {}, ledger {}\n    signed by {}; {} make a quorum\n    charter {} ({pin})",
         agreed.proposal,
         agreed.round,
         agreed.ledger,
@@ -63,9 +86,12 @@ fn checked_text(checked: &CheckedCertificate) -> String {
 }
 
 /// Why the result is negative.
-fn refusal(checked: &CheckedCertificate) -> String {
+fn refusal(checked: &Checked) -> String {
+    let charter = match checked {
+        Checked::Agreement(checked) => checked.agreed.charter,
+        Checked::Clearance(checked) => checked.clearance.charter,
+    };
     format!(
-        "A quorum of charter {} signed this, but nothing says that this is the right charter.",
-        checked.agreed.charter
+        "A quorum of charter {charter} signed this, but nothing says that this is the right charter."
     )
 }

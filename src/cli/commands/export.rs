@@ -7,7 +7,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::evidence::export::{Export, Exported, export};
+use crate::client::evidence::export::{Exported, export_with_merges};
 use crate::quote;
 use crate::wording::counted;
 
@@ -43,12 +43,8 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<Exported>();
 
 pub fn run(args: ExportArgs) -> CommandResult {
-    let request = Export {
-        folder: args.folder,
-        documents: &audit::documents,
-    };
     let repo = shell::open_repo()?;
-    let answer = export(repo, &shell::context(), &request)?;
+    let answer = export_with_merges(repo, &shell::context(), &args.folder, audit::documents)?;
     reply(answer, exported_text, never)
 }
 

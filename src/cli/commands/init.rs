@@ -17,6 +17,7 @@ use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with
 use crate::client::charter::policy::parse_kind;
 use crate::client::charter::policy::{inherited_policy, note_on_lists};
 use crate::client::charter::workflow::parse_paths;
+use crate::client::setup::handover::inherited_forge;
 use crate::client::setup::init::{Founded, Init, init};
 use crate::client::setup::switch_ledger::found_successor;
 use crate::client::{Code, Note, Result, Session, parse_name, public_key};
@@ -84,7 +85,7 @@ pub struct InitArgs {
     /// Continue the pinned ledger, because too few of its members are left to decide anything. WHY
     /// is the reason. Nobody follows the new ledger before `git quorum switch-ledger`. Without
     /// --charter and --format, it keeps what --history, --lists, --lines-except, --objections and
-    /// --override say in the old charter.
+    /// --override say in the old charter, and its branches in pull-request mode.
     #[arg(long, value_name = "WHY", value_parser = parse_text)]
     succeeds: Option<String>,
     /// The member that creates the ledger.
@@ -186,6 +187,12 @@ fn whole_charter(repo: &Repo, args: &InitArgs) -> std::result::Result<Charter, F
         charter = charter
             .with_policy(policy)
             .map_err(|error| broken_rule(&error))?;
+        let forge = inherited_forge(old, &charter);
+        if !forge.branches.is_empty() {
+            charter = charter
+                .with_forge(forge)
+                .map_err(|error| broken_rule(&error))?;
+        }
     }
     charter = with_policy_edits(charter, &edits)?;
     if let Some(asked) = args.format

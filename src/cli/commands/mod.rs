@@ -1,5 +1,6 @@
 //! The commands. Each has a file or a directory here, and a row in the table below.
 
+mod acknowledge;
 mod allowed_signers;
 mod answer;
 mod approve;
@@ -107,6 +108,7 @@ command_table! {
     Questions(questions::QuestionsArgs) "questions" was "decisions" in Questions;
 
     Verify(verify::VerifyArgs) "verify" in Trust;
+    Acknowledge(acknowledge::AcknowledgeArgs) "acknowledge" in Trust;
     Compare(compare::CompareArgs) "compare" in Trust;
     Checkpoint(checkpoint::CheckpointArgs) "checkpoint" in Trust;
     Faults(faults::FaultsArgs) "faults" in Trust;

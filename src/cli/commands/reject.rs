@@ -7,6 +7,10 @@ use crate::cli::table::Examples;
 use crate::ledger::Verdict;
 
 /// Reject a proposal and push. Short for `git quorum review ID --reject`.
+///
+/// For a pull request, this also rejects its other proposals that you have approved. If you are an
+/// owner, it then signs a veto, also after the decision: a later merge is a gap, unless an owner
+/// approves first. Before the veto, it waits up to 30 seconds for the status on the forge to turn red.
 #[derive(Debug, clap::Args)]
 // Only an approval of a charter reads this flag. A rejection takes it, and does not offer it.
 #[command(mut_arg("seen", |seen| seen.hide(true)))]

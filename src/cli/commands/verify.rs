@@ -1,20 +1,26 @@
 //! `git quorum verify`: checks, offline and from scratch, that protected refs hold what was
 //! decided.
 
+use std::time::Duration;
+
 use crate::audit::{Backing, RefAudit};
 use crate::cli::reply::reply;
-use crate::cli::style::Text;
+use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::SHOWN;
-use crate::client::evidence::verify::{AuditedDecision, Verified, Verify, verify};
+use crate::client::evidence::merges::branch::BranchView;
+use crate::client::evidence::verify::{
+    AuditedDecision, VerifiedWithMerges, Verify, verify_with_merges,
+};
+use crate::client::evidence::verify_wait::verify_waiting;
 use crate::id::EntryId;
 use crate::quote;
 use crate::wording::{override_clause, with_commas};
 
 /// Verify that protected refs hold what was decided.
 ///
-/// Recomputes every decision from the entries. Uses no network and no cache.
+/// Recomputes every decision from the entries. Uses no cache, and no network without --wait.
 ///
 /// A branch of this clone may be behind what the remote showed: that is not a violation. It may
 /// have commits that have not landed. They are a violation only if you name the branch. origin/main
@@ -24,9 +30,12 @@ use crate::wording::{override_clause, with_commas};
 /// A move without a decision stays listed after a later decision has ratified or undone it. It is
 /// then not a violation.
 ///
+/// For a branch in pull-request mode, it verifies the forge's value, as this clone has fetched it
+/// last, and recomputes each merge from the trees. A commit that no clearance explains is a gap.
+///
 /// Exit status 7: a value that no decision backs; a ref that was moved back; a broken agreement; a
 /// decision whose commits differ from the decided ones, or are missing although the ref has its
-/// value; a missing entry; or UNPINNED.
+/// value; a missing entry; a gap that no owner has acknowledged; a rewritten branch; or UNPINNED.
 #[derive(Debug, clap::Args)]
 pub struct VerifyArgs {
     /// Protected refs, as main or origin/main [default: all that exist here, and all that the remotes
@@ -45,6 +54,10 @@ pub struct VerifyArgs {
     /// List all values, decisions and faults, not only fifty of each.
     #[arg(long)]
     all: bool,
+    /// Fetch first. While a branch in pull-request mode does not pass, fetch and verify again for up
+    /// to this many seconds. A fresh merge is a gap until its receipt arrives.
+    #[arg(long, value_name = "SECONDS")]
+    wait: Option<u64>,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -53,9 +66,13 @@ pub const EXAMPLES: Examples = &[
         "git quorum verify --backed main --at HEAD --genesis ID",
         "As a required check: HEAD must be what a decision says main is.",
     ),
+    (
+        "git quorum verify main --at HEAD --wait 120 --genesis ID",
+        "In CI after a merge on the forge: wait up to two minutes for its receipt.",
+    ),
 ];
 
-pub const DATA: Data = Data::of::<Verified>();
+pub const DATA: Data = Data::of::<VerifiedWithMerges>();
 
 pub fn run(args: VerifyArgs) -> CommandResult {
     let request = Verify {
@@ -67,11 +84,16 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     };
     let context = shell::context();
     let repo = shell::open_repo()?;
-    reply(verify(repo, &context, &request)?, verified_text, refusal)
+    let answer = match args.wait.map(Duration::from_secs) {
+        Some(wait) => verify_waiting(repo, &context, &request, wait)?,
+        None => verify_with_merges(repo, &context, &request)?,
+    };
+    reply(answer, verified_text, refusal)
 }
 
 /// Why the result is negative.
-fn refusal(found: &Verified) -> String {
+fn refusal(view: &VerifiedWithMerges) -> String {
+    let found = &view.verified;
     let violations = &found.violations;
     if violations.shown.is_empty() {
         return format!(
@@ -90,7 +112,8 @@ fn refusal(found: &Verified) -> String {
     lines.join("\n")
 }
 
-fn verified_text(found: &Verified) -> Text {
+fn verified_text(view: &VerifiedWithMerges) -> Text {
+    let found = &view.verified;
     let mut lines = Vec::new();
     // The first line of a positive result. A negative one must not look like it.
     if found.violations.shown.is_empty() && found.pinned {
@@ -114,6 +137,7 @@ fn verified_text(found: &Verified) -> Text {
     }
     lines.extend(found.decisions.shown.iter().map(decision_line));
     let mut lines: Vec<_> = lines.into_iter().map(Text::from).collect();
+    lines.extend(view.forge_branches.iter().flat_map(branch_lines));
     if found.unexplained.more > 0 {
         let more = found.unexplained.more;
         lines.push(Text::from(format!(
@@ -133,6 +157,27 @@ fn verified_text(found: &Verified) -> Text {
     }
     lines.extend(texts::fault::lines(&found.faults));
     Text::lines(lines)
+}
+
+/// The result of a forge branch, and its open gaps.
+fn branch_lines(branch: &BranchView) -> Vec<Text> {
+    let is_clean = branch.counts.gaps == 0 && branch.rewrite.is_none();
+    let end = if is_clean { "." } else { ": git quorum audit" };
+    let role = if branch.passes {
+        Role::Plain
+    } else {
+        Role::Bad
+    };
+    let mut lines = vec![Text::of(role, texts::merges::summary(branch) + end)];
+    let details = texts::merges::details(branch).into_iter();
+    for line in details.chain(texts::merges::exceptions(branch)) {
+        lines.push(Text::from(format!("  {line}")));
+    }
+    lines.extend(Text::left_out(branch.open_gaps.more, "earlier open gaps"));
+    for gap in &branch.open_gaps.shown {
+        lines.push(texts::merges::gap(gap, "  "));
+    }
+    lines
 }
 
 /// A value of a protected ref, and the decision behind it.

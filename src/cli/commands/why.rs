@@ -1,11 +1,15 @@
 //! `git quorum why`: who decided a line, a commit or a proposal. Reads; does no network.
 
+use crate::audit::walk::CommitResult;
 use crate::cli::reply::reply;
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::Session;
-use crate::client::evidence::why::{LineRange, Origin, OriginState, Why, WhyView, why};
+use crate::client::evidence::merges::origins::ForgeOrigin;
+use crate::client::evidence::why::{
+    LineRange, Origin, OriginState, Why, WhyView, WhyWithMerges, why_with_merges,
+};
 use crate::id::EntryId;
 use crate::quote;
 
@@ -17,6 +21,8 @@ const IN_FULL: usize = 1;
 /// Finds the commit that wrote the line (`git blame -M -C`), and the decision that let this commit
 /// into the protected ref, also from within a branch or a merge. A proposed commit that landed as a
 /// cherry-pick leads to the decision about that.
+///
+/// For a branch in pull-request mode, it names the pull request, or says that the commit is a gap.
 ///
 /// Line numbers are those of the file that is checked out here. Without such a file they are those
 /// of the protected ref. Times are claims of whoever signed, and so are the authors of commits.
@@ -49,7 +55,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<WhyView>();
+pub const DATA: Data = Data::of::<WhyWithMerges>();
 
 pub fn run(args: WhyArgs) -> CommandResult {
     let session = shell::open_session_to_read()?;
@@ -60,9 +66,9 @@ pub fn run(args: WhyArgs) -> CommandResult {
     };
     let continues = session.succession()?.is_some();
     reply(
-        why(&session, &request)?,
-        |found| why_text(&with_change_ids(&session, found)),
-        |found| refusal(found, continues),
+        why_with_merges(&session, &request)?,
+        |found| why_text(&with_change_ids(&session, &found.why), &found.forge),
+        |found| refusal(&found.why, continues),
     )
 }
 
@@ -101,14 +107,16 @@ fn refusal(found: &WhyView, continues: bool) -> String {
     }
 }
 
-fn why_text(found: &WhyView) -> Text {
-    let path = found.path.as_deref();
-    let mut lines: Vec<_> = found
-        .origins
-        .shown
-        .iter()
-        .flat_map(|origin| origin_lines(path, origin))
-        .collect();
+fn why_text(found: &WhyView, forge: &[ForgeOrigin]) -> Text {
+    let mut lines = Vec::new();
+    for origin in &found.origins.shown {
+        lines.extend(origin_lines(found.path.as_deref(), origin));
+        let details = forge.iter().filter(|it| Some(it.commit) == origin.commit);
+        lines.extend(details.flat_map(forge_lines));
+    }
+    if found.origins.shown.is_empty() {
+        lines.extend(forge.iter().flat_map(forge_lines));
+    }
     lines.extend(Text::left_out(found.origins.more, "more commits"));
     let decisions = &found.decisions.shown;
     lines.extend(
@@ -164,6 +172,24 @@ fn origin_lines(path: Option<&str>, origin: &Origin) -> Vec<Text> {
         quote::line(&origin.title)
     );
     lines.push(Text::from(written).with(role, came));
+    lines
+}
+
+/// The merge or the gap that brought a commit.
+fn forge_lines(origin: &ForgeOrigin) -> Vec<Text> {
+    let mut lines = Vec::new();
+    if let Some(merge) = &origin.merge {
+        let words = texts::merges::merge(merge);
+        lines.push(Text::from(format!(
+            "    merged as {}: {words}",
+            merge.commit.short()
+        )));
+    }
+    if origin.result == CommitResult::Intermediate {
+        let text = "    this commit is intermediate: reviewers saw only the request's whole change";
+        lines.push(Text::of(Role::Pending, text));
+    }
+    lines.extend(origin.gap.iter().map(|gap| texts::merges::gap(gap, "    ")));
     lines
 }
 

@@ -7,6 +7,7 @@ pub mod event;
 pub mod fault;
 pub mod flow;
 pub mod health;
+pub mod merges;
 pub mod needs;
 pub mod patch;
 pub mod plain_status;

@@ -1,6 +1,7 @@
 //! Judging a proposal, and withdrawing one's own.
 
 use super::comment::repeats_last_comment;
+use super::forge::rejection::complete_rejection;
 use super::last_word::check_may_still_count;
 pub use super::overruling::ReviewOptions;
 use super::overruling::amendments;
@@ -28,6 +29,9 @@ use crate::ledger::{Comment, Review, Statement, Verdict, Withdraw};
 /// first digits of the digest that comes with the changes ([`Code::NotSeen`]).
 ///
 /// Under a charter with objections, it is refused while another member objects ([`Code::Objected`]).
+///
+/// The rejection of a forge proposal also rejects the proposals of the same request that the member
+/// has approved. An owner then waits up to 30 seconds for the voters, and signs a veto.
 pub fn review(
     writer: &mut Writer,
     review: Review,
@@ -72,7 +76,7 @@ pub fn review_with(
         statements = amendments(writer, &review, options)?;
     }
     if !statements.is_empty() || !repeats_latest_review(writer, &review)? {
-        statements.insert(0, Statement::Review(review));
+        statements.insert(0, Statement::Review(review.clone()));
         if approves {
             // An approval of a proposal that lost its slot still counts for its renewal.
             if !can_be_renewed(writer, id) && !revives(writer, id, &statements) {
@@ -83,6 +87,10 @@ pub fn review_with(
             check_seen(writer, id, options.seen.as_deref())?;
         }
         writer.append(statements, None)?;
+    }
+    if review.verdict == Verdict::Reject && writer.session().loaded.tally.is_for_forge(id) {
+        let notes = complete_rejection(writer, &review)?;
+        return Ok(ProposalAnswer::of(writer, id)?.notes(notes));
     }
     writer.finish(&[])?;
     ProposalAnswer::of(writer, id)

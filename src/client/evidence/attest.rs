@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::attest_merges::{AttestedMerges, attest_merges};
 use super::verify::{audited_values, view_violation};
 use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
@@ -63,16 +64,71 @@ pub struct Attested {
     pub keyid: String,
 }
 
-/// Verifies the present value of a protected ref, and writes a signed summary to a new file.
+/// An attestation of either type.
+#[derive(Debug, Clone, Serialize)]
+#[serde(untagged)]
+pub(crate) enum Attestation {
+    Summary(Attested),
+    Merges(AttestedMerges),
+}
+
+/// Verifies the present value of a protected ref, and writes a signed summary to a new file. Refuses
+/// a branch that a forge merges ([`Code::LevelNotMet`]).
 pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<Attested>> {
+    let (session, key) = open(repo, context, request)?;
+    let name = choose_ref(&session, Some(&request.name))?;
+    if session.loaded.tally.period(&name).is_some() {
+        return Err(no_summary(&name));
+    }
+    let view = write_summary(&session, context, request, &key, &name)?;
+    Ok(Answer::yes(view).notes(session.notes))
+}
+
+/// The same as [`attest`]. A branch that a forge merges gets a statement of its own type.
+pub(crate) fn attest_any(
+    repo: Repo,
+    context: &Context,
+    request: &Attest,
+) -> Result<Answer<Attestation>> {
+    let (session, key) = open(repo, context, request)?;
+    let name = choose_ref(&session, Some(&request.name))?;
+    let needs_summary =
+        request.level > 1 || request.resource.is_some() || request.verifier.is_some();
+    let view = match session.loaded.tally.period(&name) {
+        Some(_) if needs_summary => return Err(no_summary(&name)),
+        Some(period) => Attestation::Merges(attest_merges(&session, &period, &key, &request.file)?),
+        None => Attestation::Summary(write_summary(&session, context, request, &key, &name)?),
+    };
+    Ok(Answer::yes(view).notes(session.notes))
+}
+
+fn open(repo: Repo, context: &Context, request: &Attest) -> Result<(Session, AuditorKey)> {
     let session = Session::open_whole(repo, context)?;
     session.check_complete()?;
     session.check_pinned()?;
     let key = AuditorKey::from_file(&request.key, &context.passphrase)?;
     refuse_member(&session, &key, &request.key)?;
-    let name = choose_ref(&session, Some(&request.name))?;
-    let value = backed_value(&session, &name)?;
-    let summary = summary_of(&session, context, request, &key, &value)?;
+    Ok((session, key))
+}
+
+fn no_summary(name: &RefName) -> Error {
+    let message = format!(
+        "A forge merges {name}, and nothing prevents gaps there. So its attestation is no SLSA \
+         summary, and has neither a source level nor URIs."
+    );
+    let next = "leave out --level, --resource-uri and --verifier".to_owned();
+    Error::new(Code::LevelNotMet, message).next(NextStep::Do(next))
+}
+
+fn write_summary(
+    session: &Session,
+    context: &Context,
+    request: &Attest,
+    key: &AuditorKey,
+    name: &RefName,
+) -> Result<Attested> {
+    let value = backed_value(session, name)?;
+    let summary = summary_of(session, context, request, key, &value)?;
     let grounds = grounds(&session.loaded.tally, summary.charter, summary.decision);
     let levels = if grounds.overriders.is_empty() {
         summary.levels()
@@ -84,7 +140,7 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
     let keyid = signature.keyid.clone();
     let envelope = Envelope::new(PAYLOAD_TYPE, &statement, vec![signature]);
     write_new(&request.file, json_line(&envelope)?.as_bytes())?;
-    let view = Attested {
+    Ok(Attested {
         file: request.file.clone(),
         levels,
         name: summary.name,
@@ -93,8 +149,7 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
         resource: summary.resource,
         verifier: summary.verifier,
         keyid,
-    };
-    Ok(Answer::yes(view).notes(session.notes))
+    })
 }
 
 /// Refuses the key of a present or former member. Members would attest to their own decisions, and

@@ -7,14 +7,14 @@ use base64::engine::general_purpose::STANDARD;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::certificate::{Agreed, Certificate, certify, check};
+use crate::audit::certificate::{Agreed, Certificate, Proved, certify, check_either};
 use crate::audit::grounds::grounds;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, read_json, write_new};
 use crate::client::session::Session;
-use crate::client::{Code, Context, NextStep};
+use crate::client::{Code, Context, NextStep, Note};
 use crate::consensus::{Subject, Tally};
 use crate::id::{Digest, EntryId};
 use crate::repo::Repo;
@@ -23,6 +23,10 @@ use crate::repo::Repo;
 const KEY_HEADER: [u8; 12] = [
     0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00,
 ];
+
+/// What the certificate of a clearance does not prove.
+pub(crate) const LIMITS_OF_A_CLEARANCE: &str = "The certificate of a clearance does not prove that \
+     the change was merged, or that the clearance was never revoked. `git quorum verify` shows that.";
 
 /// A certificate that was written.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -80,6 +84,24 @@ pub struct CheckedCertificate {
     pub pinned: bool,
 }
 
+/// What the certificate of a clearance says. Its fields have a level of their own, so that no
+/// program takes `to` for a value of the branch.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct CheckedClearance {
+    /// The change that the signers cleared, as the commits before and after it.
+    pub clearance: Agreed,
+    /// Whether the caller named this charter.
+    pub pinned: bool,
+}
+
+/// What a certificate of either type says.
+#[derive(Debug, Clone, Serialize)]
+#[serde(untagged)]
+pub(crate) enum Checked {
+    Agreement(CheckedCertificate),
+    Clearance(CheckedClearance),
+}
+
 /// Writes the certificate of a decision to a new file. A part of a batch, and a proposal that was
 /// renewed, have the certificate of the decision that brought their change.
 pub fn write_certificate(
@@ -120,7 +142,9 @@ pub fn write_certificate(
         keys: keys.collect(),
         overridden_by: Vec::from_iter(grounds(tally, decision.charter, proposal).overriders),
     };
-    Ok(Answer::yes(view).notes(session.notes))
+    let limits = Note::ToDo(LIMITS_OF_A_CLEARANCE.to_owned());
+    let limits = decided.is_for_forge().then_some(limits);
+    Ok(Answer::yes(view).notes(session.notes).notes(limits))
 }
 
 /// What the file with the certificate of a decision holds. `None` if the proposal is not decided,
@@ -136,13 +160,23 @@ fn pem(key: &[u8; 32]) -> String {
 }
 
 /// Checks a certificate. Needs no repository. The result is negative if the caller does not name
-/// the charter.
+/// the charter. The certificate of a clearance is refused, because it does not say that a ref moves.
 pub fn check_certificate(request: &CheckCertificate) -> Result<Answer<CheckedCertificate>> {
+    let answer = check_any_certificate(request)?;
+    match answer.view.clone() {
+        Checked::Agreement(view) => Ok(answer.map(|_| view)),
+        Checked::Clearance(_) => Err(bad_proof("It certifies only a clearance".to_owned())),
+    }
+}
+
+/// The same as [`check_certificate`], also for a clearance.
+pub(crate) fn check_any_certificate(request: &CheckCertificate) -> Result<Answer<Checked>> {
     let asked = request.charter.as_deref().map(parse_digest).transpose()?;
     let text = read_json(&request.file)?;
     let certificate: Certificate = serde_json::from_str(&text)
         .map_err(|error| bad_proof(format!("this is not a certificate: {error}")))?;
-    let agreed = check(&certificate).map_err(|error| bad_proof(error.to_string()))?;
+    let proved = check_either(&certificate).map_err(|error| bad_proof(error.to_string()))?;
+    let (Proved::Agreement(agreed) | Proved::Clearance(agreed)) = &proved;
     if let Some(asked) = asked
         && asked != agreed.charter
     {
@@ -152,11 +186,12 @@ pub fn check_certificate(request: &CheckCertificate) -> Result<Answer<CheckedCer
         );
         return Err(bad_proof(message));
     }
-    let view = CheckedCertificate {
-        agreed,
-        pinned: asked.is_some(),
+    let pinned = asked.is_some();
+    let view = match proved {
+        Proved::Agreement(agreed) => Checked::Agreement(CheckedCertificate { agreed, pinned }),
+        Proved::Clearance(clearance) => Checked::Clearance(CheckedClearance { clearance, pinned }),
     };
-    if view.pinned {
+    if pinned {
         return Ok(Answer::yes(view));
     }
     let next = NextStep::CheckCertificate {

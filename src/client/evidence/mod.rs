@@ -1,7 +1,9 @@
 //! What the ledger proves: verification, audits, certificates and faults.
 
+pub(crate) mod acknowledge;
 pub mod amendments;
 pub mod attest;
+pub(crate) mod attest_merges;
 pub mod audit;
 pub mod certificate;
 pub mod checkpoint;
@@ -11,10 +13,13 @@ pub mod export;
 pub mod fault;
 pub mod faults;
 pub mod log;
+pub(crate) mod merges;
 pub mod proof;
 pub mod spot_checks;
 pub mod unexplained;
 pub mod verify;
+pub(crate) mod verify_wait;
+mod violation;
 pub mod why;
 
 // A released path.

@@ -10,6 +10,7 @@ use serde::Serialize;
 use crate::audit::sample::is_drawn;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
+use crate::client::changes::forge::clearance::last_merges;
 use crate::client::error::{Error, Result};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
@@ -75,25 +76,28 @@ impl Session {
             )));
         };
         let tally = &self.loaded.tally;
-        let mut due = Vec::new();
+        let mut latest = Vec::new();
         for slot in tally.next_ref_slots() {
             let decisions = tally.decisions_back(&slot.subject).into_iter().flatten();
-            for id in decisions
-                .take(LAST_DECISIONS)
-                .flat_map(|decision| tally.parts_or_itself(decision.id))
+            for decision in decisions.take(LAST_DECISIONS) {
+                latest.extend(tally.parts_or_itself(decision.id));
+            }
+        }
+        let merges = last_merges(tally, LAST_DECISIONS);
+        latest.extend(merges.into_iter().map(|(_, id)| id));
+        let mut due = Vec::new();
+        for id in latest {
+            if is_drawn(id, percent, &seed)
+                && let Some(proposal) = tally.proposal(id)
+                && proposal.author != *member
+                && tally.opinion(member, id).is_none()
             {
-                if is_drawn(id, percent, &seed)
-                    && let Some(proposal) = tally.proposal(id)
-                    && proposal.author != *member
-                    && tally.opinion(member, id).is_none()
-                {
-                    due.push(Drawn {
-                        proposal: id,
-                        change_id: self.change_id(id),
-                        title: tally.content(proposal).title().to_owned(),
-                        proposer: proposal.author.clone(),
-                    });
-                }
+                due.push(Drawn {
+                    proposal: id,
+                    change_id: self.change_id(id),
+                    title: tally.content(proposal).title().to_owned(),
+                    proposer: proposal.author.clone(),
+                });
             }
         }
         Ok(due)

@@ -6,7 +6,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::fault::{FaultView, evidence_of, first_faults};
+use super::merges::branch::{BranchView, walk_afresh};
 use super::unexplained::{MoveContent, UnexplainedMove, unexplained_moves};
+pub use super::violation::{ViolationKind, ViolationView};
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::grounds::grounds;
 use crate::audit::{
@@ -72,6 +74,17 @@ pub struct Verified {
     pub charter: EntryId,
     /// Refs of the ledger in this clone that do not lead to entries of their owners.
     pub lane_problems: Bounded<LaneProblemView>,
+}
+
+/// What a verification found, with the details of branches that a forge merges.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct VerifiedWithMerges {
+    /// Everything else. Its `refs` and `decisions` leave out these branches and their clearances.
+    #[serde(flatten)]
+    pub verified: Verified,
+    /// The branches in pull-request mode. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub forge_branches: Vec<BranchView>,
 }
 
 /// A decision, compared with the commits that it is about.
@@ -169,49 +182,6 @@ fn differs(field: BoundField) -> String {
     BindingError::Differs(field).to_string()
 }
 
-/// What kind of violation was found.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum ViolationKind {
-    /// No decision backs a value of a protected ref.
-    NotBacked,
-    /// A protected ref is at an earlier decision than before.
-    SetBack,
-    /// A decision must back the value of a ref, and nothing was decided about the ref yet.
-    NothingDecided,
-    /// A decision must back the value of a ref, and none has landed there yet.
-    NothingLanded,
-    /// The commits of a decision are not what was decided.
-    DecisionDiffers,
-    /// The commits of a decision cannot be read, although a ref has its value.
-    DecisionUnreadable,
-    /// A slot has several decisions.
-    AgreementBroken,
-}
-
-/// One reason why a repository does not hold what was decided.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct ViolationView {
-    /// What kind of violation it is.
-    pub kind: ViolationKind,
-    /// The ref whose value is not backed.
-    #[serde(rename = "ref", skip_serializing_if = "Option::is_none")]
-    pub name: Option<RefName>,
-    /// Where the value was found.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub place: Option<String>,
-    /// The value. Absent if the ref is absent.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub value: Option<Oid>,
-    /// The decisions that it is about.
-    pub decisions: Vec<EntryId>,
-    /// The violation in a sentence.
-    pub text: String,
-    /// How a value that no decision backs differs from the one decided last.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub content: Option<MoveContent>,
-}
-
 /// A ref of the ledger that does not lead to an entry of its owner.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct LaneProblemView {
@@ -239,7 +209,19 @@ impl From<&LaneProblem> for LaneProblemView {
 
 /// Verifies protected refs. The result is negative if there is a violation, or if nothing says that
 /// this is the right ledger.
+///
+/// A branch that a forge merges is not among `refs`. Its open gaps are a violation of the kind
+/// [`ViolationKind::NotBacked`], and a rewrite is one of the kind [`ViolationKind::SetBack`].
 pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<Verified>> {
+    Ok(verify_with_merges(repo, context, request)?.map(|view| view.verified))
+}
+
+/// The same as [`verify`], with the details of branches that a forge merges.
+pub(crate) fn verify_with_merges(
+    repo: Repo,
+    context: &Context,
+    request: &Verify,
+) -> Result<Answer<VerifiedWithMerges>> {
     check_whole(&repo)?;
     let pin = pinned_ledger(&repo)?;
     let session = Session::open_afresh(repo, context, request.genesis.as_deref())?;
@@ -261,13 +243,17 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
     };
     let loaded = &session.loaded;
     let found = verify_with_progress(&session, refs, policy);
-    let next = match found.violations.as_slice() {
-        [] => old_branch(&found, policy)
+    let forge_branches = verify_forge_branches(&session, request)?;
+    let failing = forge_branches.iter().find(|branch| !branch.passes);
+    let next = match (found.violations.as_slice(), failing) {
+        ([], None) => old_branch(&found, policy)
             .map(|(name, value)| follow(&session, &name, value))
             .transpose()?,
+        ([], Some(branch)) => Some(branch.next_after_verification()),
         _ => Some(next_after(&session, &found)),
     };
     let code = match found.violations.as_slice() {
+        _ if failing.is_some() => Some(Code::VerificationFailed),
         [] => None,
         all if all.iter().all(is_behind) => Some(Code::NotLanded),
         _ => Some(Code::VerificationFailed),
@@ -278,17 +264,21 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
         .filter(|it| missing_first_version(&loaded.tally, loaded.objects(), it).is_some())
         .count();
     let not_compared = (lacking > 0).then_some(Note::FirstVersionsMissing(lacking));
-    let view = view(&session, found, pin.is_some() || names_whole_id, request)?;
+    let pinned = pin.is_some() || names_whole_id;
+    let view = VerifiedWithMerges {
+        verified: view(&session, found, &forge_branches, pinned, request)?,
+        forge_branches,
+    };
     let answer = if let Some(code) = code {
         Answer::no(code, view).next(next)
-    } else if view.pinned {
+    } else if pinned {
         Answer::yes(view).next(next)
     } else {
         Answer::no(Code::Unpinned, view).next(NextStep::VerifyGenesis(ledger))
     };
     let former = session.former_remotes(&kept)?;
     let mut bypasses = session.bypasses()?;
-    let violations = &answer.view.violations.shown;
+    let violations = &answer.view.verified.violations.shown;
     bypasses.retain(|bypass| {
         let mut of_ref = violations
             .iter()
@@ -304,6 +294,46 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
         .notes(not_compared))
 }
 
+/// Walks the forge branches that the request names, or all of them.
+fn verify_forge_branches(session: &Session, request: &Verify) -> Result<Vec<BranchView>> {
+    let tally = &session.loaded.tally;
+    let mut asked = Vec::new();
+    for typed in &request.refs {
+        asked.push(match ref_of_remote(session, typed)? {
+            Some((remote, name)) => (Some(remote), name),
+            None => (None, choose_ref(session, Some(typed))?),
+        });
+    }
+    if asked.is_empty() {
+        asked.extend(tally.periods().into_iter().map(|it| (None, it.name)));
+    }
+    let at = request.at.as_deref();
+    let at = at.map(|commit| resolve(session, commit)).transpose()?;
+    let mut branches = Vec::new();
+    for (remote, name) in asked {
+        let Some(period) = tally.period(&name) else {
+            continue;
+        };
+        let found = match remote {
+            Some(remote) => session.value_at_remote(&remote, &name)?.ok_or_else(|| {
+                let message = format!("This clone has not fetched {name} from {remote}.");
+                Error::new(Code::NotFetched, message).next(NextStep::SyncAndFetch)
+            })?,
+            None => session.forge_value(&name)?,
+        };
+        let walk = walk_afresh(session, &period, found.value)?;
+        branches.push(BranchView::of(session, &walk, &found, at, request.limit)?);
+    }
+    Ok(branches)
+}
+
+fn resolve(session: &Session, commit: &str) -> Result<Oid> {
+    session.repo.resolve(commit)?.ok_or_else(|| {
+        let message = format!("{commit:?} does not name a commit here.");
+        Error::new(Code::NotFound, message)
+    })
+}
+
 /// Checks these values and the whole ledger, and reports the progress.
 pub(super) fn verify_with_progress(
     session: &Session,
@@ -317,7 +347,7 @@ pub(super) fn verify_with_progress(
 }
 
 /// The values to check, with the decisions that they were moved back from. `names` and `at` are as
-/// in [`Verify`].
+/// in [`Verify`]. Leaves out forge branches, which have no chain of decisions.
 pub(super) fn audited_values(
     session: &Session,
     names: &[String],
@@ -328,6 +358,7 @@ pub(super) fn audited_values(
         Some(commit) => Vec::from_iter(audit_commit(session, names, commit)?),
         None => audit_refs(session, names, kept)?,
     };
+    refs.retain(|audit| session.loaded.tally.period(&audit.name).is_none());
     mark_older(session, &mut refs)?;
     let holder = holder(&session.repo)?;
     for audit in &mut refs {
@@ -382,10 +413,7 @@ fn audit_commit(session: &Session, names: &[String], commit: &str) -> Result<Opt
         return Err(Error::new(Code::Usage, message));
     };
     let name = choose_ref(session, Some(name))?;
-    let value = session.repo.resolve(commit)?.ok_or_else(|| {
-        let message = format!("{commit:?} does not name a commit here.");
-        Error::new(Code::NotFound, message)
-    })?;
+    let value = resolve(session, commit)?;
     let place = Location::Named(commit.to_owned());
     Ok(audit_ref(&session.loaded.tally, &name, place, Some(value)))
 }
@@ -472,7 +500,8 @@ fn values_at(
 
 fn view(
     session: &Session,
-    found: Verification,
+    mut found: Verification,
+    forge_branches: &[BranchView],
     pinned: bool,
     request: &Verify,
 ) -> Result<Verified> {
@@ -482,11 +511,18 @@ fn view(
     let violations = found
         .violations
         .iter()
-        .map(|it| view_violation(session, it));
+        .map(|it| view_violation(session, it))
+        .chain(forge_branches.iter().flat_map(BranchView::violations));
     let mut unexplained = unexplained_moves(session)?;
     if !request.refs.is_empty() {
-        unexplained.retain(|moved| found.refs.iter().any(|audit| audit.name == moved.name));
+        unexplained.retain(|moved| {
+            found.refs.iter().any(|audit| audit.name == moved.name)
+                || forge_branches.iter().any(|it| it.name == moved.name)
+        });
     }
+    found
+        .decisions
+        .retain(|it| !tally.is_for_forge(it.proposal));
     let last = Bounded::last(found.decisions, limit);
     let decisions = last
         .shown

@@ -8,6 +8,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::decision_record::{Dossier, dossier};
+use super::merges::commits::RequestFact;
+use super::merges::origins::{ForgeOrigin, Periods};
 use crate::audit::cherry_picks::cherry_picks;
 use crate::audit::{Arrival, RefHistory, arrivals, decisions_about, known_values};
 use crate::charter::{RefName, RefPattern};
@@ -16,7 +18,7 @@ use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole, usual_remote};
-use crate::client::{Code, NextStep, SHOWN};
+use crate::client::{Code, NextStep, Note, SHOWN};
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::quote;
@@ -48,6 +50,16 @@ pub struct WhyView {
     pub origins: Bounded<Origin>,
     /// The decisions that let them in, and proposals that were asked about.
     pub decisions: Bounded<Dossier>,
+}
+
+/// Where something comes from, with the merges and gaps of a branch in pull-request mode.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct WhyWithMerges {
+    #[serde(flatten)]
+    pub why: WhyView,
+    /// How the listed commits came into a branch that a forge merges. Absent if none did.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub forge: Vec<ForgeOrigin>,
 }
 
 /// How something came into the protected ref.
@@ -110,9 +122,14 @@ enum Query {
 /// Explains lines of a file, a commit or a proposal. The result is negative if a part of it was not
 /// decided.
 pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
+    Ok(why_with_merges(session, request)?.map(|view| view.why))
+}
+
+/// The same as [`why()`], with the merges and gaps of a branch in pull-request mode.
+pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer<WhyWithMerges>> {
     check_whole(&session.repo)?;
     if let Some(id) = proposal_with_prefix(session, &request.asked)? {
-        return explain_proposal(session, id);
+        return add_merge(session, id, explain_proposal(session, id)?);
     }
     let asked = match &request.name {
         Some(asked) => Some(asked.clone()),
@@ -138,11 +155,71 @@ pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
         }
     };
     trace_origins(session, (&name, value), &mut origins, history)?;
-    let answer = explain(session, (name, value), path, origins)?;
-    match suggest_other_branch(session, request, &answer.view)? {
-        Some(next) => Ok(answer.next(next)),
-        None => Ok(answer),
+    let forge = trace_merges(&Periods::of(session, &name, Some(value))?, &mut origins)?;
+    let mut answer = explain(session, (name, value), path, origins)?;
+    if let Some(next) = suggest_other_branch(session, request, &answer.view)? {
+        answer = answer.next(next);
+    } else if forge.iter().any(|origin| origin.gap.is_some()) {
+        answer = answer.next(NextStep::Do(
+            "to examine the gaps: git quorum audit".to_owned(),
+        ));
     }
+    Ok(answer.map(|why| WhyWithMerges { why, forge }))
+}
+
+/// Corrects the origins that a forge has merged, since no chain of decisions leads to them. Returns
+/// the details of those that the response lists.
+fn trace_merges(periods: &Periods<'_>, origins: &mut [Origin]) -> Result<Vec<ForgeOrigin>> {
+    let mut details = Vec::new();
+    for (index, origin) in origins.iter_mut().enumerate() {
+        let Some(commit) = origin.commit else {
+            continue;
+        };
+        let is_in_ref = origin.state != OriginState::NotInRef;
+        let found = if is_in_ref {
+            periods.origin_of(commit)?
+        } else {
+            periods.origin_of_head(commit)
+        };
+        let Some(found) = found else {
+            continue;
+        };
+        origin.state = match found.merge {
+            Some(_) => OriginState::Decided,
+            None => OriginState::NotDecided,
+        };
+        let merge = found.merge.as_ref();
+        origin.decision = merge.map(|it| it.follow_up.unwrap_or(it.proposal));
+        if index < SHOWN {
+            details.push(found);
+        }
+    }
+    Ok(details)
+}
+
+/// Adds the merge of a clearance to its explanation, or a note that it backs none.
+fn add_merge(
+    session: &Session,
+    id: EntryId,
+    mut answer: Answer<WhyView>,
+) -> Result<Answer<WhyWithMerges>> {
+    let tally = &session.loaded.tally;
+    let mut forge = Vec::new();
+    if let Some(period) = tally.period_of(id)
+        && tally.is_decided(id)
+    {
+        let value = session.forge_value(&period.name)?.value;
+        forge.extend(Periods::of(session, &period.name, value)?.origin_of_clearance(id));
+        if forge.is_empty() {
+            let request = RequestFact::of(tally, id);
+            let of = request.map_or(String::new(), |it| {
+                format!(" of pull request #{}", it.number)
+            });
+            let text = format!("This clearance{of} backs no commit of {}.", period.name);
+            answer.notes.push(Note::ToDo(text));
+        }
+    }
+    Ok(answer.map(|why| WhyWithMerges { why, forge }))
 }
 
 /// Suggests another protected branch if this one lacks what was asked about.
@@ -355,7 +432,11 @@ fn proposal_with_prefix(session: &Session, typed: &str) -> Result<Option<EntryId
 }
 
 fn existing_value(session: &Session, name: &RefName) -> Result<Oid> {
-    session.ref_value(name.as_str())?.ok_or_else(|| {
+    let value = match session.loaded.tally.period(name) {
+        Some(_) => session.forge_value(name)?.value,
+        None => session.ref_value(name.as_str())?,
+    };
+    value.ok_or_else(|| {
         let message = format!("{name} is absent, so it has no lines and no commits.");
         Error::new(Code::NotFound, message).next(NextStep::Sync)
     })
@@ -372,8 +453,8 @@ fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
         .collect();
     let values = session.ref_values(named.iter().map(|name| name.as_str()))?;
     for name in &named {
-        if let Some(value) = values.get(name.as_str()) {
-            return Ok((name.clone(), *value));
+        if values.contains_key(name.as_str()) {
+            return Ok((name.clone(), existing_value(session, name)?));
         }
     }
     let kept = session.kept_remotes(&session.loaded.tips)?;

@@ -3,6 +3,7 @@
 pub(crate) mod binding;
 pub(crate) mod close_lane;
 mod exchange;
+pub(crate) mod forge_branch;
 pub(crate) mod identity;
 pub(crate) mod missing_refs;
 pub(crate) mod own_branch;
@@ -528,7 +529,8 @@ impl Session {
         found: Option<Oid>,
     ) -> Result<Option<Option<Oid>>> {
         // The forge moves such a branch without decisions. `verify` reports its gaps.
-        if self.loaded.tally.period(name).is_some() {
+        let tally = &self.loaded.tally;
+        if tally.is_for_forge(base) || tally.period(name).is_some_and(|it| it.root == base) {
             return Ok(None);
         }
         let decided = match self.loaded.tally.ref_change(base) {
@@ -549,14 +551,7 @@ impl Session {
 
     /// What the genesis says about the ledger that this one continues. `None` for most ledgers.
     pub fn succession(&self) -> Result<Option<Succession>> {
-        let dag = self.loaded.tally.dag();
-        let Some(index) = dag.find(dag.ledger()) else {
-            return Err(Error::internal("The genesis is not here."));
-        };
-        let genesis = dag.entry(index).oid;
-        let raw = self.loaded.objects().expect(genesis, ObjectKind::Commit)?;
-        let entry = parse_again(&raw).map_err(|reject| Error::internal(reject.to_string()))?;
-        Ok(entry.genesis().and_then(|genesis| genesis.succeeds.clone()))
+        succession_of(&self.loaded)
     }
 
     /// Forgets what former remotes showed.
@@ -594,6 +589,18 @@ impl Session {
                 .iter()
                 .any(|note| matches!(note, Note::NotPassedOn { .. }))
     }
+}
+
+/// Returns what the genesis of a ledger says about the ledger that it continues.
+pub(crate) fn succession_of(loaded: &Loaded) -> Result<Option<Succession>> {
+    let dag = loaded.tally.dag();
+    let Some(index) = dag.find(dag.ledger()) else {
+        return Err(Error::internal("The genesis is not here."));
+    };
+    let genesis = dag.entry(index).oid;
+    let raw = loaded.objects().expect(genesis, ObjectKind::Commit)?;
+    let entry = parse_again(&raw).map_err(|reject| Error::internal(reject.to_string()))?;
+    Ok(entry.genesis().and_then(|genesis| genesis.succeeds.clone()))
 }
 
 /// The pinned ledger has not been fetched, or its refs are gone.

@@ -83,6 +83,10 @@ impl Session {
             return Ok(notes);
         };
         for (branch, landed) in self.protected_branches()? {
+            // The forge is meant to be ahead with a branch that it merges.
+            if self.loaded.tally.period(&branch).is_some() {
+                continue;
+            }
             let tracking = format!("{forge}/{}", RefName::shorten(branch.as_str()));
             if let Some(seen) = self.repo.read(&format!("refs/remotes/{tracking}"))?
                 && !self.loaded.objects().is_ancestor(seen, landed)?

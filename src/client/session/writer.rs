@@ -181,8 +181,24 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         self.clock.entry_time()
     }
 
+    /// Returns the clock by which this writer waits.
+    pub(crate) fn clock(&self) -> Arc<dyn Clock> {
+        self.clock.clone()
+    }
+
+    /// Returns how long the member waits in the first round.
+    pub(crate) fn round_timeout(&self) -> Result<Duration> {
+        let (_, charter) = self.charter_in_force()?;
+        Ok(self.timers.patience(charter, self.clock.now()).unit)
+    }
+
+    /// Returns the name of the remote. Returns `None` without network.
+    pub(crate) fn remote_in_use(&self) -> Option<&str> {
+        self.remote.as_ref().map(|remote| remote.name())
+    }
+
     fn remote_name(&self) -> &str {
-        self.remote.as_ref().map_or("", |remote| remote.name())
+        self.remote_in_use().unwrap_or_default()
     }
 
     /// Fetches, and brings the member's lane up to everything that its key has signed.

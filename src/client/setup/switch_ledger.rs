@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::handover::{check_handovers, handover_items};
 use super::init::{Creator, Founded, Init, founded};
 use super::settings::remember;
 use crate::charter::{Charter, MemberName, RefName};
@@ -59,7 +60,7 @@ pub struct Successor {
     pub leaving: BTreeSet<MemberName>,
     /// What the new charter changes, a difference each.
     pub changes: Vec<String>,
-    /// Where the refs go on.
+    /// Where the refs go on. Branches that a forge merges have a note instead.
     pub refs: Vec<ContinuedRef>,
 }
 
@@ -85,12 +86,17 @@ pub fn found_successor(
 ) -> Result<Answer<Founded>> {
     let remote = remote_to_ask(repo, request.remote.as_deref(), request.local)?;
     let mut session = open(repo, context, remote.as_deref())?;
+    let mut decided = session.loaded.tally.last_decisions();
+    decided.extend(handover_items(&session, remote.as_deref())?);
+    decided.sort_by(|one, other| one.name.cmp(&other.name));
     let succession = Succession {
-        decided: session.loaded.tally.last_decisions(),
+        decided,
         ledger: session.ledger(),
         text: why.to_owned(),
     };
     check_succession(&session, &succession, &request.charter)?;
+    let handovers = check_handovers(&session, remote.as_deref(), &succession)?;
+    session.notes.extend(handovers);
     let founder = Creator::open(context, request)?;
     // An interrupted run may have created the successor already.
     let known = find_geneses(repo, None)?;
@@ -132,7 +138,7 @@ pub fn found_successor(
 /// back to the earlier ledger, as long as its successor has decided nothing.
 pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answer<Successor>> {
     let remote = remote_to_ask(repo, request.remote.as_deref(), request.local)?;
-    let session = open(repo, context, remote.as_deref())?;
+    let mut session = open(repo, context, remote.as_deref())?;
     let geneses = find_geneses(repo, remote.as_deref())?;
     let ids = geneses.keys().copied();
     let ledger = find_id(&request.ledger, "ledger", ids)?;
@@ -154,6 +160,8 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
         let succession =
             succession.ok_or_else(|| not_a_successor(ledger, "continues no ledger"))?;
         check_succession(&session, succession, &payload.charter)?;
+        let handovers = check_handovers(&session, remote.as_deref(), succession)?;
+        session.notes.extend(handovers);
     }
     if request.accept {
         accept(repo, ledger, *commit)?;
@@ -178,6 +186,7 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
         changes: charter_changes(charter, &payload.charter),
         refs: decided
             .iter()
+            .filter(|last| session.loaded.tally.period(&last.name).is_none())
             .map(|last| ContinuedRef {
                 name: last.name.clone(),
                 value: last.value,
@@ -230,6 +239,11 @@ fn check_succession(session: &Session, succession: &Succession, charter: &Charte
         NotASuccessor::UnknownDecision(id) => {
             let why = format!("names decision {}, which is not known here", id.short());
             refusal(why).next(NextStep::Sync)
+        }
+        NotASuccessor::OtherDecision(name) if session.loaded.tally.period(&name).is_some() => {
+            let why =
+                format!("does not take {name} over in pull-request mode, with the same start");
+            refusal(why).next(NextStep::ShowCharter)
         }
         NotASuccessor::OtherDecision(name) => {
             refusal(format!("does not start {name} where it was decided last"))

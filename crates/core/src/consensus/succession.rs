@@ -13,16 +13,18 @@ use crate::ledger::{LastDecision, Succession};
 pub enum NotASuccessor {
     /// It continues another ledger, or none.
     OtherLedger,
-    /// It names a decision that is not known here.
+    /// It names a decision that is not known here, or such an entry for a forge branch.
     UnknownDecision(EntryId),
-    /// It leaves out the last decision about this ref, or names another one or another value.
+    /// It leaves out the last decision about this ref, or names another one or another value. For a
+    /// forge branch, it has no item or another `start`.
     OtherDecision(RefName),
     /// These members keep their votes, and they are a quorum. So they can change the charter.
     QuorumRemains(BTreeSet<MemberName>),
 }
 
 impl Tally {
-    /// Returns the last decision about each protected ref, sorted by ref.
+    /// Returns the last decision about each protected ref, sorted by ref. Leaves out forge branches,
+    /// whose values no entry determines.
     pub fn last_decisions(&self) -> Vec<LastDecision> {
         let mut decisions: Vec<_> = self
             .subjects()
@@ -43,6 +45,22 @@ impl Tally {
         })
     }
 
+    /// Returns the entry that a successor names for a forge branch, so that it inherits as many
+    /// entries as possible.
+    pub fn entry_with_most_ancestors(&self) -> EntryId {
+        let dag = self.dag();
+        let ancestors = |last| {
+            dag.entries()
+                .filter(|(it, _)| dag.reaches(*it, last))
+                .count()
+        };
+        let best = dag
+            .childless()
+            .map(|it| (ancestors(it), dag.entry(it).id))
+            .max();
+        best.map_or(dag.ledger(), |(_, id)| id)
+    }
+
     /// Returns the voting members that can also vote under another ledger's charter: those whose
     /// keys vote there.
     pub fn voters_that_stay(&self, next: &Charter) -> BTreeSet<MemberName> {
@@ -52,7 +70,8 @@ impl Tally {
         staying.map(|member| member.name.clone()).collect()
     }
 
-    /// Checks whether a ledger with this first charter may continue this one.
+    /// Checks whether a ledger with this first charter may continue this one. The caller must
+    /// still compare the items of forge branches with their commits.
     pub fn check_successor(
         &self,
         succession: &Succession,
@@ -61,13 +80,31 @@ impl Tally {
         if succession.ledger != self.dag().ledger() {
             return Err(NotASuccessor::OtherLedger);
         }
-        self.check_last_decisions(&succession.decided)?;
+        self.check_handovers(&succession.decided, charter)?;
+        let mut of_chains = succession.decided.clone();
+        of_chains.retain(|item| self.period(&item.name).is_none());
+        self.check_last_decisions(&of_chains)?;
         let staying = self.voters_that_stay(charter);
         let in_force = self.dag().charter(self.charter_in_force());
         match in_force.map(|node| node.charter.threshold().q) {
             Some(q) if staying.len() >= q => Err(NotASuccessor::QuorumRemains(staying)),
             _ => Ok(()),
         }
+    }
+
+    /// Checks that each forge branch has an item and keeps its `start`, so that no gap is dropped.
+    fn check_handovers(&self, named: &[LastDecision], next: &Charter) -> Result<(), NotASuccessor> {
+        for period in self.periods() {
+            let start = next.forge().branch(&period.name).map(|branch| branch.start);
+            match named.iter().find(|item| item.name == period.name) {
+                Some(item) if self.dag().find(item.decision).is_none() => {
+                    return Err(NotASuccessor::UnknownDecision(item.decision));
+                }
+                Some(_) if start == Some(period.start) => {}
+                _ => return Err(NotASuccessor::OtherDecision(period.name)),
+            }
+        }
+        Ok(())
     }
 
     fn check_last_decisions(&self, named: &[LastDecision]) -> Result<(), NotASuccessor> {

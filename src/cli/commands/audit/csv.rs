@@ -1,11 +1,17 @@
 //! Tables with commas (RFC 4180): one row for each decision, or for each reviewer.
 
 use crate::analysis::reviewers::Reviewer;
+use crate::audit::walk::CommitResult;
+use crate::cli::texts;
 use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
 };
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::client::evidence::decision_record::Signer;
+use crate::client::evidence::merges::branch::BranchView;
+use crate::client::evidence::merges::commits::{GapView, RequestFact};
+use crate::client::evidence::merges::report::ForgeReport;
+use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::quote;
 use crate::wording::{kind_name, with_commas};
@@ -44,6 +50,17 @@ const COLUMNS: [&str; 30] = [
     "objections",
 ];
 
+/// The further columns of a ledger in which a forge has merged a branch.
+const FORGE_COLUMNS: [&str; 7] = [
+    "request",
+    "request_author",
+    "request_url",
+    "commit",
+    "result",
+    "cause",
+    "acknowledged",
+];
+
 /// The first characters that make a spreadsheet compute a cell, also in their wide forms.
 const FORMULA: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
@@ -54,10 +71,66 @@ enum Cell {
 }
 
 /// The table, with a head. Lines end as RFC 4180 has them.
-pub fn table(report: &Report) -> String {
+pub fn table(report: &Report, forge: &ForgeReport) -> String {
+    if !forge.forge_branches.is_empty() {
+        return table_with_merges(report, forge);
+    }
     let head = COLUMNS.map(|name| Cell::Text(name.to_owned()));
     let rows = report.decisions.iter().map(|row| line(&cells(row)));
     std::iter::once(line(&head)).chain(rows).collect()
+}
+
+/// The table with further columns. Each gap has a row after the decisions.
+fn table_with_merges(report: &Report, forge: &ForgeReport) -> String {
+    let names = COLUMNS.iter().chain(&FORGE_COLUMNS);
+    let mut table = line(&Vec::from_iter(names.map(text)));
+    let clearances = forge.clearances_by_proposal();
+    let merges = forge.merges_by_clearance();
+    for row in &report.decisions {
+        let id = row.dossier.proposal;
+        let request = clearances.get(&id).and_then(|it| it.request.as_ref());
+        let outcome = merges.get(&id).map(|it| (it.commit, it.result));
+        let mut all = Vec::from(cells(row));
+        all.extend(forge_cells(request, outcome, None));
+        table += &line(&all);
+    }
+    for branch in &forge.forge_branches {
+        let gaps = branch.open_gaps.shown.iter();
+        for gap in gaps.chain(&branch.acknowledged_gaps.shown) {
+            table += &line(&gap_cells(branch, gap));
+        }
+    }
+    table
+}
+
+fn gap_cells(branch: &BranchView, gap: &GapView) -> Vec<Cell> {
+    let mut commits = gap.content.commits.shown.iter();
+    let commit = commits.find(|it| it.commit == gap.commit);
+    let mut all = Vec::from(COLUMNS.map(|name| match name {
+        "subject" => text(&branch.name),
+        "title" => optional(commit.map(|it| &it.title)),
+        _ => text(&""),
+    }));
+    let outcome = Some((gap.commit, CommitResult::Gap));
+    all.extend(forge_cells(gap.request.as_ref(), outcome, Some(gap)));
+    all
+}
+
+fn forge_cells(
+    request: Option<&RequestFact>,
+    outcome: Option<(Oid, CommitResult)>,
+    gap: Option<&GapView>,
+) -> [Cell; FORGE_COLUMNS.len()] {
+    let acknowledged = gap.and_then(|it| it.acknowledged.as_ref());
+    [
+        request.map_or(text(&""), |it| Cell::Number(it.number.into())),
+        optional(request.map(|it| &it.author)),
+        optional(request.and_then(|it| it.url.as_ref())),
+        optional(outcome.map(|(commit, _)| commit)),
+        optional(outcome.map(|(_, result)| texts::merges::result_code(result))),
+        optional(gap.map(|it| texts::merges::cause(it.cause, 1))),
+        optional(acknowledged.map(texts::merges::acknowledgement)),
+    ]
 }
 
 /// The measures of the reviewers, with a head.

@@ -6,6 +6,8 @@ use crate::cli::clean::clean;
 use crate::cli::commands::verify;
 use crate::cli::texts;
 use crate::client::evidence::audit::report::{DecisionRow, Report};
+use crate::client::evidence::merges::branch::BranchView;
+use crate::client::evidence::merges::report::ForgeReport;
 use crate::wording::with_commas;
 
 /// The characters that have a meaning in Markdown or HTML.
@@ -14,7 +16,7 @@ const SPECIAL: [char; 14] = [
 ];
 
 /// Returns the report as a Markdown page.
-pub fn page(report: &Report) -> String {
+pub fn page(report: &Report, forge: &ForgeReport) -> String {
     let mut page = Page::default();
     page.line("# Audit report");
     page.line(&format!("Ledger `{}`.", report.ledger));
@@ -33,6 +35,9 @@ pub fn page(report: &Report) -> String {
     if !report.faults.is_empty() {
         page.heading("Faults of members");
         page.items(report.faults.iter().map(|fault| fault.text.clone()));
+    }
+    for branch in &forge.forge_branches {
+        add_branch(&mut page, branch);
     }
     page.heading("Exceptions");
     let exceptions = report.exceptions.iter().map(|exception| {
@@ -120,6 +125,41 @@ pub fn page(report: &Report) -> String {
     page.heading("What this report cannot show");
     page.items(report.not_shown.iter().map(|limit| (*limit).to_owned()));
     page.0
+}
+
+/// Adds one period of a forge branch.
+fn add_branch(page: &mut Page, branch: &BranchView) {
+    page.heading(&format!("Merges into {}", escaped(branch.name.short())));
+    page.line(&escaped(&(texts::merges::summary(branch) + ".")));
+    let details = texts::merges::details(branch).into_iter();
+    page.items(details.chain(texts::merges::exceptions(branch)));
+    let gaps = branch.open_gaps.shown.iter();
+    page.items(gaps.chain(&branch.acknowledged_gaps.shown).map(|gap| {
+        let text = texts::merges::gap(gap, "").plain();
+        Vec::from_iter(text.lines().map(str::trim_start)).join("; ")
+    }));
+    let merges = branch.merges.shown.iter().map(|merge| {
+        [
+            merge.commit.short(),
+            merge
+                .request
+                .as_ref()
+                .map_or(String::new(), texts::merges::request),
+            merge.title.clone().unwrap_or_default(),
+            texts::merges::merge_reviewers(merge),
+            texts::merges::merge_result(merge),
+            merge.proposal.short(),
+        ]
+    });
+    let head = [
+        "Merge",
+        "Request",
+        "Title",
+        "Reviewers",
+        "Result",
+        "Clearance",
+    ];
+    page.table(head, merges);
 }
 
 fn decision(row: &DecisionRow) -> [String; 7] {

@@ -7,7 +7,7 @@ mod markdown;
 mod reviewers;
 mod text;
 
-pub use html::page as html_page;
+pub use html::page_without_merges as html_page;
 pub use text::period_text;
 
 use serde::Serialize;
@@ -18,9 +18,9 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::Error;
-use crate::client::evidence::audit::report::Report;
-use crate::client::evidence::audit::{Audit, audit, audit_reviewers};
+use crate::client::evidence::audit::{Audit, ReportWithMerges, audit_with_merges};
 use crate::client::evidence::export::{Document, Evidence};
+use crate::client::evidence::merges::report::ForgeReport;
 
 /// The format of the report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -45,6 +45,9 @@ enum Format {
 ///
 /// It checks every signature again, like `git quorum verify`. A violation is a part of the report,
 /// and does not change the exit status.
+///
+/// For a branch in pull-request mode, it lists each merge with its request and its reviewers, and
+/// every gap, also after an owner has acknowledged it.
 ///
 /// A date begins and ends in UTC, by the times that members claim. An id means a position in the
 /// history of entries, which nobody can fake.
@@ -99,7 +102,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Report>();
+pub const DATA: Data = Data::of::<ReportWithMerges>();
 
 pub fn run(args: AuditArgs) -> CommandResult {
     let request = Audit {
@@ -111,11 +114,7 @@ pub fn run(args: AuditArgs) -> CommandResult {
     };
     let context = shell::context();
     let repo = shell::open_repo()?;
-    let answer = if args.reviewers {
-        audit_reviewers(repo, &context, &request)?
-    } else {
-        audit(repo, &context, &request)?
-    };
+    let answer = audit_with_merges(repo, &context, &request, args.reviewers)?;
     let document = document(args.format, &answer.view)?;
     let reply = reply(answer, terminal_text, never)?;
     Ok(match document {
@@ -124,9 +123,9 @@ pub fn run(args: AuditArgs) -> CommandResult {
     })
 }
 
-fn terminal_text(report: &Report) -> Text {
+fn terminal_text(ReportWithMerges { report, forge }: &ReportWithMerges) -> Text {
     let Some(all) = &report.reviewers else {
-        return text::report_text(report);
+        return text::report_text(report, forge);
     };
     let mut lines = text::findings(report);
     lines.push(reviewers::text(all));
@@ -134,13 +133,16 @@ fn terminal_text(report: &Report) -> Text {
 }
 
 /// The report as files for people who do not have git-quorum.
-pub fn documents(evidence: &Evidence) -> Result<Vec<Document>, Error> {
+pub fn documents(evidence: &Evidence, forge: &ForgeReport) -> Result<Vec<Document>, Error> {
     let report = &evidence.report;
     let mut documents = vec![
-        named("report.html", html::page(report)),
-        named("decisions.csv", csv::table(report)),
+        named("report.html", html::page(report, forge)),
+        named("decisions.csv", csv::table(report, forge)),
         named("charters.json", json_text(&evidence.charters)?),
     ];
+    if !forge.forge_branches.is_empty() {
+        documents.push(named("merges.json", json_text(forge)?));
+    }
     for row in &report.decisions {
         let name = format!("decisions/{}.json", row.dossier.proposal);
         documents.push(named(&name, json_text(row)?));
@@ -156,16 +158,17 @@ fn named(name: &str, text: String) -> Document {
 }
 
 /// The report as a file. `None` for text, which the terminal shows.
-fn document(format: Format, report: &Report) -> Result<Option<String>, Error> {
+fn document(format: Format, view: &ReportWithMerges) -> Result<Option<String>, Error> {
+    let ReportWithMerges { report, forge } = view;
     Ok(match format {
         Format::Text => None,
-        Format::Json => Some(json_text(report)?),
+        Format::Json => Some(json_text(view)?),
         Format::Csv => Some(match &report.reviewers {
             Some(reviewers) => csv::reviewers(reviewers),
-            None => csv::table(report),
+            None => csv::table(report, forge),
         }),
-        Format::Md => Some(markdown::page(report)),
-        Format::Html => Some(html::page(report)),
+        Format::Md => Some(markdown::page(report, forge)),
+        Format::Html => Some(html::page(report, forge)),
     })
 }
 

@@ -14,6 +14,8 @@ use crate::client::evidence::audit::report::{
     ApprovalPair, CharterPeriod, DecisionRow, Delays, Exception, Population, Report, SubjectCount,
     Undecided,
 };
+use crate::client::evidence::merges::branch::BranchView;
+use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote;
@@ -34,13 +36,28 @@ pub fn findings(report: &Report) -> Vec<Text> {
     lines
 }
 
-pub fn report_text(report: &Report) -> Text {
+pub fn report_text(report: &Report, forge: &ForgeReport) -> Text {
     let mut lines = findings(report);
+    for branch in &forge.forge_branches {
+        add_branch(&mut lines, branch);
+    }
     section(&mut lines, "Exceptions", &report.exceptions, exception);
     section(&mut lines, "Not decided", &report.undecided, undecided);
     section(&mut lines, "Who approved whom", &report.matrix, approvals);
     section(&mut lines, "Charters", &report.charters, period_text);
-    section(&mut lines, "Decisions", &report.decisions, decision);
+    let by_proposal = forge.clearances_by_proposal();
+    let mut decisions = Vec::new();
+    let mut clearances = Vec::new();
+    for row in &report.decisions {
+        match by_proposal.get(&row.dossier.proposal) {
+            Some(found) => clearances.push((row, *found)),
+            None => decisions.push(row),
+        }
+    }
+    section(&mut lines, "Decisions", &decisions, |row| decision(row));
+    section(&mut lines, "Clearances", &clearances, |(row, found)| {
+        decision(row).with(Role::Plain, format!("\n        {}", clearance_words(found)))
+    });
     if let Some(delays) = &report.delays {
         lines.push(Text::from(format!("  {}", delay_words(delays))));
     }
@@ -63,6 +80,38 @@ pub fn report_text(report: &Report) -> Text {
         Text::from(*limit)
     });
     Text::lines(lines)
+}
+
+/// Adds the result of one period of a forge branch, its gaps and its merges.
+fn add_branch(lines: &mut Vec<Text>, branch: &BranchView) {
+    lines.push(Text::of(Role::Hint, texts::merges::summary(branch) + "."));
+    let details = texts::merges::details(branch).into_iter();
+    for line in details.chain(texts::merges::exceptions(branch)) {
+        lines.push(Text::from(format!("  {line}")));
+    }
+    let name = branch.name.short();
+    let mut gaps = Vec::from_iter(&branch.open_gaps.shown);
+    gaps.extend(&branch.acknowledged_gaps.shown);
+    section(lines, &format!("Gaps of {name}"), &gaps, |gap| {
+        texts::merges::gap(gap, "")
+    });
+    let heading = format!("Merges into {name}");
+    section(lines, &heading, &branch.merges.shown, |merge| {
+        let words = format!("  {}", texts::merges::merge(merge));
+        Text::of(Role::Id, merge.commit.short()).with(Role::Plain, words)
+    });
+}
+
+/// Names the request of a clearance, and the commit that it backs.
+fn clearance_words(clearance: &ClearanceView) -> String {
+    let outcome = match clearance.merged_as {
+        Some(commit) => format!("merged as {}", commit.short()),
+        None => "backs no merge".to_owned(),
+    };
+    match &clearance.request {
+        Some(request) => format!("{}: {outcome}", texts::merges::request_name(request)),
+        None => outcome,
+    }
 }
 
 /// Adds a heading and the first items of a list. Adds nothing for an empty list.

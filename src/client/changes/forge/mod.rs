@@ -6,5 +6,6 @@ pub(crate) mod branches;
 pub(crate) mod clearance;
 pub(super) mod local_change;
 mod lookup;
+pub(super) mod rejection;
 pub mod request;
 mod status;

@@ -104,7 +104,7 @@ impl RequestView {
 }
 
 /// Returns whether a text is an http or https address that is safe to print and to link.
-pub(super) fn is_web_address(text: &str) -> bool {
+pub(crate) fn is_web_address(text: &str) -> bool {
     let Some(rest) = text
         .strip_prefix("https://")
         .or_else(|| text.strip_prefix("http://"))

@@ -8,7 +8,12 @@ mod rows;
 
 use std::collections::{BTreeSet, HashMap};
 
+use schemars::JsonSchema;
+use serde::Serialize;
+
 use super::fault::FaultView;
+use super::merges::branch::BranchView;
+use super::merges::report::ForgeReport;
 use super::unexplained::unexplained_moves;
 use super::verify::{audited_values, verify_with_progress, view_violation};
 use crate::analysis::flow::Flow;
@@ -78,18 +83,56 @@ const NO_PERSON: &str = "The charter calls no member a person, so all decisions 
 pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look closer, not proof. \
      A member can wait, vary its words and claim any time. Faults that nobody found are not counted.";
 
-/// Makes the report. A violation is a part of the report, not a negative result.
+/// The caveats that the report adds if a forge has merged a branch.
+const FORGE_NOT_SHOWN: [&str; 2] = [
+    "In pull-request mode, only the files after each merge are verified. Nobody vouches for commit \
+     messages, or for the commits inside a request. Logins and addresses are claims of a member.",
+    "The voters trust the forge for the order of merges, for accounts and for the results of its CI.",
+];
+
+/// What this clone knows about the decisions of a period, and about what a forge has merged.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct ReportWithMerges {
+    #[serde(flatten)]
+    pub report: Report,
+    #[serde(flatten)]
+    pub forge: ForgeReport,
+}
+
+/// Makes the report. A violation is a part of the report, not a negative result. The open gaps of a
+/// branch that a forge merges are a violation.
 pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
-    let session = Session::open_whole(repo, context)?;
-    let report = report_of(&session, request)?;
-    answer(session, report)
+    Ok(audit_with_merges(repo, context, request, false)?.map(|view| view.report))
 }
 
 /// Makes the report, with the measures of each reviewer. They cover the changes of refs that were
 /// proposed in the period.
 pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
+    Ok(audit_with_merges(repo, context, request, true)?.map(|view| view.report))
+}
+
+/// Makes the report, with the merges and gaps of forge branches.
+pub(crate) fn audit_with_merges(
+    repo: Repo,
+    context: &Context,
+    request: &Audit,
+    with_reviewers: bool,
+) -> Result<Answer<ReportWithMerges>> {
     let session = Session::open_whole(repo, context)?;
-    let mut report = report_of(&session, request)?;
+    let mut view = report_of(&session, request)?;
+    if with_reviewers {
+        add_reviewers(&session, request, &mut view.report)?;
+    }
+    let has_violations = !view.report.violations.is_empty();
+    let next = view.forge.next_step();
+    let next = next.or(has_violations.then_some(NextStep::Verify));
+    let earlier = session.note_on_earlier_ledger()?;
+    let on_forge = session.notes_on_forge()?;
+    let notes = session.notes.into_iter().chain(earlier).chain(on_forge);
+    Ok(Answer::yes(view).next(next).notes(notes))
+}
+
+fn add_reviewers(session: &Session, request: &Audit, report: &mut Report) -> Result<()> {
     let moments = Moments::new(&session.loaded.tally);
     let period = Period::read(&moments, request.from.as_deref(), request.to.as_deref())?;
     let records = review_records(&session.loaded, |change, name| {
@@ -98,23 +141,11 @@ pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result
     });
     report.reviewers = Some(reviewers(&records));
     report.not_shown.push(REVIEWERS_NOT_SHOWN);
-    answer(session, report)
-}
-
-fn answer(session: Session, report: Report) -> Result<Answer<Report>> {
-    let next = if report.violations.is_empty() {
-        None
-    } else {
-        Some(NextStep::Verify)
-    };
-    let earlier = session.note_on_earlier_ledger()?;
-    let on_forge = session.notes_on_forge()?;
-    let notes = session.notes.into_iter().chain(earlier).chain(on_forge);
-    Ok(Answer::yes(report).next(next).notes(notes))
+    Ok(())
 }
 
 /// Makes the report of a ledger that was read afresh.
-pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
+pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<ReportWithMerges> {
     session.check_complete()?;
     let name = match &request.name {
         Some(asked) => Some(choose_ref(session, Some(asked))?),
@@ -145,6 +176,11 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         }
     }
 
+    let mut forge = ForgeReport::of(session, name.as_ref())?;
+    mark_merged(&mut rows, &forge);
+    let listed: Vec<_> = rows.iter().map(|row| row.dossier.proposal).collect();
+    forge.keep_decisions(session, &listed);
+
     let undecided = undecided(session, |id, subject| {
         is_asked(subject) && belongs_to(&period, moments.of_entry(id))
     })?;
@@ -158,7 +194,8 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
     let violations = verified
         .violations
         .iter()
-        .map(|it| view_violation(session, it));
+        .map(|it| view_violation(session, it))
+        .chain(forge.forge_branches.iter().flat_map(BranchView::violations));
     let mut population = population(tally, &rows, outside_period, other_refs);
     for moved in unexplained {
         if is_about(&moved.name) && reaches_into(&period, session, &moments, &moved) {
@@ -181,7 +218,10 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         not_shown.push(NO_PERSON);
     }
     not_shown.extend(NOT_SHOWN);
-    Ok(Report {
+    if !forge.forge_branches.is_empty() {
+        not_shown.extend(FORGE_NOT_SHOWN);
+    }
+    let report = Report {
         ledger: session.ledger(),
         pinned: session.pinned,
         from: request.from.clone(),
@@ -202,7 +242,20 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         decisions: rows,
         not_shown,
         name,
-    })
+    };
+    Ok(ReportWithMerges { report, forge })
+}
+
+/// Marks the clearances that back a merge as landed. The others have not failed to land: their
+/// requests were revised, closed, or are still open.
+fn mark_merged(rows: &mut [DecisionRow], forge: &ForgeReport) {
+    let merges = forge.merges_by_clearance();
+    for row in rows {
+        if let Some(merge) = merges.get(&row.dossier.proposal) {
+            row.landed = Some(true);
+            row.commits = merge.intermediate.len() + 1;
+        }
+    }
 }
 
 /// A decision without a moment cannot be placed, so it belongs to every period.

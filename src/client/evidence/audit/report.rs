@@ -350,8 +350,8 @@ pub struct DecisionRow {
     /// How it was judged and decided.
     #[serde(flatten)]
     pub dossier: Dossier,
-    /// Whether a known value of the ref contains the decision. `None` for a charter, and for refs
-    /// that are no longer protected.
+    /// Whether a known value of the ref contains the decision. `None` for a charter, for refs that
+    /// are no longer protected, and for a clearance that backs no merge.
     pub landed: Option<bool>,
     /// How many commits it let into the ref.
     pub commits: usize,

@@ -3,22 +3,23 @@
 mod new_directory;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::audit::report::{CharterPeriod, Question, Report};
-use super::audit::{Audit, report_of};
+use super::audit::{Audit, ReportWithMerges, report_of};
 use super::certificate::certificate_text;
+use super::merges::report::ForgeReport;
 use crate::charter::Charter;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
-use crate::client::session::{Session, check_whole};
+use crate::client::session::{Session, check_whole, succession_of};
 use crate::client::{Context, NextStep};
 use crate::id::{Digest, EntryId, Oid};
 use crate::repo::Repo;
-use crate::store::portable_refs;
+use crate::store::{LoadError, Loaded, Trust, load, portable_refs};
 use new_directory::{FileDigest, NewDirectory};
 
 const README: &str = include_str!("README.txt");
@@ -97,14 +98,26 @@ struct Manifest<'a> {
 /// A certificate has a signature for each key. No key occurs twice in a charter, because
 /// [`Charter`] cannot hold such a list.
 pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Answer<Exported>> {
+    let documents = |evidence: &Evidence, _: &ForgeReport| (request.documents)(evidence);
+    export_with_merges(repo, context, &request.folder, documents)
+}
+
+/// The same as [`export`]. The files for people can also show what a forge has merged.
+pub(crate) fn export_with_merges(
+    repo: Repo,
+    context: &Context,
+    directory: &Path,
+    documents: impl Fn(&Evidence, &ForgeReport) -> Result<Vec<Document>>,
+) -> Result<Answer<Exported>> {
     check_whole(&repo)?;
-    let mut folder = NewDirectory::begin(&request.folder)?;
+    let mut folder = NewDirectory::begin(directory)?;
     let session = Session::open_afresh(repo, context, None)?;
-    let report = report_of(&session, &Audit::default())?;
-    let refs = refs_of(&session, &report)?;
+    let ReportWithMerges { report, forge } = report_of(&session, &Audit::default())?;
+    let mut refs = refs_of(&session, &report)?;
+    add_forge_refs(&session, &forge, &mut refs)?;
     let charters = charters_of(&session, &report)?;
     let evidence = Evidence { report, charters };
-    for document in (request.documents)(&evidence)? {
+    for document in documents(&evidence, &forge)? {
         folder.write(&document.name, document.text.as_bytes())?;
     }
     let Evidence { report, .. } = evidence;
@@ -138,7 +151,7 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
         .count();
     let view = Exported {
         overridden: (overridden > 0).then_some(overridden),
-        folder: request.folder.clone(),
+        folder: directory.to_owned(),
         ledger: session.ledger(),
         manifest: Digest::of(manifest.as_bytes()),
         files: folder.files().len(),
@@ -175,6 +188,50 @@ fn refs_of(session: &Session, report: &Report) -> Result<BTreeMap<String, Oid>> 
         }
     }
     Ok(refs)
+}
+
+/// Adds what a walk needs: the forge's values, the cleared commits, and the earlier ledgers.
+fn add_forge_refs(
+    session: &Session,
+    forge: &ForgeReport,
+    refs: &mut BTreeMap<String, Oid>,
+) -> Result<()> {
+    if forge.forge_branches.is_empty() {
+        return Ok(());
+    }
+    for branch in forge.forge_branches.iter().filter(|it| !it.has_ended) {
+        refs.remove(branch.name.as_str());
+        refs.extend(branch.value.map(|value| (branch.name.to_string(), value)));
+    }
+    let loaded = &session.loaded;
+    add_cleared_commits(loaded, refs)?;
+    let mut earlier = succession_of(loaded)?;
+    while let Some(succession) = earlier {
+        let old = match load(&session.repo, succession.ledger, Trust::Nothing) {
+            // The report says that the earlier ledger is missing.
+            Err(LoadError::NoLedger) => break,
+            old => old?,
+        };
+        refs.extend(portable_refs(&old));
+        add_cleared_commits(&old, refs)?;
+        earlier = succession_of(&old)?;
+    }
+    Ok(())
+}
+
+/// After a squash or a rebase, no branch leads to a cleared commit.
+fn add_cleared_commits(loaded: &Loaded, refs: &mut BTreeMap<String, Oid>) -> Result<()> {
+    let tally = &loaded.tally;
+    for proposal in tally.proposals() {
+        if proposal.is_for_forge()
+            && tally.is_decided(proposal.id)
+            && let Some(commit) = tally.ref_change(proposal.id).and_then(|change| change.to)
+            && loaded.objects().contains(commit)?
+        {
+            refs.insert(loaded.refs.proposal(proposal.id), commit);
+        }
+    }
+    Ok(())
 }
 
 fn charters_of(session: &Session, report: &Report) -> Result<Vec<CharterRecord>> {

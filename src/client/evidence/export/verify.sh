@@ -30,6 +30,7 @@ import sys
 import tempfile
 
 AGREEMENT = "urn:git-quorum:agreement:v1"
+CLEARANCE = "urn:git-quorum:clearance:v1"
 PAYLOAD_TYPE = "application/vnd.in-toto+json"
 # What comes before an ed25519 key in the form that OpenSSL reads (RFC 8410).
 KEY_HEADER = bytes.fromhex("302a300506032b6570032100")
@@ -141,7 +142,8 @@ def check_certificate(path, ledger, scratch):
     charter, body = envelope["charter"], base64.b64decode(envelope["payload"])
     statement = json.loads(body)
     agreed = statement["predicate"]
-    is_agreement = statement["predicateType"] == AGREEMENT and agreed["ledger"] == ledger
+    agreed["is_clearance"] = statement["predicateType"] == CLEARANCE
+    is_agreement = statement["predicateType"] in (AGREEMENT, CLEARANCE) and agreed["ledger"] == ledger
     is_agreement = is_agreement and envelope["payloadType"] == PAYLOAD_TYPE
     need(is_agreement, f"{path} is about something else")
     need(digest_of_json(charter) == agreed["charterDigest"], f"{path} has another charter")
@@ -171,6 +173,15 @@ def check_certificates(files, ledger, first, scratch):
     for path, agreed in zip(paths, found):
         need(agreed["charterDigest"] in trusted, f"{path}: nobody decided the charter in it")
     return found
+
+
+def forge_branches(first, agreed):
+    """Returns the branches that a decided charter lets a forge merge."""
+    decided = {first} | {change.get("nextCharterDigest") for change in agreed}
+    charters = [record["text"] for record in json.loads(read("charters.json"))]
+    charters = [charter for charter in charters if digest_of_json(charter) in decided]
+    forges = [charter["forge"] for charter in charters if "forge" in charter]
+    return {branch["ref"] for forge in forges for branch in forge["branches"]}
 
 
 def check_ref(name, value, agreed):
@@ -236,11 +247,19 @@ def check(asked):
     say(f"              {digest_of_file('manifest.json')}")
     with tempfile.TemporaryDirectory() as scratch:
         git = import_bundle(refs, scratch)
-        agreed = check_certificates(files, ledger, first_charter(git, ledger), scratch)
-        say(f"certificates: {len(agreed)}, each signed by a quorum")
+        first = first_charter(git, ledger)
+        certified = check_certificates(files, ledger, first, scratch)
+        say(f"certificates: {len(certified)}, each signed by a quorum")
+        # A clearance says nothing about the value of its branch.
+        agreed = [move for move in certified if not move["is_clearance"]]
         undecided = report_moves(git, agreed)
+    merged = forge_branches(first, agreed)
+    for name in sorted(merged):
+        say(f"{name} is {refs.get(name, 'absent')[:12]}: NOT CHECKED, because a forge has merged it")
+        say("    certificates do not show which clearances were merged: see README.txt")
+        undecided.add(name)
     for name, value in refs.items():
-        if not name.startswith("refs/quorum/"):
+        if not name.startswith("refs/quorum/") and name not in merged:
             is_decided, finding = check_ref(name, value, agreed)
             say(f"{name} is {value[:12]}: {finding}")
             if not is_decided:

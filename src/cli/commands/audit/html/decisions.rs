@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 
+use super::merges::request;
 use super::parts::{Index, day, minute, said, section, value};
 use crate::cli::commands::audit::text::duration;
 use crate::cli::texts::decision_record::{
@@ -98,7 +99,16 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
                     @if let Some(batch) = row.batch() {
                         dt { "Part of" } dd { (index.decision(batch)) ", a batch" }
                     }
-                    @if dossier.subject.ref_name().is_some() {
+                    @if let Some(clearance) = index.clearance(dossier.proposal) {
+                        dt { "Clearance" }
+                        dd {
+                            @if let Some(found) = &clearance.request { (request(found)) ": " }
+                            @match clearance.merged_as {
+                                Some(commit) => { "merged as " code { (commit) } },
+                                None => "backs no merge",
+                            }
+                        }
+                    } @else if dossier.subject.ref_name().is_some() {
                         dt { "Change" }
                         dd {
                             (value(dossier.from)) " to " (value(dossier.to)) ", "

@@ -7,6 +7,7 @@ mod charters;
 mod decisions;
 mod exceptions;
 mod flow;
+mod merges;
 mod parts;
 mod result;
 mod reviewers;
@@ -17,6 +18,7 @@ use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use crate::client::evidence::audit::report::{LaneEnd, Report};
+use crate::client::evidence::merges::report::ForgeReport;
 use crate::id::Digest;
 use parts::{Index, said, scrolling, section};
 use timeline::Axis;
@@ -25,8 +27,13 @@ const STYLE: &str = include_str!("report.css");
 const SCRIPT: &str = include_str!("report.js");
 
 /// The page.
-pub fn page(report: &Report) -> String {
-    let index = Index::new(report);
+pub fn page_without_merges(report: &Report) -> String {
+    page(report, &ForgeReport::default())
+}
+
+/// The page, with the merges and gaps of branches in pull-request mode.
+pub(crate) fn page(report: &Report, forge: &ForgeReport) -> String {
+    let index = Index::new(report, forge);
     let axis = Axis::of(report);
     let page = html! {
         (DOCTYPE)
@@ -46,9 +53,10 @@ pub fn page(report: &Report) -> String {
                     p { "Ledger " code { (report.ledger) } }
                     p { (period(report)) }
                 }
-                (contents(report))
+                (contents(report, forge))
                 main {
-                    (result::result(report, &index))
+                    (result::result(report, &forge.forge_branches, &index))
+                    (merges::merges(&forge.forge_branches, &index))
                     (exceptions::exceptions(report, &index))
                     (timeline::timeline(report, &index, axis))
                     (approvals::approvals(&report.matrix))
@@ -94,12 +102,13 @@ fn period(report: &Report) -> Markup {
     }
 }
 
-fn contents(report: &Report) -> Markup {
+fn contents(report: &Report, forge: &ForgeReport) -> Markup {
     let is_empty = report.decisions.is_empty();
     html! {
         nav aria-label="Contents" {
             ul {
                 li { a href="#result" { "Result" } }
+                @if !forge.forge_branches.is_empty() { li { a href="#merges" { "Pull requests" } } }
                 li { a href="#exceptions" { "Exceptions" } }
                 @if !is_empty { li { a href="#timeline" { "Timeline" } } }
                 li { a href="#approvals" { "Who approved whom" } }

@@ -1,10 +1,11 @@
 //! What the parts of the page share: links inside of the page, times, and text that others wrote.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use maud::{Markup, html};
 
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
+use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
 use crate::id::{EntryId, Oid};
 use crate::quote;
 
@@ -12,13 +13,14 @@ use crate::quote;
 pub struct Index<'a> {
     decisions: BTreeMap<EntryId, &'a DecisionRow>,
     charters: BTreeMap<EntryId, usize>,
+    clearances: HashMap<EntryId, &'a ClearanceView>,
     /// Audit questions that flag at least half of the decisions. They describe the team's habits,
     /// so they do not make a single decision unusual.
     common: BTreeSet<Question>,
 }
 
 impl<'a> Index<'a> {
-    pub fn new(report: &'a Report) -> Self {
+    pub fn new(report: &'a Report, forge: &'a ForgeReport) -> Self {
         let rows = report
             .decisions
             .iter()
@@ -35,6 +37,7 @@ impl<'a> Index<'a> {
         Self {
             decisions: rows.collect(),
             charters: charters.collect(),
+            clearances: forge.clearances_by_proposal(),
             common: common.map(|found| found.question).collect(),
         }
     }
@@ -42,6 +45,11 @@ impl<'a> Index<'a> {
     /// Returns a listed decision.
     pub fn row(&self, id: EntryId) -> Option<&'a DecisionRow> {
         self.decisions.get(&id).copied()
+    }
+
+    /// Returns `None` unless a listed decision is a clearance.
+    pub fn clearance(&self, id: EntryId) -> Option<&'a ClearanceView> {
+        self.clearances.get(&id).copied()
     }
 
     /// Links to a decision by its number. Names the id if the report does not list the decision.

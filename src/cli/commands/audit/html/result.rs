@@ -8,6 +8,7 @@ use crate::cli::commands::audit::text::counts_by_subject;
 use crate::cli::commands::verify;
 use crate::cli::texts;
 use crate::client::evidence::audit::report::{Population, Report};
+use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::unexplained::MoveContent;
 use crate::wording::counted;
 
@@ -23,8 +24,11 @@ struct Aspect {
 }
 
 /// The aspects, and the counts.
-pub fn result(report: &Report, index: &Index<'_>) -> Markup {
-    let aspects = aspects(report, index);
+pub fn result(report: &Report, branches: &[BranchView], index: &Index<'_>) -> Markup {
+    let mut aspects = Vec::from(aspects(report, index));
+    if !branches.is_empty() {
+        aspects.push(merges_aspect(branches));
+    }
     let findings = aspects.iter().filter(|aspect| !aspect.is_good).count();
     html! {
         section aria-labelledby="result" {
@@ -78,6 +82,20 @@ fn content(brought: &MoveContent) -> Markup {
     let lines = texts::bypass::content_lines(brought);
     html! {
         @if !lines.is_empty() { ul { @for line in &lines { li { (said(line)) } } } }
+    }
+}
+
+/// A gap stays a finding after its acknowledgement, and so does a rewrite.
+fn merges_aspect(branches: &[BranchView]) -> Aspect {
+    let is_clean = |it: &BranchView| {
+        it.counts.gaps == 0 && it.rewrite.is_none() && it.starting_points.is_empty()
+    };
+    let summaries = branches.iter().map(texts::merges::summary);
+    Aspect {
+        is_good: branches.iter().all(is_clean),
+        good: "A clearance explains every merge of the forge.",
+        bad: "A branch in pull-request mode has gaps, or was rewritten.",
+        details: summaries.map(|text| said(&text)).collect(),
     }
 }
 

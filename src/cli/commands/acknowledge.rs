@@ -1,0 +1,160 @@
+//! `git quorum acknowledge`: an owner accepts gaps of a branch that a forge merges.
+
+use crate::charter::PathPattern;
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::parse_text;
+use crate::cli::{CommandResult, Failure, texts};
+use crate::client::charter::workflow::parse_paths;
+use crate::client::evidence::acknowledge::{
+    AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
+};
+use crate::client::{Code, WriteOptions, Writer, configured_owner};
+use crate::wording::counted;
+
+/// Accept commits that reached a branch in pull-request mode without a clearance.
+///
+/// Such a commit is a gap, and `git quorum verify` fails until an owner acknowledges it. It never
+/// counts as approved: `git quorum audit` lists it for ever, with your reason.
+///
+/// Without -m, the command only shows what you would accept, and prints the command that signs
+/// exactly that. Only a member that holds `override` can sign. Without --as, the owner of this clone
+/// signs.
+#[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("what").required(true).multiple(true).args(["commits", "all", "paths", "starting_point"]))]
+pub struct AcknowledgeArgs {
+    /// A commit, or a range OLDER..NEWER, which leaves out OLDER.
+    #[arg(value_name = "COMMIT|RANGE", conflicts_with_all = ["all", "paths"])]
+    commits: Vec<String>,
+    /// Accept all gaps that are open now.
+    #[arg(long, conflicts_with_all = ["paths", "starting_point"])]
+    all: bool,
+    /// Sign a standing rule: accept every later gap that changes only these paths, whoever pushes
+    /// it. Write patterns as in .gitignore. Repeat for each.
+    #[arg(
+        long = "path",
+        value_name = "PATTERN",
+        conflicts_with = "starting_point"
+    )]
+    paths: Vec<String>,
+    /// Let the standing rule begin after this commit [default: the present value of the branch].
+    #[arg(long, value_name = "COMMIT", requires = "paths", conflicts_with_all = ["commits", "all", "starting_point"])]
+    since: Option<String>,
+    /// End the standing rule with exactly these paths. Its gaps so far stay accepted.
+    #[arg(long, requires = "paths", conflicts_with_all = ["commits", "all", "starting_point", "since"])]
+    end: bool,
+    /// After a force-push: accept the whole history up to the forge's present value, and the loss of
+    /// what the branch had before. If you name a commit, it must be that value.
+    #[arg(long)]
+    starting_point: bool,
+    /// The branch [default: the only one in pull-request mode].
+    #[arg(long = "ref", value_name = "REF")]
+    name: Option<String>,
+    /// Why you accept it. Without a reason, nothing is signed.
+    #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
+    reason: Option<String>,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum acknowledge --all",
+        "List the open gaps, and sign nothing.",
+    ),
+    (
+        "git quorum acknowledge 4e1c9a7 -m 'Hotfix for the outage.'",
+        "Accept one commit.",
+    ),
+    (
+        "git quorum acknowledge --path /CHANGELOG.md -m 'The release bot writes it.'",
+        "Accept all later pushes that change only this file.",
+    ),
+    (
+        "git quorum acknowledge --starting-point -m 'Removed a leaked secret.'",
+        "Accept a force-push.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Acknowledged>();
+
+pub fn run(args: AcknowledgeArgs) -> CommandResult {
+    let request = AcknowledgeGaps {
+        scope: scope(&args)?,
+        name: args.name,
+    };
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let mut options = WriteOptions::from(args.write);
+    let Some(reason) = args.reason.filter(|text| !text.trim().is_empty()) else {
+        let refusal = |_: &_| "Nothing was signed, because no reason was given.".to_owned();
+        return reply(preview(session, &options, &request)?, text_of, refusal);
+    };
+    if options.member.is_none() {
+        options.member = configured_owner(&session.repo)?.map(|owner| owner.to_string());
+    }
+    let mut writer = Writer::open(session, &context, &options)?;
+    reply(acknowledge(&mut writer, &request, &reason)?, text_of, never)
+}
+
+fn scope(args: &AcknowledgeArgs) -> Result<Scope, Failure> {
+    let mut paths: Vec<PathPattern> = parse_paths(&args.paths)?;
+    paths.sort_by(|one, other| one.as_str().cmp(other.as_str()));
+    paths.dedup();
+    Ok(if args.starting_point {
+        if args.commits.len() > 1 {
+            let failure = Failure::of_code(Code::Usage, "A starting point is one commit.");
+            return Err(failure.hint("name only the present value of the branch, or nothing"));
+        }
+        Scope::StartingPoint(args.commits.first().cloned())
+    } else if args.all {
+        Scope::OpenGaps
+    } else if args.end {
+        Scope::EndOfRule(paths)
+    } else if paths.is_empty() {
+        Scope::Commits(args.commits.clone())
+    } else {
+        Scope::StandingRule {
+            paths,
+            since: args.since.clone(),
+        }
+    })
+}
+
+fn text_of(view: &Acknowledged) -> Text {
+    let branch = view.name.short();
+    if view.ranges.is_empty() {
+        return Text::from(format!("{branch}: there is nothing new to accept"));
+    }
+    let verb = if view.entries.is_empty() {
+        "you would accept"
+    } else {
+        "you have accepted"
+    };
+    let mut lines = Vec::new();
+    for range in &view.ranges {
+        let mut line = format!("{branch}: {verb} {}", texts::merges::range(range));
+        if range.to.is_some() && !range.paths.is_empty() {
+            line.push_str(", which ends the standing rule");
+        }
+        lines.push(Text::from(line));
+    }
+    if !view.lost.shown.is_empty() {
+        lines.push(Text::from(format!("  {}", texts::merges::lost(&view.lost))));
+    }
+    lines.extend(Text::left_out(view.gaps.more, "earlier gaps"));
+    for gap in &view.gaps.shown {
+        let mut text = format!("  {}", texts::merges::gap_sentence(gap));
+        for line in texts::merges::gap_details(gap) {
+            text.push_str(&format!("\n      {line}"));
+        }
+        lines.push(Text::from(text));
+    }
+    if view.still_open > 0 {
+        let gaps = counted(view.still_open, "gap");
+        lines.push(Text::from(format!("still open: {gaps}")));
+    }
+    Text::lines(lines)
+}

@@ -1,0 +1,286 @@
+//! The merges and gaps of a forge branch, for people. Every function quotes what others wrote.
+
+use crate::audit::walk::{CommitResult, Counts};
+use crate::cli::style::{Role, Text};
+use crate::client::Bounded;
+use crate::client::evidence::merges::branch::{BranchView, StartingPointView};
+use crate::client::evidence::merges::cause::GapCause;
+use crate::client::evidence::merges::commits::{
+    AcceptedRange, AcknowledgementView, GapView, MergeView, RequestFact,
+};
+use crate::id::Oid;
+use crate::quote;
+use crate::wording::{and_more, approved_by, counted, with_commas};
+
+/// How many commits and files a line names.
+const NAMED: usize = 10;
+
+/// Says how many changes are backed, and what is wrong with the others.
+pub fn summary(branch: &BranchView) -> String {
+    let mut sentences = vec![counts(&branch.counts)];
+    for found in &branch.causes {
+        let commits = counted(found.count, "commit");
+        sentences.push(format!("{commits} {}", cause(found.cause, found.count)));
+    }
+    if branch.rewrite.is_some() {
+        sentences.push("The branch was REWRITTEN".to_owned());
+    }
+    let name = branch.name.short();
+    let title = match branch.at {
+        Some(commit) => format!("{name} up to {}", commit.short()),
+        None if branch.has_ended => format!("{name}, in an earlier period"),
+        None => name.to_owned(),
+    };
+    format!("{title}: {}", sentences.join(". "))
+}
+
+/// Says how many changes are backed, merged differently and acknowledged. Has no full stop.
+pub fn counts(counts: &Counts) -> String {
+    let changes = counts.backed + counts.merged_differently + counts.gaps;
+    let mut text = match changes {
+        0 => return "nothing was merged since the start".to_owned(),
+        1 => format!("{} of 1 change is backed by a quorum", counts.backed),
+        _ => format!(
+            "{} of {changes} changes are backed by a quorum",
+            counts.backed
+        ),
+    };
+    if counts.merged_differently > 0 {
+        let count = counts.merged_differently;
+        let verb = by_number(count, "was", "were");
+        text += &format!(". {count} {verb} merged differently, and cleared afterwards");
+    }
+    let acknowledged = counts.gaps - counts.open_gaps;
+    if acknowledged > 0 {
+        let verb = by_number(acknowledged, "is", "are");
+        text += &format!(". {} {verb} acknowledged", counted(acknowledged, "gap"));
+    }
+    text
+}
+
+/// Says which value was verified, and how many merges are on the checked tree.
+pub fn details(branch: &BranchView) -> Vec<String> {
+    let value = branch.value.map_or("absent".to_owned(), |it| it.short());
+    let mut lines = vec![format!(
+        "{} ({}) is {value}, verified since {}",
+        branch.name,
+        quote::line(&branch.place.to_string()),
+        branch.start.short()
+    )];
+    if let Some(local) = branch.local {
+        lines.push(format!(
+            "that is the forge's value; this clone's own {} is {}, and was not verified",
+            branch.name.short(),
+            local.short()
+        ));
+    }
+    if branch.counts.backed > 0 {
+        lines.push(format!(
+            "on the checked tree: {} of {}",
+            branch.on_checked_tree,
+            counted(branch.counts.backed, "backed change")
+        ));
+    }
+    if branch.counts.intermediate > 0 {
+        let commits = counted(branch.counts.intermediate, "commit");
+        lines.push(format!(
+            "inside rebased requests, not reviewed singly: {commits}"
+        ));
+    }
+    lines
+}
+
+fn by_number(count: usize, one: &'static str, several: &'static str) -> &'static str {
+    if count == 1 { one } else { several }
+}
+
+/// Returns the end of a sentence about `count` commits.
+pub fn cause(cause: GapCause, count: usize) -> String {
+    let was = by_number(count, "was", "were");
+    let has = by_number(count, "has", "have");
+    match cause {
+        GapCause::NoReceipt => format!("{was} pushed directly or merged without a receipt"),
+        GapCause::Objection => format!("{was} merged over an objection"),
+        GapCause::Revoked => format!("{was} merged after the clearance was revoked"),
+        GapCause::BeforeClearance => format!("{was} merged before the clearance"),
+        GapCause::OtherTree => format!("{has} other content than was cleared"),
+        GapCause::BadReceipt => format!("{has} a receipt that does not fit"),
+        GapCause::MissingObjects => {
+            "cannot be checked, because cleared commits are missing here".to_owned()
+        }
+        GapCause::Inherited => format!("{was} not backed in the earlier ledger"),
+    }
+}
+
+/// Names a request and its author.
+pub fn request_name(request: &RequestFact) -> String {
+    format!("#{} by {}", request.number, quote::line(&request.author))
+}
+
+/// Names a request, its author and its address.
+pub fn request(request: &RequestFact) -> String {
+    match &request.url {
+        Some(url) => format!("{} {url}", request_name(request)),
+        None => request_name(request),
+    }
+}
+
+/// Says whether a merge is backed, and on which tree its checks ran.
+pub fn merge_result(merge: &MergeView) -> String {
+    let mut text = match merge.follow_up {
+        Some(id) => format!("merged differently, cleared afterwards as {}", id.short()),
+        None if merge.on_checked_tree => "backed, on the checked tree".to_owned(),
+        None => "backed, checked on another tree".to_owned(),
+    };
+    if !merge.intermediate.is_empty() {
+        let commits = counted(merge.intermediate.len(), "intermediate commit");
+        text += &format!(", after {commits}");
+    }
+    text
+}
+
+/// Says who approved a merge, or which ledger knows that.
+pub fn merge_reviewers(merge: &MergeView) -> String {
+    match merge.earlier_ledger {
+        Some(ledger) => format!("cleared in the earlier ledger {}", ledger.short()),
+        None => approved_by(&merge.approvals, &merge.overridden_by),
+    }
+}
+
+/// Describes a merge in one line, without its commit.
+pub fn merge(merge: &MergeView) -> String {
+    let mut parts = vec![merge_result(merge)];
+    parts.extend(merge.title.as_deref().map(quote::line));
+    parts.push(format!(
+        "clearance {}, {}",
+        merge.proposal.short(),
+        merge_reviewers(merge)
+    ));
+    parts.extend(merge.request.as_ref().map(request));
+    parts.join("; ")
+}
+
+/// Returns the word of a result, as JSON has it.
+pub fn result_code(result: CommitResult) -> &'static str {
+    match result {
+        CommitResult::Backed => "backed",
+        CommitResult::MergedDifferently => "merged-differently",
+        CommitResult::Intermediate => "intermediate",
+        CommitResult::Gap => "gap",
+    }
+}
+
+/// Names a gap and its cause, with its request if one is known.
+pub fn gap_sentence(gap: &GapView) -> String {
+    let text = format!("{} {}", gap.commit.short(), cause(gap.cause, 1));
+    match &gap.request {
+        Some(found) => format!("{text}: {}", request(found)),
+        None => text,
+    }
+}
+
+/// Returns a line each for the commit of a gap, its files and its acknowledgement.
+pub fn gap_details(gap: &GapView) -> Vec<String> {
+    let content = &gap.content;
+    let mut lines = Vec::new();
+    if let Some(commit) = content
+        .commits
+        .shown
+        .iter()
+        .find(|it| it.commit == gap.commit)
+    {
+        lines.push(format!(
+            "commit by {}, {}: {}",
+            quote::line(&commit.author),
+            if commit.time.is_empty() {
+                "time unknown"
+            } else {
+                &commit.time
+            },
+            quote::line(&commit.title)
+        ));
+    }
+    let files = &content.files;
+    if !files.shown.is_empty() {
+        let more = and_more(files.shown.len().saturating_sub(NAMED) + files.more);
+        let paths = quote::paths(files.shown.iter().take(NAMED));
+        lines.push(format!("changes {paths}{more}"));
+    }
+    if let Some(why) = &content.unreadable {
+        lines.push(format!("not all of it could be read: {}", quote::line(why)));
+    }
+    lines.extend(gap.acknowledged.as_ref().map(acknowledgement));
+    lines
+}
+
+/// A gap with everything that is known about it. `indent` comes before each line.
+pub fn gap(gap: &GapView, indent: &str) -> Text {
+    let mut text = Text::from(indent);
+    text.append(match gap.acknowledged {
+        Some(_) => Text::of(Role::Pending, "gap "),
+        None => Text::of(Role::Bad, "OPEN GAP "),
+    });
+    text.push_str(&gap_sentence(gap));
+    for line in gap_details(gap) {
+        text.push_str(&format!("\n{indent}    {line}"));
+    }
+    text
+}
+
+/// Says what an acknowledgement accepts.
+pub fn range(range: &AcceptedRange) -> String {
+    let commits = match (range.from, range.to) {
+        (Some(from), Some(to)) => format!("the gaps in {}..{}", from.short(), to.short()),
+        (Some(from), None) => format!("all gaps after {}", from.short()),
+        (None, Some(to)) => format!("the whole history up to {}", to.short()),
+        (None, None) => "nothing".to_owned(),
+    };
+    if range.paths.is_empty() {
+        return commits;
+    }
+    let paths = quote::line(&with_commas(&range.paths));
+    format!("{commits} that change only {paths}")
+}
+
+/// Says who accepted what, and why.
+pub fn acknowledgement(found: &AcknowledgementView) -> String {
+    format!(
+        "{} acknowledged {}: {}",
+        found.member,
+        range(&found.range),
+        quote::line(&found.text)
+    )
+}
+
+/// Names the values that a branch has lost.
+pub fn lost(commits: &Bounded<Oid>) -> String {
+    let named = with_commas(commits.shown.iter().take(NAMED).map(Oid::short));
+    let more = and_more(commits.shown.len().saturating_sub(NAMED) + commits.more);
+    format!("lost values of the branch: {named}{more}")
+}
+
+fn starting_point(point: &StartingPointView) -> String {
+    let text = format!(
+        "STARTING POINT: {}",
+        acknowledgement(&point.acknowledgement)
+    );
+    if point.lost.shown.is_empty() {
+        return text;
+    }
+    format!("{text} ({})", lost(&point.lost))
+}
+
+/// Returns a line for the lost commits, and for each starting point and standing rule.
+pub fn exceptions(branch: &BranchView) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some(rewrite) = &branch.rewrite
+        && !rewrite.lost.shown.is_empty()
+    {
+        lines.push(lost(&rewrite.lost));
+    }
+    lines.extend(branch.starting_points.iter().map(starting_point));
+    for rule in &branch.standing_rules {
+        lines.push(format!("STANDING RULE: {}", acknowledgement(rule)));
+    }
+    lines
+}

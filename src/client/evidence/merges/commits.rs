@@ -1,0 +1,214 @@
+//! The merges and gaps of a forge branch, each with what the ledger and the commit say about it.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::cause::{Causes, GapCause};
+use crate::audit::grounds::grounds;
+use crate::audit::walk::{Acknowledgement, CommitResult, Merge, ReceiptCode, Walk, WalkedCommit};
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::changes::forge::request::is_web_address;
+use crate::client::evidence::unexplained::MoveContent;
+use crate::client::session::Session;
+use crate::consensus::Tally;
+use crate::id::{EntryId, Oid};
+use crate::ledger::Acknowledge;
+
+/// A pull request, as the ledger names it. `author` and `url` are untrusted text.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct RequestFact {
+    /// Its number on the forge.
+    pub number: u64,
+    /// The login of the account that opened it. For a member's own change, that member.
+    pub author: String,
+    /// The address of its page. Absent unless the ledger has a plain http or https address.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub url: Option<String>,
+}
+
+impl RequestFact {
+    /// Returns `None` if the proposal has no request.
+    pub fn of(tally: &Tally, id: EntryId) -> Option<Self> {
+        let request = tally.request_of(id)?;
+        let author = match tally.named_request(id) {
+            Some(named) => named.login.clone(),
+            None => tally.proposal(id)?.proposer.to_string(),
+        };
+        Some(Self {
+            number: request.number,
+            author,
+            url: is_web_address(&request.url).then(|| request.url.clone()),
+        })
+    }
+}
+
+/// A merge that a clearance explains.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct MergeView {
+    /// The commit that the merge left on the branch.
+    pub commit: Oid,
+    /// The position of that commit after the start, from 1.
+    pub position: usize,
+    /// Either `backed` or `merged-differently`.
+    pub result: CommitResult,
+    /// The earlier commits of a rebased request, oldest first. Nobody reviewed their trees.
+    pub intermediate: Vec<Oid>,
+    /// Whether the checks passed on a head with exactly the merged files.
+    pub on_checked_tree: bool,
+    /// The clearance.
+    pub proposal: EntryId,
+    /// The clearance of what the forge really merged. Absent for a backed merge.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub follow_up: Option<EntryId>,
+    /// The earlier ledger that has the clearance, its title and its request. Absent if this ledger
+    /// has them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub earlier_ledger: Option<EntryId>,
+    /// The title of the clearance.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// The pull request. Absent if the ledger names none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request: Option<RequestFact>,
+    /// The members whose approvals counted.
+    pub approvals: Vec<MemberName>,
+    /// The members whose override replaced the approvals of a quorum. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub overridden_by: Vec<MemberName>,
+}
+
+impl MergeView {
+    pub(super) fn of(session: &Session, walk: &Walk, merge: &Merge) -> Self {
+        let tally = &session.loaded.tally;
+        let id = merge.receipt.proposal;
+        let grounds = tally.decision(id).map(|it| grounds(tally, it.charter, id));
+        let grounds = grounds.unwrap_or_default();
+        let inside = merge.before + 1..merge.after;
+        Self {
+            commit: merge.receipt.after,
+            position: merge.after,
+            result: match merge.follow_up {
+                Some(_) => CommitResult::MergedDifferently,
+                None => CommitResult::Backed,
+            },
+            intermediate: inside.filter_map(|it| walk.commit_at(it)).collect(),
+            on_checked_tree: merge.is_on_checked_tree,
+            proposal: id,
+            follow_up: merge.follow_up,
+            earlier_ledger: (merge.ledger != session.ledger()).then_some(merge.ledger),
+            title: tally.ref_change(id).map(|change| change.title.clone()),
+            request: RequestFact::of(tally, id),
+            approvals: Vec::from_iter(grounds.approvers),
+            overridden_by: Vec::from_iter(grounds.overriders),
+        }
+    }
+}
+
+/// A commit that no clearance explains.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct GapView {
+    /// The commit.
+    pub commit: Oid,
+    /// Its position after the start, from 1.
+    pub position: usize,
+    /// Why it is a gap.
+    pub cause: GapCause,
+    /// Why its receipt does not fit. Absent if no receipt names it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub receipt: Option<ReceiptCode>,
+    /// The proposal whose request was merged here. Absent unless more than f voters say so.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proposal: Option<EntryId>,
+    /// The request of that proposal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request: Option<RequestFact>,
+    /// What the commit brought, compared with its first parent.
+    pub content: MoveContent,
+    /// The owner's acknowledgement. Absent for an open gap.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub acknowledged: Option<AcknowledgementView>,
+}
+
+impl GapView {
+    pub(super) fn of(
+        session: &Session,
+        walk: &Walk,
+        causes: &Causes<'_>,
+        gap: WalkedCommit<'_>,
+    ) -> Result<Self> {
+        let tally = &session.loaded.tally;
+        let explanation = causes.explain(gap.position)?;
+        let parent = walk.commit_at(gap.position - 1);
+        Ok(Self {
+            commit: gap.commit,
+            position: gap.position,
+            cause: explanation.cause,
+            receipt: explanation.code,
+            proposal: explanation.proposal,
+            request: explanation
+                .proposal
+                .and_then(|id| RequestFact::of(tally, id)),
+            content: MoveContent::of(session.loaded.objects(), parent, Some(gap.commit)),
+            acknowledged: gap.acknowledgement.map(AcknowledgementView::of),
+        })
+    }
+}
+
+/// Describes these gaps of a walk.
+pub(crate) fn view_gaps(
+    session: &Session,
+    walk: &Walk,
+    gaps: &[WalkedCommit<'_>],
+) -> Result<Vec<GapView>> {
+    let causes = Causes::of(session, walk)?;
+    gaps.iter()
+        .map(|gap| GapView::of(session, walk, &causes, *gap))
+        .collect()
+}
+
+/// The gaps that an acknowledgement accepts.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct AcceptedRange {
+    /// The commit after which it accepts gaps. `None` for a starting point.
+    pub from: Option<Oid>,
+    /// The last commit that it accepts. `None` for a standing rule.
+    pub to: Option<Oid>,
+    /// The only paths that an accepted gap may change. Empty if it may change any.
+    pub paths: Vec<String>,
+}
+
+impl AcceptedRange {
+    pub fn of(statement: &Acknowledge) -> Self {
+        Self {
+            from: statement.from,
+            to: statement.to,
+            paths: statement.paths.iter().map(ToString::to_string).collect(),
+        }
+    }
+}
+
+/// An owner's acceptance of gaps.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct AcknowledgementView {
+    /// The owner.
+    pub member: MemberName,
+    /// The entry that has the statement.
+    pub entry: EntryId,
+    /// The owner's reason.
+    pub text: String,
+    /// What she accepts.
+    #[serde(flatten)]
+    pub range: AcceptedRange,
+}
+
+impl AcknowledgementView {
+    pub(super) fn of(acknowledgement: &Acknowledgement) -> Self {
+        Self {
+            member: acknowledgement.member.clone(),
+            entry: acknowledgement.entry,
+            text: acknowledgement.statement.text.clone(),
+            range: AcceptedRange::of(&acknowledgement.statement),
+        }
+    }
+}
