@@ -56,6 +56,7 @@ mod manual;
 mod orchestrator;
 mod readme;
 mod released;
+mod requests;
 mod second_verifier;
 mod start_over;
 mod transports;

@@ -1,5 +1,7 @@
 //! `git quorum doctor`: tests whether the gate holds.
 
+mod forge;
+
 use serde_json::json;
 
 use crate::cli::panel_health::{self, WithPanel};
@@ -22,6 +24,9 @@ use crate::wording::counted;
 /// each ref is locked during its test. If others push to it at that moment, their push fails. Run
 /// it as the user that receives pushes. Exit status 7: a required protection is missing, or
 /// could not be tested.
+///
+/// In pull-request mode, it also tries each read of the forge's API with the panel's token, and
+/// shows whether the forge requires the status "git-quorum".
 #[derive(Debug, clap::Args)]
 pub struct DoctorArgs {}
 
@@ -63,6 +68,7 @@ pub fn run(_: DoctorArgs) -> CommandResult {
         && let Ok(session) = Session::open(repo, &shell::context())
     {
         // The findings say why a ledger cannot be opened.
+        answer = forge::add_findings(answer, &session)?;
         answer = answer.notes(session.notes_on_forge()?);
         answer = answer.notes(panel_health::note_on_update());
     }

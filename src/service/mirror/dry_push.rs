@@ -7,11 +7,13 @@ use serde::{Deserialize, Serialize};
 
 use super::condition::MirrorCondition;
 use super::forge::{ForgeRemote, ForgeResult};
-use super::landed::LandedBranch;
 use super::settings::MirrorSettings;
 use super::visit::contains;
-use crate::client::Result;
+use crate::charter::RefName;
 use crate::client::session::Session;
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::{Code, Error, Result};
+use crate::id::Oid;
 
 /// How long a person waits for the result.
 const DEADLINE: Duration = Duration::from_secs(30);
@@ -43,6 +45,23 @@ pub(crate) enum ForgeBranch {
     Foreign,
 }
 
+/// The protected branch at the home of the ledger, in either mode.
+struct OwnBranch {
+    branch: RefName,
+    commit: Oid,
+}
+
+impl OwnBranch {
+    fn read(session: &Session, settings: &MirrorSettings) -> Result<Self> {
+        let branch = choose_ref(session, settings.branch.as_deref())?;
+        let Some(commit) = session.ref_value(branch.as_str())? else {
+            let message = format!("{branch} does not exist, so the forge gets nothing.");
+            return Err(Error::new(Code::NotFound, message));
+        };
+        Ok(Self { branch, commit })
+    }
+}
+
 /// Logs in to the forge as the mirror does, also if the mirror is paused. Takes at most 30 seconds.
 ///
 /// A forge applies its rules for branches only to a push that sends something. So it stays unknown
@@ -51,7 +70,7 @@ pub(crate) fn dry_push(session: &Session, settings: &MirrorSettings) -> Result<D
     let repo = session.repo.with_deadline(Instant::now() + DEADLINE);
     let forge = ForgeRemote::new(&repo, settings)?;
     Ok(
-        match rehearse(&forge, &LandedBranch::read(session, settings)?) {
+        match rehearse(&forge, &OwnBranch::read(session, settings)?) {
             Ok(branch) => DryPush::Possible { branch },
             Err(MirrorCondition::Denied { words }) => DryPush::Denied { words },
             Err(failure) => DryPush::Failed {
@@ -61,7 +80,7 @@ pub(crate) fn dry_push(session: &Session, settings: &MirrorSettings) -> Result<D
     )
 }
 
-fn rehearse(forge: &ForgeRemote, landed: &LandedBranch) -> ForgeResult<ForgeBranch> {
+fn rehearse(forge: &ForgeRemote, landed: &OwnBranch) -> ForgeResult<ForgeBranch> {
     forge.rehearse_push(&landed.branch, landed.commit)?;
     let objects = forge.repo.objects()?;
     Ok(
@@ -79,9 +98,12 @@ fn rehearse(forge: &ForgeRemote, landed: &LandedBranch) -> ForgeResult<ForgeBran
 pub(crate) fn is_forge_ahead(session: &Session, settings: &MirrorSettings) -> Result<bool> {
     let repo = session.repo.with_deadline(Instant::now() + DEADLINE);
     let forge = ForgeRemote::new(&repo, settings)?;
-    let (landed, loaded) = (LandedBranch::read(session, settings)?, &session.loaded);
+    let (landed, loaded) = (OwnBranch::read(session, settings)?, &session.loaded);
     let listed = forge.list(&landed.branch).unwrap_or_default();
-    if let Some(&commit) = listed.get(landed.branch.as_str())
+    // A forge also merges while the panel is off. Its published lanes tell more than its branch.
+    let lanes_suffice = settings.publish_ledger && loaded.tally.period(&landed.branch).is_some();
+    if !lanes_suffice
+        && let Some(&commit) = listed.get(landed.branch.as_str())
         && !contains(loaded.objects(), landed.commit, commit)?
     {
         return Ok(true);

@@ -1,6 +1,6 @@
 //! The charter of one person and her panel, and the edits that bring a charter up to date.
 
-use super::document::{Document, TESTER};
+use super::document::{Document, PULL_REQUESTS, TESTER};
 use super::links::cover_targets;
 use super::names::{AUTHOR, OWNER};
 use super::request::usage;
@@ -16,11 +16,15 @@ use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Result, parse_name, public_key};
 use crate::id::Oid;
 use crate::repo::Repo;
+use crate::service::requests::CI_CHECK;
 use crate::service::reviewer::export::OBEYED;
 use crate::service::state::PanelHome;
 
 /// The role of the check's holders.
 const ROLE: &str = "tester";
+
+/// The role of those who report the forge's CI: the member `forge`, and the owner, who can waive it.
+const CI_ROLE: &str = "forge-ci";
 
 /// The owner's paths, beside the files that agents obey. A change of `.gitattributes` can hide files
 /// from reviewers.
@@ -55,6 +59,8 @@ pub(super) struct Wishes<'a> {
     pub authors: Vec<(MemberName, PublicKey)>,
     /// `None` leaves the check as it is.
     pub check: Option<&'a str>,
+    /// Whether the check for the forge's CI follows the settings. Otherwise it stays as it is.
+    pub updates_ci: bool,
     /// The commit whose links the owner's paths follow. `None` leaves them as they are.
     pub commit: Option<(&'a Repo, Oid)>,
 }
@@ -176,8 +182,39 @@ impl Wishes<'_> {
             }
         }
         edits.extend(self.check_edits(charter)?);
+        if self.updates_ci {
+            self.add_ci_edits(charter, &mut edits)?;
+        }
         edits.extend(self.link_edit(charter)?);
         Ok(edits)
+    }
+
+    /// Makes the charter ask for the forge's CI exactly if the settings expect some.
+    fn add_ci_edits(&self, charter: &Charter, edits: &mut Vec<CharterEdit>) -> Result<()> {
+        let role = parse_name(CI_ROLE)?;
+        let check = condition(CI_CHECK, Holders::Role(role.clone()))?;
+        let is_wanted = !self.document.list(PULL_REQUESTS, "expect").is_empty();
+        let mut conditions = charter.rules().conditions();
+        match conditions.find(|it| it.name == check.name) {
+            Some(old) if old.by == check.by && !is_wanted => {
+                edits.push(CharterEdit::Drop(check.name));
+            }
+            Some(old) if old.by != check.by && is_wanted => {
+                let message = format!(
+                    "The charter already has a step {CI_CHECK}. The forge's CI needs that name."
+                );
+                let next = format!("remove it first: git quorum charter unrequire {CI_CHECK}");
+                return Err(usage(message, &next));
+            }
+            None if is_wanted => {
+                for holder in [OWNER, FORGE_MEMBER] {
+                    give_role(charter, &parse_name(holder)?, &role, edits);
+                }
+                edits.push(CharterEdit::Check(check));
+            }
+            _ => {}
+        }
+        Ok(())
     }
 
     /// Extends the owner's paths to what their links lead to.
@@ -227,6 +264,31 @@ impl Wishes<'_> {
 
     fn of_panel(&self, name: &MemberName, kind: MemberKind, vote: bool) -> Result<Member> {
         Ok(member(name, key_in(&self.panel.key(name))?, kind, vote))
+    }
+}
+
+/// Gives a role to a member that the edits add, or else to one of the charter.
+fn give_role(
+    charter: &Charter,
+    name: &MemberName,
+    role: &MemberName,
+    edits: &mut Vec<CharterEdit>,
+) {
+    for edit in edits.iter_mut() {
+        if let CharterEdit::AddMember(added) = edit
+            && added.name == *name
+        {
+            added.roles.push(role.clone());
+            return;
+        }
+    }
+    if let Some(old) = charter.member(name)
+        && !old.roles.contains(role)
+    {
+        let mut changed = old.clone();
+        changed.roles.push(role.clone());
+        edits.push(CharterEdit::RemoveMember(name.clone()));
+        edits.push(CharterEdit::AddMember(changed));
     }
 }
 

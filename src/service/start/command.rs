@@ -9,15 +9,18 @@ use serde::Serialize;
 use super::attach::author_key;
 use super::cause::{Cause, Failure};
 use super::charter::check_of;
+use super::connection::Connection;
 use super::document::Document;
 use super::forge_address::{note_on_mirror, note_on_remotes};
 use super::instructions::Instructed;
 use super::locate::Situation;
+use super::mode::hold_green_statuses;
 use super::patterns::matches;
 use super::request::{Site, Start, usage};
+use super::request_mode::RequestMode;
 use super::running::{await_report, deploy_key, last_record, run_logins};
 use super::trial_log::last_lines;
-use super::{create, detect, team, update};
+use super::{create, detect, offer, own_request, team, update};
 use crate::charter::{MemberName, RefName};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
@@ -25,6 +28,7 @@ use crate::quote;
 use crate::service::daemon::Manager;
 use crate::service::mirror::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
 use crate::service::panel::{Proof, Report, Trial, TriedNow, ssh_agent};
+use crate::service::requests::STATUS;
 use crate::service::state::{PanelHome, StateFile};
 use crate::wording::with_and;
 
@@ -60,6 +64,8 @@ pub(crate) struct Started {
     pub authors: Vec<Author>,
     /// The address of the forge. `None` without a mirror.
     pub mirror: Option<String>,
+    /// How the panel handles pull requests. `None` in direct mode.
+    pub pull_requests: Option<RequestMode>,
     /// The public key that the forge must accept. `None` without `--deploy-key`.
     pub deploy_key: Option<String>,
     /// Whether the ledger is a team's.
@@ -109,7 +115,15 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         site.service().end_process()?;
     }
     let situation = Situation::of(site)?;
-    let (ledger, created, mut instructed) = find_or_create(site, request, situation)?;
+    let mut completed = request.clone();
+    let mut hint = None;
+    if situation == Situation::New {
+        hint = offer::offer(site, &mut completed)?;
+    }
+    let request = &completed;
+    let connection = Connection::if_needed(site, request, situation)?;
+    let forge = connection.as_ref();
+    let (ledger, created, mut instructed) = find_or_create(site, (request, forge), situation)?;
     let panel = site.home.panel(ledger);
     let earlier = Report::read(&panel.0)?;
     let health = last_record(&panel)?.health;
@@ -118,7 +132,10 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     let (updated, proposal) = if is_team {
         team::update(site, request, ledger)?
     } else {
-        (update::update(site, request, ledger, created)?, None)
+        (
+            update::update(site, (request, forge), ledger, created)?,
+            None,
+        )
     };
     let (document, charter, mut notes) = (updated.document, updated.charter, updated.notes);
     for other in site.home.panels()? {
@@ -142,6 +159,18 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         Report::request(&panel.0)?;
         report = await_report(site, (&panel, &document), false)?;
     }
+    notes.extend(hint);
+    let mut pull_requests = RequestMode::of(&document, forge);
+    match (&mut pull_requests, forge) {
+        (Some(mode), Some(forge)) => {
+            notes.extend(forge.warnings());
+            if (was_untried || updated.changes_mode) && !panel.is_untried() {
+                mode.own_request = own_request::open(site, forge, &mut notes)?;
+            }
+        }
+        (None, Some(forge)) if !was_untried => notes.extend(finish_leaving(forge, &branch)),
+        _ => {}
+    }
     for red in health.red_checks() {
         if !tried_now.checks.contains(&red.check)
             && report.proof.checks.remove(&red.check).is_some()
@@ -154,20 +183,25 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     if has_changed {
         notes.extend(note_on_logins(site, &document)?);
     }
-    if let Some(state) = MirrorState::read(&panel.0)?
+    if pull_requests.is_none()
+        && let Some(state) = MirrorState::read(&panel.0)?
         && matches!(state.condition, MirrorCondition::Refused { .. })
     {
         let warning = "The mirror is stuck: the forge has refused its last push. For the way out: git quorum next";
         notes.push(Note::Install(warning.to_owned()));
+        notes.extend(offer::after_refusal(&state));
     }
     if let Some(mirror) = document.mirror() {
         notes.extend(note_on_mirror(site.repo, &branch, mirror)?);
-        notes.extend(note_on_move(old_forge.as_deref(), mirror, &report.proof));
+        if pull_requests.is_none() {
+            notes.extend(note_on_move(old_forge.as_deref(), mirror, &report.proof));
+        }
     }
     if created && request.mirror.is_none() && document.mirror().is_none() {
         notes.extend(note_on_remotes(site.repo)?);
     }
-    if created && site.person.is_none() && check_of(&charter).is_none() {
+    let is_news = (created && site.person.is_none()) || updated.changes_mode;
+    if is_news && charter.rules().checks.is_empty() {
         let warning = "No tests run, so a change that breaks them can land. \
                        To name them: git quorum start --check COMMAND";
         notes.push(Note::Install(warning.to_owned()));
@@ -198,6 +232,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         check: check_of(&charter).map(str::to_owned),
         authors: authors.collect(),
         mirror: document.mirror().map(str::to_owned),
+        pull_requests,
         deploy_key,
         team: is_team,
         proposal,
@@ -239,7 +274,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
 /// Returns the ledger of this run, whether it is new, and where the line for agents went.
 fn find_or_create(
     site: &Site<'_>,
-    request: &Start,
+    (request, forge): (&Start, Option<&Connection>),
     situation: Situation,
 ) -> Result<(EntryId, bool, Instructed)> {
     match situation {
@@ -247,6 +282,10 @@ fn find_or_create(
         Situation::Own(ledger) if site.home.panel(ledger).is_untried() => {
             site.require_owner("finish the first `start`")?;
             let panel = site.home.panel(ledger);
+            if forge.is_some() && request.pull_requests != Some(false) && !request.again {
+                // The branch comes from the forge.
+                return Ok((ledger, false, Instructed::default()));
+            }
             if !request.again {
                 return Ok((ledger, false, create::again_from_clone(site, &panel)?));
             }
@@ -254,7 +293,7 @@ fn find_or_create(
             panel.retire()?;
         }
         Situation::Own(old) | Situation::Lost(old) if request.again => {
-            let ledger = create::successor(site, request, old)?;
+            let ledger = create::successor(site, (request, forge), old)?;
             return Ok((ledger, true, Instructed::default()));
         }
         Situation::Own(ledger) | Situation::Team(ledger) => {
@@ -271,8 +310,24 @@ fn find_or_create(
             return Err(usage(message, next));
         }
     }
-    let (ledger, instructed) = create::first(site, request)?;
+    let (ledger, instructed) = create::first(site, (request, forge))?;
     Ok((ledger, true, instructed))
+}
+
+/// Takes back the statuses that the panel has turned green while the mode changed, and says what
+/// the owner must change on the forge.
+fn finish_leaving(forge: &Connection, branch: &str) -> Vec<Note> {
+    let mut lines = vec![format!(
+        "The panel pushes {} itself again. If the forge requires pull requests or the status \
+         \"{STATUS}\", change that rule: {}",
+        RefName::shorten(branch),
+        forge.access.rules_url
+    )];
+    if let Err(error) = hold_green_statuses(forge) {
+        let why = error.message;
+        lines.push(format!("An open request may still look green. {why}"));
+    }
+    lines.into_iter().map(Note::Install).collect()
 }
 
 /// Keeps two runs in one clone from creating two ledgers.

@@ -7,22 +7,25 @@ use std::sync::Arc;
 use super::announce::announce;
 use super::attach::{authors, check_remote_is_free};
 use super::charter::{Wishes, check_of};
+use super::connection::Connection;
 use super::detect::{self, forge_remote};
 use super::document::{Document, changed_names};
 use super::instructions::{self, Instructed};
 use super::locate::DRAFT_KEY;
 use super::lost_entries::recover;
 use super::names::OWNER;
-use super::own_clone;
 use super::owner::{Owner, require_key_or_word};
-use super::request::{Site, Start, require_yes};
+use super::request::{Site, Start, require_yes, usage};
+use super::request_mode::RequestMode;
 use super::running::{rule_text, save_settings};
 use super::update::protected_branch;
+use super::{own_clone, request_table};
 use crate::charter::{RefName, RefPattern};
+use crate::client::charter::file::parse_pattern;
+use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::error::path_setting;
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::runtime::events::EventKind;
-use crate::client::session::Session;
 use crate::client::session::service::PANEL_KEY;
 use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
 use crate::client::setup::settings::remember;
@@ -42,8 +45,10 @@ use crate::store::find_ledgers;
 use crate::wording::charter_changes;
 
 /// What is about to be created.
-struct Plan {
+struct Plan<'a> {
     request: Start,
+    /// `None` in direct mode.
+    forge: Option<&'a Connection>,
     draft: PanelHome,
     document: Document,
     branch: RefPattern,
@@ -52,26 +57,30 @@ struct Plan {
 }
 
 /// Creates the first ledger of a repository. Also returns where the line for agents went.
-pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Instructed)> {
+pub(super) fn first(
+    site: &Site<'_>,
+    (request, forge): (&Start, Option<&Connection>),
+) -> Result<(EntryId, Instructed)> {
     check_remote_is_free(site.repo)?;
-    if let Some(forge) = forge_remote(site.repo)? {
-        refuse_second_ledger(site.repo, &forge)?;
+    if let Some(remote) = forge_remote(site.repo)? {
+        refuse_second_ledger(site.repo, &remote)?;
     }
-    let (branch, commit) = detect::branch(site.repo, request.protect.as_deref())?;
-    let plan = Plan::agree(site, request.clone(), branch, commit)?;
+    let (branch, commit) = match forge {
+        Some(forge) => (parse_pattern(forge.remote.branch.as_str())?, forge.tip),
+        None => detect::branch(site.repo, request.protect.as_deref())?,
+    };
+    let plan = Plan::agree(site, (request.clone(), forge), branch, commit)?;
     site.require_owner("create the ledger")?;
-    let (owner, init) = plan.charter(site, (site.repo, commit))?;
-    let (first, mut instructed) = instructions::commit(site, plan.branch.as_str(), commit)?;
-    if site.person.is_none() && plan.document.mirror().is_some() {
-        instructed
-            .notes
-            .extend(plan.unpushed.clone().map(Note::Install));
-    }
+    let (owner, init) = plan.charter(site, (site.repo, commit), commit)?;
+    let (first, instructed) = plan.first_commit(site, commit)?;
     let bare = plan.repository(site.repo, first, Vec::new())?;
     let clone = plan.own_clone(site)?;
     bare.remember_state_root(first, &[&clone, site.repo])?;
     StateFile::UNTRIED.write(&plan.draft.0, &"No trial has passed yet.")?;
     let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
+    if let Some(forge) = forge {
+        forge.give_token_to(&plan.draft)?;
+    }
     plan.finish(site, ledger, &owner)?;
     Ok((ledger, instructed))
 }
@@ -88,17 +97,18 @@ pub(super) fn again_from_clone(site: &Site<'_>, panel: &PanelHome) -> Result<Ins
 }
 
 /// Creates a successor with new keys. The ledger comes from its panel, or else from this clone.
-pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Result<EntryId> {
+pub(super) fn successor(
+    site: &Site<'_>,
+    (request, forge): (&Start, Option<&Connection>),
+    old: EntryId,
+) -> Result<EntryId> {
     let panel = site.home.panel(old);
     if panel.repository().exists() && panel.clone_directory().exists() {
         // This clone follows only a successor that has all the decisions which it knows.
         recover(site, &panel, Gap::Behind)?;
     }
-    let source = match panel.repository() {
-        bare if bare.exists() => site.open(&bare)?,
-        _ => site.repo.clone(),
-    };
-    let session = Session::open(source.clone(), site.context)?;
+    let session = site.home_session(old)?;
+    let source = session.repo.clone();
     let (_, charter) = session.charter()?;
     let protected = charter.protected().iter().find_map(RefPattern::exact);
     let (branch, commit) = detect::branch(&source, protected.as_ref().map(|it| it.as_str()))?;
@@ -108,16 +118,27 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
         .find(|it| it.name.as_str() == branch.as_str());
     let commit = last.and_then(|last| last.value).unwrap_or(commit);
 
+    let period = branch
+        .exact()
+        .and_then(|it| session.loaded.tally.period(&it));
+    if request.pull_requests == Some(period.is_none()) {
+        let message = "A new ledger continues in the mode of the old one.";
+        let next = "run `git quorum start --again` first, and change the mode afterwards";
+        return Err(usage(message, next));
+    }
+
     let mut request = request.clone();
     request.check = request.check.or(check_of(charter).map(str::to_owned));
     let signed = for_repair(SignedSettings::read(&panel.settings()))?;
     if signed.is_none() && request.reviewers.is_empty() {
         detect::add_reviewers(site, &mut request)?;
-        detect::add_tests(site, (&source, commit), &mut request)?;
+        if !has_ci(forge) {
+            detect::add_tests(site, (&source, commit), &mut request)?;
+        }
     }
     let plan = Plan::make(
         site,
-        request,
+        (request, forge),
         branch,
         signed.as_ref().map(SignedSettings::text),
     )?;
@@ -125,7 +146,9 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     lines.extend(plan.lines()?);
     require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;
 
-    let (owner, init) = plan.charter(site, (&source, commit))?;
+    // The same `start` keeps the gaps of the old ledger.
+    let start = period.map_or(commit, |it| it.start);
+    let (owner, init) = plan.charter(site, (&source, commit), start)?;
     let mut changes = charter_changes(charter, &init.charter);
     let old_settings = signed.as_ref().map_or("", SignedSettings::text);
     changes.extend(changed_names(old_settings, &plan.document.text()));
@@ -163,7 +186,15 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
             fs::rename(&from, to).map_err(|error| Error::file(&from, error))?;
         }
     }
+    if let Some(forge) = forge {
+        forge.give_token_to(&site.home.panel(ledger))?;
+    }
     Ok(ledger)
+}
+
+/// Returns whether the forge's CI tests the changes, so that a panel needs no tests of its own.
+fn has_ci(forge: Option<&Connection>) -> bool {
+    forge.is_some_and(|it| !it.expected.names().is_empty())
 }
 
 /// Returns the refspecs that bring a server all ledgers of a repository.
@@ -186,27 +217,38 @@ fn ledger_refspecs(repo: &Repo) -> Result<Vec<String>> {
     ))
 }
 
-impl Plan {
+impl<'a> Plan<'a> {
     /// Finds what a request leaves open. The person sees that, and may edit the tests.
-    fn agree(site: &Site<'_>, mut request: Start, branch: RefPattern, commit: Oid) -> Result<Self> {
+    fn agree(
+        site: &Site<'_>,
+        (mut request, forge): (Start, Option<&'a Connection>),
+        branch: RefPattern,
+        commit: Oid,
+    ) -> Result<Self> {
         if request.reviewers.is_empty() {
             detect::add_reviewers(site, &mut request)?;
         } else if request.check.is_some() || site.person.is_none() {
-            let plan = Self::make(site, request, branch, None)?;
+            let plan = Self::make(site, (request, forge), branch, None)?;
             plan.lines()?.iter().for_each(|line| site.tell(line));
             return Ok(plan);
         }
-        detect::add_tests(site, (site.repo, commit), &mut request)?;
+        if !has_ci(forge) {
+            detect::add_tests(site, (site.repo, commit), &mut request)?;
+        }
         let Some(person) = site.person else {
-            return Self::make(site, request, branch, None);
+            return Self::make(site, (request, forge), branch, None);
         };
-        if request.check.is_none() {
+        if request.check.is_none() && !has_ci(forge) {
+            if forge.is_some() {
+                person.tell("The panel expects no CI on the forge. --expect NAME names it.");
+            }
             detect::ask_for_tests(person, &mut request)?;
         }
         loop {
-            let plan = Self::make(site, request.clone(), branch.clone(), None)?;
+            let plan = Self::make(site, (request.clone(), forge), branch.clone(), None)?;
             let mut lines = plan.lines()?;
-            lines.push("One commit adds a line for agents to AGENTS.md.".to_owned());
+            let way = forge.map_or("commit", |_| "pull request");
+            lines.push(format!("One {way} adds a line for agents to AGENTS.md."));
             let typed = person.ask(&lines, "Go on? e edits the tests. [y/N] ")?;
             if typed != "e" {
                 return require_yes(&typed).map(|()| plan);
@@ -218,7 +260,7 @@ impl Plan {
     /// Completes a request, and fails if its panel could not start. `old` are earlier settings.
     fn make(
         site: &Site<'_>,
-        mut request: Start,
+        (mut request, forge): (Start, Option<&'a Connection>),
         branch: RefPattern,
         old: Option<&str>,
     ) -> Result<Self> {
@@ -230,12 +272,14 @@ impl Plan {
         }
         request.protect = Some(RefName::shorten(branch.as_str()).to_owned());
         let mut document = Document::parse(old, &draft)?;
-        document.apply(site, &request, request.check.is_some())?;
+        let has_check = request.check.is_some();
+        request_table::apply(&mut document, site, (&request, forge), has_check)?;
         document.record_environment(site)?;
         document.check(site, &draft)?;
         site.repo.set_config(DRAFT_KEY, &name)?;
         Ok(Self {
             request,
+            forge,
             draft,
             document,
             unpushed: detect::unpushed(site.repo, branch.as_str())?,
@@ -245,14 +289,29 @@ impl Plan {
 
     fn lines(&self) -> Result<Vec<String>> {
         let (request, branch) = (&self.request, RefName::shorten(self.branch.as_str()));
-        let rule = rule_text(&self.document.reviewers()?, request.check.is_some());
-        let mut lines = vec![format!("{branch} will be protected. {rule}")];
+        let reviewers = self.document.reviewers()?;
+        let mode = RequestMode::of(&self.document, self.forge);
+        let mut lines = vec![match &mode {
+            Some(mode) => mode.rule(branch, "will be", &reviewers),
+            None => {
+                let rule = rule_text(&reviewers, request.check.is_some());
+                format!("{branch} will be protected. {rule}")
+            }
+        }];
         lines.push(match (&request.setup, &request.check) {
             (Some(setup), Some(check)) => format!("The tests are: {setup}, then {check}"),
             (None, Some(check)) => format!("The tests are: {check}"),
+            (_, None) if has_ci(self.forge) => {
+                "No tests will run on this machine. --check COMMAND adds some.".to_owned()
+            }
             (_, None) => "No tests will run. --check COMMAND names them.".to_owned(),
         });
-        if let Some(forge) = self.document.mirror() {
+        if let (Some(mode), Some(forge)) = (&mode, self.forge) {
+            let page = forge.api.address().web_url();
+            let login = forge.access.account.as_ref().map_or("", |it| &it.login);
+            lines.push(format!("Findings are posted on {page}, as {login}."));
+            lines.extend(mode.effects());
+        } else if let Some(forge) = self.document.mirror() {
             lines.push(format!(
                 "{branch} is pushed to {forge} after the trial, and after each landing."
             ));
@@ -264,18 +323,37 @@ impl Plan {
         Ok(lines.iter().map(|line| quote::line(line)).collect())
     }
 
-    /// Creates the keys and the first charter.
-    fn charter(&self, site: &Site<'_>, commit: (&Repo, Oid)) -> Result<(Owner, Init)> {
+    /// Returns the commit at which the ledger begins. In direct mode, it adds the line for agents.
+    fn first_commit(&self, site: &Site<'_>, parent: Oid) -> Result<(Oid, Instructed)> {
+        if self.forge.is_some() {
+            return Ok((parent, Instructed::default()));
+        }
+        let (first, mut instructed) = instructions::commit(site, self.branch.as_str(), parent)?;
+        if site.person.is_none() && self.document.mirror().is_some() {
+            let warning = self.unpushed.clone().map(Note::Install);
+            instructed.notes.extend(warning);
+        }
+        Ok((first, instructed))
+    }
+
+    /// Creates the keys and the first charter. In pull-request mode, verification begins after
+    /// `start`.
+    fn charter(&self, site: &Site<'_>, commit: (&Repo, Oid), start: Oid) -> Result<(Owner, Init)> {
         let (owner, key) = Owner::create(site, &self.draft)?;
         let wishes = Wishes {
             panel: &self.draft,
             document: &self.document,
             authors: authors(site.repo, None, &self.request.authors)?,
             check: self.request.check.as_deref(),
+            updates_ci: true,
             commit: Some(commit),
         };
+        let listed = Vec::from_iter(self.forge.map(|forge| ForgeEdit::ListBranch {
+            name: forge.remote.branch.clone(),
+            start,
+        }));
         let init = Init {
-            charter: wishes.first_charter(self.branch.clone(), key)?,
+            charter: with_forge_edits(wishes.first_charter(self.branch.clone(), key)?, &listed)?,
             founder: parse_name(OWNER)?,
             key: owner.file.clone(),
             agent: false,

@@ -35,6 +35,9 @@ pub(super) const TESTER: &str = "tests";
 /// The key that the mirror logs in with after `--deploy-key`, in the panel's directory.
 pub(super) const DEPLOY_KEY: &str = "forge/deploy-key";
 
+/// The table that puts a panel into pull-request mode.
+pub(super) const PULL_REQUESTS: &str = "pull_requests";
+
 /// The settings of a panel, while they change.
 #[derive(Clone)]
 pub(super) struct Document(DocumentMut);
@@ -70,6 +73,38 @@ impl Document {
 
     pub fn mirror(&self) -> Option<&str> {
         self.0.get("mirror")?.get("url")?.as_str()
+    }
+
+    pub fn has_pull_requests(&self) -> bool {
+        self.0.contains_key(PULL_REQUESTS)
+    }
+
+    pub fn publishes_ledger(&self) -> bool {
+        let item = self.0.get("mirror").and_then(|it| it.get("publish_ledger"));
+        item.and_then(Item::as_bool) == Some(true)
+    }
+
+    /// Returns the texts in a list. A missing list is empty.
+    pub fn list(&self, table: &str, key: &str) -> Vec<String> {
+        let item = self.0.get(table).and_then(|it| it.get(key));
+        let values = item.and_then(Item::as_array).into_iter().flatten();
+        Vec::from_iter(values.filter_map(|it| it.as_str().map(str::to_owned)))
+    }
+
+    pub fn remove(&mut self, table: &str) {
+        self.0.remove(table);
+    }
+
+    /// Sets the address of the mirror, and returns its table. `None` leaves the branch as it is.
+    pub fn point_mirror_at(&mut self, url: &str, branch: Option<&str>) -> Result<&mut Table> {
+        let table = self.table(&["mirror"])?;
+        table.insert("url", value(url));
+        if let Some(branch) = branch {
+            table.insert("branch", value(branch));
+        }
+        table.insert("member", value(FORGE_MEMBER));
+        table.insert("key", value(format!("keys/{FORGE_MEMBER}")));
+        Ok(table)
     }
 
     pub fn set_mirror_branch(&mut self, branch: &str) -> Result<()> {
@@ -302,13 +337,12 @@ impl Document {
             self.0.remove("mirror");
         } else if request.mirror == Some(true) {
             let url = forge_address(site.repo, request.protect.as_deref())?;
-            let table = self.table(&["mirror"])?;
-            table.insert("url", value(url));
-            if let Some(branch) = &request.protect {
-                table.insert("branch", value(branch));
-            }
-            table.insert("member", value(FORGE_MEMBER));
-            table.insert("key", value(format!("keys/{FORGE_MEMBER}")));
+            self.point_mirror_at(&url, request.protect.as_deref())?;
+        }
+        if request.deploy_key && request.token_file.is_some() {
+            let message =
+                "The mirror logs in with --deploy-key or with --token-file, not with both.";
+            return Err(usage(message, "leave out one of them"));
         }
         let is_set = request.publish_ledger.is_some() || request.token_file.is_some();
         if !is_set && !request.deploy_key {
@@ -364,7 +398,7 @@ impl Document {
     }
 
     /// Returns a table, which is created if it is missing.
-    fn table(&mut self, path: &[&str]) -> Result<&mut Table> {
+    pub fn table(&mut self, path: &[&str]) -> Result<&mut Table> {
         let mut table = self.0.as_table_mut();
         for name in path {
             let mut new = Table::new();

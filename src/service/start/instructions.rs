@@ -19,6 +19,9 @@ const START: &str = "Never push or merge to `";
 /// What a text contains if it has the line, also in the owner's own words.
 const COMMAND: &str = "git quorum propose --wait";
 
+/// The subject of the commit that adds the line.
+pub(super) const SUBJECT: &str = "Tell coding agents how to propose a change";
+
 /// The file that agent programs read.
 const AGENTS: &str = "AGENTS.md";
 
@@ -101,8 +104,7 @@ pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid,
     }
     let mut commit = parent;
     if !changed.is_empty() {
-        let message = "Tell coding agents how to propose a change";
-        commit = site.repo.commit_files(parent, &changed, message)?;
+        commit = site.repo.commit_files(parent, &changed, SUBJECT)?;
     }
     let mut notes = Vec::new();
     for problem in problems(site, &objects, commit)? {

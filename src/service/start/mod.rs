@@ -4,28 +4,39 @@
 //! `create.rs` builds a new ledger in a draft directory, which one rename makes a panel. Every later
 //! step compares what is wanted with what exists. So an interrupted run can be repeated.
 
+mod amend;
 mod announce;
 mod attach;
 mod cause;
 mod charter;
 mod command;
+mod connection;
 mod copies;
 mod create;
 mod detect;
 mod document;
 mod ecosystems;
 mod environment;
+mod expected_ci;
+mod forge_access;
 mod forge_address;
+mod forge_doctor;
+mod forge_token;
 mod instructions;
 mod links;
 mod locate;
 mod lost_entries;
+mod mode;
 mod names;
+mod offer;
 mod own_clone;
+mod own_request;
 mod owner;
 mod patterns;
 mod rename;
 mod request;
+mod request_mode;
+mod request_table;
 mod running;
 mod stop;
 mod team;
@@ -34,8 +45,11 @@ mod trial_log;
 mod update;
 
 pub(crate) use command::{Started, start};
+pub(crate) use forge_access::{Access, token_advice};
 pub(crate) use forge_address::note_on_mirror;
+pub(crate) use forge_doctor::examine_forge;
 pub(crate) use locate::dashboard_of;
-pub(crate) use request::{Person, Site, Start};
+pub(crate) use request::{Person, RequestOptions, Site, Start};
+pub(crate) use request_mode::RequestMode;
 pub(crate) use running::rule_text;
 pub(crate) use stop::{Stopped, remove, stop};

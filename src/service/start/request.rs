@@ -36,12 +36,23 @@ pub(crate) struct Start {
     pub publish_ledger: Option<bool>,
     pub deploy_key: bool,
     pub token_file: Option<PathBuf>,
+    pub pull_requests: Option<bool>,
+    pub requests: RequestOptions,
     pub unconfined: bool,
     pub logins: Vec<MemberName>,
     pub again: bool,
     pub port: Option<u16>,
     /// Where relative paths in commands start.
     pub directory: PathBuf,
+}
+
+/// The options for pull-request mode. A list replaces that of the settings, and may be empty.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct RequestOptions {
+    pub auto_merge: Option<Vec<String>>,
+    pub expect: Option<Vec<String>>,
+    pub ignore: Option<Vec<String>>,
+    pub mention: Option<String>,
 }
 
 /// The person at the terminal.
@@ -106,6 +117,15 @@ impl Site<'_> {
         let clone = self.open(&panel.clone_directory())?;
         let session = Session::open(clone, &context_of_panel(self.context, &panel.0))?;
         Ok(Participant::observe(session, &WriteOptions::default())?.into_session())
+    }
+
+    /// Opens a ledger in the repository of its panel, or in this clone if the panel is gone.
+    pub(super) fn home_session(&self, ledger: EntryId) -> Result<Session> {
+        let repo = match self.home.panel(ledger).repository() {
+            bare if bare.exists() => self.open(&bare)?,
+            _ => self.repo.clone(),
+        };
+        Session::open(repo, self.context)
     }
 
     /// Returns the settings of a panel. `None` unless the owner has signed them for this ledger.

@@ -19,6 +19,7 @@ use crate::client::session::service::PANEL_KEY;
 use crate::client::{Answer, Note, Result};
 use crate::service::daemon::Service;
 use crate::service::mirror::MirrorState;
+use crate::service::requests::STATUS;
 use crate::service::state::{SignedSettings, checks_directory};
 use crate::store::find_ledgers;
 
@@ -93,16 +94,11 @@ pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
     Ok(Answer::yes(view).notes(note))
 }
 
-/// Ends the protection of a clone. Warns if the mirror has not pushed the last landing.
+/// Ends the protection of a clone. Says what remains to do on the forge.
 fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Option<Note>> {
     let panel = site.home.panel(ledger);
     let has_home = panel.repository().exists();
-    let source = if has_home {
-        site.open(&panel.repository())?
-    } else {
-        site.repo.clone()
-    };
-    let session = Session::open(source, site.context)?;
+    let session = site.home_session(ledger)?;
     let (_, charter) = session.charter()?;
     let branch = protected_branch(charter, &Start::default())?;
     let short = RefName::shorten(&branch);
@@ -122,6 +118,12 @@ fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Option<N
     if has_home && let Some(commit) = landed {
         // If her work is in the way, the branch stays where it is.
         let _ = site.repo.fast_forward(&branch, commit)?;
+    }
+    if !charter.forge().branches.is_empty() {
+        return Ok(Some(Note::Install(format!(
+            "If the forge requires the status \"{STATUS}\", remove that rule, or no request can be \
+             merged. Also revoke the panel's token there."
+        ))));
     }
     // A file that cannot be read must not stop the removal.
     let is_behind = matches!(MirrorState::read(&panel.0), Ok(Some(it)) if it.mirrored != landed);

@@ -1,12 +1,13 @@
 //! `start` in the clone of a team's member: runs reviewers here, and proposes them as members.
 
+use super::amend::edited;
 use super::charter::Wishes;
 use super::detect;
 use super::document::difference;
 use super::own_clone;
-use super::request::{Site, Start, usage};
+use super::request::{RequestOptions, Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
-use super::update::{Updated, next_charter, protected_branch, put_in_use, read_document};
+use super::update::{Updated, protected_branch, put_in_use, read_document};
 use crate::client::charter::propose::{ProposeCharter, propose_charter};
 use crate::client::file::create_private_directory;
 use crate::client::session::Session;
@@ -22,7 +23,10 @@ pub(super) fn update(
     ledger: EntryId,
 ) -> Result<(Updated, Option<EntryId>)> {
     let is_about_ledger = request.check.is_some() || !request.authors.is_empty();
-    if is_about_ledger || request.again || request.mirror.is_some() {
+    let is_about_forge = request.mirror.is_some()
+        || request.pull_requests.is_some()
+        || request.requests != RequestOptions::default();
+    if is_about_ledger || request.again || is_about_forge {
         let message = "This is a team's ledger, so `start` adds only reviewers.";
         return Err(usage(
             message,
@@ -78,11 +82,13 @@ pub(super) fn update(
         document: &document,
         authors: Vec::new(),
         check: None,
+        updates_ci: false,
     };
     let mut proposal = None;
-    if let Some(next) = next_charter(wishes.edits(&charter)?) {
+    let edits = wishes.edits(&charter)?;
+    if !edits.is_empty() {
         let request = ProposeCharter {
-            next,
+            next: edited(edits),
             title: format!(
                 "Let programs review: {:.150}",
                 with_commas(document.reviewers()?)
@@ -102,6 +108,7 @@ pub(super) fn update(
         charter,
         changes,
         notes,
+        changes_mode: false,
     };
     Ok((updated, proposal))
 }

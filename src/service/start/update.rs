@@ -1,37 +1,33 @@
 //! Changes what differs between a request and a panel whose ledger exists.
 
+use super::amend::{amend, edited, upgrade};
 use super::attach::{Link, attach, authors};
 use super::charter::{Wishes, check_of};
+use super::connection::Connection;
 use super::copies::{relocate, restore_modes};
 use super::document::{Document, difference};
-use super::lost_entries::{ensure_may_vote, recover};
-use super::own_clone;
+use super::forge_token::TOKEN_FILE;
+use super::lost_entries::recover;
+use super::mode::{ModeChange, check_same_mode};
 use super::owner::Owner;
 use super::rename::Rename;
 use super::request::{Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
+use super::{own_clone, request_table};
 use crate::charter::{Charter, RefName, RefPattern};
-use crate::client::changes::draft::approval;
-use crate::client::changes::overruling::ReviewOptions;
-use crate::client::changes::review::review_with;
-use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::parse_pattern;
-use crate::client::charter::propose::{NextCharter, ProposeCharter, plan_charter, propose_charter};
+use crate::client::charter::propose::plan_charter;
 use crate::client::error::path_setting;
-use crate::client::runtime::sync::sync;
+use crate::client::file::remove_if_present;
 use crate::client::session::Session;
 use crate::client::setup::install::{Install, install};
-use crate::client::{Code, Error, NextStep, Note, Participant, Result, WriteOptions, Writer};
+use crate::client::{Code, Error, Note, Result};
 use crate::id::EntryId;
 use crate::quote;
 use crate::reader::read_text;
-use crate::service::panel::context_of_panel;
 use crate::service::restore::Gap;
 use crate::service::state::{Address, Label, PanelHome};
 use crate::service::state::{SignedSettings, for_repair};
-
-/// How many times each voter syncs at most, until a charter is decided.
-const SYNCS: usize = 6;
 
 /// A panel after an update.
 pub(super) struct Updated {
@@ -40,6 +36,8 @@ pub(super) struct Updated {
     /// What has changed, a line each.
     pub changes: Vec<String>,
     pub notes: Vec<Note>,
+    /// Whether the branch has entered or left pull-request mode.
+    pub changes_mode: bool,
 }
 
 /// Reads the settings file of a panel. If it is gone, its signed copy takes its place.
@@ -55,7 +53,7 @@ pub(super) fn read_document(panel: &PanelHome, signed: Option<&str>) -> Result<D
 /// just created the ledger.
 pub(super) fn update(
     site: &Site<'_>,
-    request: &Start,
+    (request, forge): (&Start, Option<&Connection>),
     ledger: EntryId,
     is_new: bool,
 ) -> Result<Updated> {
@@ -84,7 +82,7 @@ pub(super) fn update(
         document = Document::parse(Some(&relocate(site, &document.text(), stored)?), &panel)?;
     }
     let check = request.check.as_deref().or(check_of(&charter));
-    document.apply(site, request, check.is_some())?;
+    request_table::apply(&mut document, site, (request, forge), check.is_some())?;
     if rename.is_some() {
         document.set_mirror_branch(RefName::shorten(&branch))?;
     }
@@ -95,6 +93,16 @@ pub(super) fn update(
         document.check(site, &panel)?;
     } else if site.has_owner() {
         renew_after_failure(site, &panel, &mut document)?;
+    }
+    let old_branch = rename.as_ref().map_or(&*branch, |it| it.old.as_str());
+    let mut mode = None;
+    let mut notes = Vec::new();
+    match forge {
+        Some(forge) => {
+            let branches = (old_branch, branch.as_str());
+            mode = ModeChange::plan(site, (&panel, &session), branches, (&document, forge))?;
+        }
+        None => notes.extend(check_same_mode(&charter, &document, is_edited)?),
     }
     // Links may have changed since her last run. Nobody else can sign that.
     let landed = if site.has_owner() && !is_new {
@@ -107,20 +115,24 @@ pub(super) fn update(
         document: &document,
         authors: authors(site.repo, Some(&charter), &request.authors)?,
         check,
+        updates_ci: is_edited || forge.is_some(),
         commit: landed.map(|commit| (&session.repo, commit)),
     };
     let mut edits = wishes.edits(&charter)?;
     edits.extend(rename.iter().flat_map(|it| it.edits(&charter)));
-    let next = next_charter(edits);
     let text = document.text();
     let mut changes = difference(signed.unwrap_or_default(), &text);
-    if let Some(next) = &next {
-        changes.extend(plan_charter(&session, next)?.view.changes);
+    if !edits.is_empty() {
+        changes.extend(plan_charter(&session, &edited(edits.clone()))?.view.changes);
+    }
+    changes.extend(mode.iter().flat_map(|it| it.lines(&charter)));
+    if forge.is_some_and(|it| !it.is_token_in(&panel)) && text.contains(TOKEN_FILE) {
+        changes.push("The panel gets a new token for the forge.".to_owned());
     }
     if !panel.is_in_use() && !is_new {
         changes.push("The service runs this panel.".to_owned());
     }
-    let is_only_renewal = !is_edited && next.is_none() && panel.is_in_use();
+    let is_only_renewal = !is_edited && edits.is_empty() && forge.is_none() && panel.is_in_use();
     if !changes.is_empty() || is_edited {
         site.require_owner("change the panel")?;
         match site.confirm(&changes) {
@@ -131,12 +143,23 @@ pub(super) fn update(
             confirmed => {
                 confirmed?;
                 let owner = Owner::unlock(site, &panel, &charter)?;
+                if let Some(mode) = &mode {
+                    if mode.begins_period() {
+                        // The gate runs the service's program, which must know the new format.
+                        site.service().start(request.port, &mut notes)?;
+                        upgrade(site, &panel, &owner)?;
+                    }
+                    mode.prepare(site, &panel)?;
+                }
                 if let Some(rename) = &rename {
                     rename.copy_branch(site, &panel, &charter)?;
                 }
-                if let Some(next) = next {
-                    amend(site, &panel, &owner, next)?;
+                let forge_edits = Vec::from_iter(mode.as_ref().and_then(ModeChange::edit));
+                amend(site, (&panel, &owner), edits, &forge_edits)?;
+                if let Some(mode) = &mode {
+                    mode.follow_forge(site, &panel)?;
                 }
+                save_token(&panel, &document, forge)?;
                 save_settings(site, (ledger, &panel), &document, &owner.signer)?;
             }
         }
@@ -145,7 +168,7 @@ pub(super) fn update(
         Owner::unlock(site, &panel, &charter)?;
     }
 
-    let mut notes = Vec::from_iter(rename.map(|Rename { old, new }| {
+    notes.extend(rename.map(|Rename { old, new }| {
         Note::Install(format!(
             "{new} has taken the place of {old}. Propose open changes again, and correct AGENTS.md."
         ))
@@ -169,14 +192,16 @@ pub(super) fn update(
         document,
         changes,
         notes,
+        changes_mode: mode.is_some(),
     })
 }
 
-pub(super) fn next_charter(edits: Vec<CharterEdit>) -> Option<NextCharter> {
-    (!edits.is_empty()).then_some(NextCharter::Edited {
-        edit: CharterEdit::Several(edits),
-        quorum: None,
-    })
+/// Gives a panel the token of this run. Removes a token that its settings do not use.
+fn save_token(panel: &PanelHome, document: &Document, forge: Option<&Connection>) -> Result<()> {
+    if !document.text().contains(TOKEN_FILE) {
+        return remove_if_present(&panel.0.join(TOKEN_FILE));
+    }
+    forge.map_or(Ok(()), |forge| forge.give_token_to(panel))
 }
 
 /// Returns the full name of the branch that a panel will guard. Without `--protect` it stays.
@@ -249,46 +274,4 @@ pub(super) fn put_in_use(site: &Site<'_>, panel: &PanelHome, branch: &str) -> Re
         name: site.name(),
         branch: branch.to_owned(),
     })
-}
-
-/// Proposes a charter as the owner, overrides, and casts the votes.
-///
-/// The service may not be able to cast them: its settings can name a program that is gone.
-fn amend(site: &Site<'_>, panel: &PanelHome, owner: &Owner, next: NextCharter) -> Result<()> {
-    ensure_may_vote(site, panel)?;
-    let session = site.session_of(panel)?;
-    let clone = session.repo.clone();
-    let voters = Vec::from_iter(session.charter()?.1.voters().map(|it| it.name.clone()));
-    let mut writer = Writer::open(session, site.context, &owner.options())?;
-    let request = ProposeCharter {
-        next,
-        title: "Change the panel".to_owned(),
-        text: String::new(),
-        approve: false,
-    };
-    let proposal = propose_charter(&mut writer, &request)?.view.proposal.id;
-    let node = writer.session().loaded.tally.dag().charter(proposal);
-    let mut options = ReviewOptions::default();
-    (options.seen, options.overrides) = (node.map(|it| it.digest.to_string()), true);
-    let review = approval(proposal, "The owner ran `git quorum start`.");
-    review_with(&mut writer, review, &options)?;
-    drop(writer);
-
-    let context = context_of_panel(site.context, &panel.0);
-    let own = Vec::from_iter(voters.into_iter().filter(|name| panel.key(name).exists()));
-    for name in own.iter().cycle().take(SYNCS * own.len()) {
-        let session = Session::open(clone.clone(), &context)?;
-        if session.loaded.tally.is_decided(proposal) {
-            return Ok(());
-        }
-        let options = WriteOptions {
-            member: Some(name.to_string()),
-            key: Some(panel.key(name)),
-            ..WriteOptions::default()
-        };
-        sync(&mut Participant::open(session, &context, &options)?)?;
-    }
-    let message = "The new charter is proposed, and not decided yet.";
-    let next = "wait a minute, and repeat the command; after lost keys: git quorum start --again";
-    Err(Error::new(Code::NotDecided, message).next(NextStep::Do(next.to_owned())))
 }

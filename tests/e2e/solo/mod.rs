@@ -14,7 +14,7 @@ mod server;
 mod sources;
 mod start;
 mod takeover;
-mod terminal;
+pub mod terminal;
 mod warm;
 mod week;
 

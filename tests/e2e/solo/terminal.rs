@@ -8,7 +8,7 @@ use super::{REVIEWER, Solo};
 use crate::session::{compare, page};
 
 /// Runs a line at a terminal. Types each answer when its prompt has appeared, and returns all output.
-fn converse(solo: &Solo, line: &str, answers: &[(&str, &str)]) -> String {
+pub fn converse(solo: &Solo, line: &str, answers: &[(&str, &str)]) -> String {
     let path = format!(
         "{}:{}",
         solo.world.path("bin").display(),

@@ -11,9 +11,10 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::charter::workflow::parse_names;
 use crate::client::{Error, Outcome};
-use crate::service::start::{Start, Started, start};
+use crate::service::start::{RequestOptions, Start, Started, start};
 
 const FORGE: &str = "The forge";
+const REQUESTS: &str = "Pull requests";
 const RARE: &str = "Less common";
 
 /// Protect this repository: programs review and test each change
@@ -25,6 +26,9 @@ const RARE: &str = "Less common";
 /// It finds the reviewers and the tests that you do not name, and asks once. Run again, it changes
 /// what the options name, and starts the service if that is down. A change needs the owner's
 /// passphrase. In the clone of a team's member, it proposes the reviewers as members.
+///
+/// With --pull-requests, the forge merges instead: the reviewers read its pull requests, and its CI
+/// tests them. A list such as --expect replaces the earlier one, and an empty value clears it.
 #[derive(Debug, clap::Args)]
 pub struct StartArgs {
     /// Add a reviewer: a preset (claude, codex, copilot, gemini, llm, opencode),
@@ -57,14 +61,39 @@ pub struct StartArgs {
     #[arg(long, help_heading = FORGE)]
     no_mirror: bool,
     /// Log in with a new SSH key, and print its public key for the forge.
-    #[arg(long, conflicts_with = "token_file", help_heading = FORGE)]
+    #[arg(long, help_heading = FORGE)]
     deploy_key: bool,
     /// Log in with the TOKEN or USER:TOKEN in this file.
     #[arg(long, value_name = "FILE", help_heading = FORGE)]
     token_file: Option<PathBuf>,
-    /// Push the ledger too, for auditors. It holds the text of all findings.
-    #[arg(long, help_heading = FORGE)]
+    /// Push the ledger too, for auditors. It holds the text of all findings [default with
+    /// --pull-requests].
+    #[arg(long, conflicts_with = "no_publish_ledger", help_heading = FORGE)]
     publish_ledger: bool,
+    /// Do not push the ledger.
+    #[arg(long, help_heading = FORGE)]
+    no_publish_ledger: bool,
+
+    /// Review the pull requests on GitHub, Gitea or Forgejo, and let the forge merge them. Takes the
+    /// token from --token-file, or offers that of `gh`.
+    #[arg(long, conflicts_with_all = ["no_pull_requests", "no_mirror"], help_heading = REQUESTS)]
+    pull_requests: bool,
+    /// Let the panel land changes itself again.
+    #[arg(long, help_heading = REQUESTS)]
+    no_pull_requests: bool,
+    /// Merge the cleared requests from these branches, such as 'dependabot/*'. Repeat for each.
+    #[arg(long, value_name = "PATTERN", help_heading = REQUESTS)]
+    auto_merge: Vec<String>,
+    /// A workflow file or status that must succeed. Repeat for each [default: those that ran on all
+    /// recent requests].
+    #[arg(long, value_name = "NAME", help_heading = REQUESTS)]
+    expect: Vec<String>,
+    /// A workflow file or status whose result does not matter. Repeat for each.
+    #[arg(long, value_name = "NAME", help_heading = REQUESTS)]
+    ignore_ci: Vec<String>,
+    /// Begin each review that has findings with this text, such as @copilot.
+    #[arg(long, value_name = "TEXT", help_heading = REQUESTS)]
+    mention: Option<String>,
 
     /// The branch to protect [default: that of `origin`, or main].
     #[arg(long, value_name = "BRANCH", help_heading = RARE)]
@@ -102,6 +131,10 @@ pub const EXAMPLES: Examples = &[
         "git quorum start --reviewer 'lint=python3 review.py'",
         "Add your own program.",
     ),
+    (
+        "git quorum start --pull-requests --auto-merge 'dependabot/*' --token-file token",
+        "Review the forge's pull requests, and merge those of Dependabot.",
+    ),
 ];
 
 pub const DATA: Data = Data::of::<Started>();
@@ -133,14 +166,21 @@ impl StartArgs {
             authors: parse_names(&self.authors)?,
             protect: self.protect,
             notify: self.notify,
-            mirror: (self.mirror || self.no_mirror).then_some(self.mirror),
-            publish_ledger: self.publish_ledger.then_some(true),
+            mirror: switch(self.mirror, self.no_mirror),
+            publish_ledger: switch(self.publish_ledger, self.no_publish_ledger),
             deploy_key: self.deploy_key,
             token_file: self
                 .token_file
                 .as_deref()
                 .map(shell::absolute)
                 .transpose()?,
+            pull_requests: switch(self.pull_requests, self.no_pull_requests),
+            requests: RequestOptions {
+                auto_merge: list(self.auto_merge),
+                expect: list(self.expect),
+                ignore: list(self.ignore_ci),
+                mention: self.mention,
+            },
             unconfined: self.unconfined,
             logins: parse_names(&self.logins)?,
             again: self.again,
@@ -148,4 +188,18 @@ impl StartArgs {
             directory,
         })
     }
+}
+
+/// Returns `None` if neither of two opposite options was given.
+fn switch(on: bool, off: bool) -> Option<bool> {
+    (on || off).then_some(on)
+}
+
+/// Returns `None` if a repeated option was not given. An empty value stands for an empty list.
+fn list(mut values: Vec<String>) -> Option<Vec<String>> {
+    if values.is_empty() {
+        return None;
+    }
+    values.retain(|value| !value.is_empty());
+    Some(values)
 }

@@ -5,7 +5,7 @@ use crate::quote;
 use crate::service::daemon::Manager;
 use crate::service::mirror::{DryPush, ForgeBranch};
 use crate::service::panel::Trial;
-use crate::service::start::{Started, rule_text};
+use crate::service::start::{RequestMode, Started, rule_text};
 use crate::wording::with_and;
 
 /// Nothing is called protected before all trials have passed.
@@ -25,15 +25,10 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
         ));
     }
     lines.push(tried(view));
-    let rule = match (view.team, view.proposal) {
-        (true, Some(id)) => format!(
-            "The reviewers begin when the team has approved {}.",
-            id.short()
-        ),
-        (true, None) => "The reviewers are members of the team.".to_owned(),
-        (false, _) => rule_text(&view.reviewers, view.check.is_some()),
-    };
-    lines.push(format!("{rule} Dashboard: {}", view.dashboard));
+    match &view.pull_requests {
+        Some(mode) => lines.extend(pull_requests(view, mode)),
+        None => lines.push(format!("{} Dashboard: {}", rule(view), view.dashboard)),
+    }
     if !view.instructed.is_empty() {
         let (branch, files) = (&view.branch, with_and(&view.instructed));
         lines.push(format!(
@@ -70,6 +65,46 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
         );
     }
     Text::from(lines.join("\n"))
+}
+
+fn rule(view: &Started) -> String {
+    match (view.team, view.proposal) {
+        (true, Some(id)) => format!(
+            "The reviewers begin when the team has approved {}.",
+            id.short()
+        ),
+        (true, None) => "The reviewers are members of the team.".to_owned(),
+        (false, _) => rule_text(&view.reviewers, view.check.is_some()),
+    }
+}
+
+fn pull_requests(view: &Started, mode: &RequestMode) -> Vec<String> {
+    let mut lines = vec![mode.rule(&view.branch, "are now", &view.reviewers)];
+    if let Some(command) = &view.check {
+        lines.push(format!("The panel also runs the tests: {command}"));
+    }
+    let status = mode.status;
+    lines.push(match (mode.status_required, &mode.rules_url) {
+        (Some(true), _) => {
+            format!("Findings are posted on the forge, which requires the status \"{status}\".")
+        }
+        (_, Some(url)) => format!(
+            "Findings are posted on the forge. To enforce them, require the status \"{status}\": {url}"
+        ),
+        (_, None) => "Findings are posted on the forge.".to_owned(),
+    });
+    lines.extend(mode.effects());
+    if let Some(request) = &mode.own_request {
+        lines.push(format!(
+            "Pull request #{} adds the agents' command to {}: {}",
+            request.number,
+            with_and(&request.files),
+            request.url
+        ));
+        lines.push("It needs your approval before you merge it: git quorum next".to_owned());
+    }
+    lines.push(format!("Dashboard: {}", view.dashboard));
+    lines.iter().map(|line| quote::line(line)).collect()
 }
 
 /// Names only what this run has tried.
@@ -115,7 +150,9 @@ fn mirror(view: &Started) -> Vec<String> {
     };
     let (forge, branch) = (quote::line(forge), &view.branch);
     match push {
-        DryPush::Possible { .. } if !view.tried_now.mirror => Vec::new(),
+        DryPush::Possible { .. } if !view.tried_now.mirror || view.pull_requests.is_some() => {
+            Vec::new()
+        }
         DryPush::Possible { branch: there } => {
             let mut lines = vec![
                 format!("Each landing now pushes {branch} to {forge}, which may deploy."),
@@ -143,8 +180,12 @@ fn mirror(view: &Started) -> Vec<String> {
         }
         DryPush::Failed { words } => {
             let words = quote::indented(words.trim_end());
+            let later = match view.pull_requests {
+                Some(_) => "The service reviews its requests".to_owned(),
+                None => format!("The service pushes {branch} there"),
+            };
             vec![format!(
-                "{forge} did not respond. The service pushes {branch} there when it does.{words}"
+                "{forge} did not respond. {later} when it does.{words}"
             )]
         }
     }

@@ -1,0 +1,108 @@
+//! Gets a charter of the owner decided by her panel.
+//!
+//! `start` casts the votes itself. The service may not be able to: its settings can name a program
+//! that is gone.
+
+use super::lost_entries::ensure_may_vote;
+use super::owner::Owner;
+use super::request::Site;
+use crate::charter::Version;
+use crate::client::changes::draft::approval;
+use crate::client::changes::overruling::ReviewOptions;
+use crate::client::changes::propose::Proposed;
+use crate::client::changes::review::review_with;
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::forge::ForgeEdit;
+use crate::client::charter::propose::{NextCharter, ProposeCharter, propose_charter_with};
+use crate::client::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
+use crate::client::runtime::sync::sync;
+use crate::client::session::Session;
+use crate::client::{Answer, Code, Error, NextStep, Participant, Result, WriteOptions, Writer};
+use crate::service::panel::context_of_panel;
+use crate::service::state::PanelHome;
+
+/// How many times each voter syncs at most, until a charter is decided.
+const SYNCS: usize = 6;
+
+pub(super) fn edited(edits: Vec<CharterEdit>) -> NextCharter {
+    NextCharter::Edited {
+        edit: CharterEdit::Several(edits),
+        quorum: None,
+    }
+}
+
+/// Changes the charter. Does nothing without edits.
+pub(super) fn amend(
+    site: &Site<'_>,
+    (panel, owner): (&PanelHome, &Owner),
+    edits: Vec<CharterEdit>,
+    forge: &[ForgeEdit],
+) -> Result<()> {
+    if edits.is_empty() && forge.is_empty() {
+        return Ok(());
+    }
+    let request = ProposeCharter {
+        next: edited(edits),
+        title: "Change the panel".to_owned(),
+        text: String::new(),
+        approve: false,
+    };
+    decide(site, panel, owner, |writer| {
+        propose_charter_with(writer, &request, forge)
+    })
+}
+
+/// Upgrades the ledger until its charter can list a forge branch.
+pub(super) fn upgrade(site: &Site<'_>, panel: &PanelHome, owner: &Owner) -> Result<()> {
+    let request = ProposeUpgrade {
+        text: String::new(),
+        approve: false,
+        // An untried panel has no gate that could confirm.
+        confirmed: true,
+    };
+    while site.session_of(panel)?.charter()?.1.version() < Version::FOUR {
+        decide(site, panel, owner, |writer| {
+            propose_upgrade_towards(writer, &request, Version::FOUR)
+        })?;
+    }
+    Ok(())
+}
+
+/// Proposes a charter as the owner, overrides, and casts the votes.
+fn decide(
+    site: &Site<'_>,
+    panel: &PanelHome,
+    owner: &Owner,
+    propose: impl FnOnce(&mut Writer) -> Result<Answer<Proposed>>,
+) -> Result<()> {
+    ensure_may_vote(site, panel)?;
+    let session = site.session_of(panel)?;
+    let clone = session.repo.clone();
+    let voters = Vec::from_iter(session.charter()?.1.voters().map(|it| it.name.clone()));
+    let mut writer = Writer::open(session, site.context, &owner.options())?;
+    let proposal = propose(&mut writer)?.view.proposal.id;
+    let node = writer.session().loaded.tally.dag().charter(proposal);
+    let mut options = ReviewOptions::default();
+    (options.seen, options.overrides) = (node.map(|it| it.digest.to_string()), true);
+    let review = approval(proposal, "The owner ran `git quorum start`.");
+    review_with(&mut writer, review, &options)?;
+    drop(writer);
+
+    let context = context_of_panel(site.context, &panel.0);
+    let own = Vec::from_iter(voters.into_iter().filter(|name| panel.key(name).exists()));
+    for name in own.iter().cycle().take(SYNCS * own.len()) {
+        let session = Session::open(clone.clone(), &context)?;
+        if session.loaded.tally.is_decided(proposal) {
+            return Ok(());
+        }
+        let options = WriteOptions {
+            member: Some(name.to_string()),
+            key: Some(panel.key(name)),
+            ..WriteOptions::default()
+        };
+        sync(&mut Participant::open(session, &context, &options)?)?;
+    }
+    let message = "The new charter is proposed, and not decided yet.";
+    let next = "wait a minute, and repeat the command; after lost keys: git quorum start --again";
+    Err(Error::new(Code::NotDecided, message).next(NextStep::Do(next.to_owned())))
+}

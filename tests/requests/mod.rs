@@ -1,0 +1,11 @@
+//! Pull-request mode against a real Gitea, with scripted reviewers and the real service.
+//!
+//! Mark each test with `#[cfg_attr(not(has_gitea), ignore = "needs gitea")]`.
+#![cfg(unix)]
+
+mod doctor;
+mod hosted;
+mod modes;
+mod start;
+
+pub use hosted::Hosted;
