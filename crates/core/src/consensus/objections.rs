@@ -168,13 +168,19 @@ impl Tally {
     /// Returns a first version, and those that it replaces, directly or through others.
     fn with_replaced(&self, first: EntryId) -> BTreeSet<EntryId> {
         let proposer = |id| self.proposal(id).map(|proposal| &proposal.proposer);
-        let mut pending = self.proposals_of_same_request(first);
-        pending.retain(|id| proposer(*id) == proposer(first));
-        pending.push(first);
+        let mut pending = vec![first];
         let mut found = BTreeSet::new();
+        let mut of_known_requests = BTreeSet::new();
         while let Some(proposal) = pending.pop().and_then(|id| self.proposal(id)) {
             if !found.insert(proposal.id) || Mutation::PassingObjections.is_active() {
                 continue;
+            }
+            // Each request is looked up once, however many proposals it has.
+            if !of_known_requests.contains(&proposal.id) {
+                let mut others = self.proposals_of_same_request(proposal.id);
+                others.retain(|id| proposer(*id) == Some(&proposal.proposer));
+                of_known_requests.extend(others.iter().copied());
+                pending.extend(others);
             }
             for statement in &self.dag.entry(proposal.place.entry).statements {
                 if let Statement::Withdraw(withdraw) = statement
@@ -200,9 +206,7 @@ impl Tally {
         if own.is_some() || self.reviews_by(member, first).next().is_some() {
             return own;
         }
-        let mut answerable_on = self.with_replaced(first);
-        answerable_on.extend(self.proposals_of_same_request(first));
-        self.latest_open(&rejections.passed, &answerable_on)
+        self.latest_open(&rejections.passed, &self.with_replaced(first))
     }
 
     /// Returns the latest rejection that is not answered, on the rejected proposal or on one of
