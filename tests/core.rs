@@ -29,6 +29,8 @@ mod duties;
 mod entry_vectors;
 mod fault_vectors;
 mod faults;
+mod forge_charters;
+mod forge_duties;
 mod fuzz_corpus;
 mod hostile_entries;
 mod last_word;

@@ -93,6 +93,20 @@ fn every_ledger_gives_its_expected_findings_in_any_order_of_arrival() {
     }
 }
 
+/// The first half of the entries is written to bytes and read again, as a snapshot does it.
+#[test]
+fn every_ledger_gives_its_expected_findings_through_a_snapshot() {
+    for (name, vector) in VECTORS.iter() {
+        let (early, late) = vector.entries.split_at(vector.entries.len().div_ceil(2));
+        let mut tally = Tally::from_bytes(tally_of(early).to_bytes()).unwrap();
+        for raw in late {
+            tally.insert(parse(raw).unwrap(), lab::oid_of(raw)).unwrap();
+        }
+        let whole = Tally::from_bytes(tally.to_bytes()).unwrap();
+        assert_eq!(expected(&whole), vector.expected, "{name}");
+    }
+}
+
 /// An entry that comes twice, or before its parents, changes nothing.
 #[test]
 fn entries_that_come_twice_or_too_early_change_nothing() {

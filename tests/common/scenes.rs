@@ -108,6 +108,13 @@ pub fn changed(lab: Lab, next: Charter) -> (Lab, EntryId) {
     (lab, x)
 }
 
+/// These members decide the next charter, which the first of them proposes.
+pub fn changed_by(lab: &mut Lab, members: &[&str], next: Charter) {
+    let base = lab.tally.charter_in_force();
+    let x = lab.say(members[0], vec![propose_charter(base, next)]);
+    decide(lab, members, x);
+}
+
 /// Returns a charter of five members that protects this ref instead of main.
 pub fn protecting(name: &str) -> Charter {
     let five = charter(&FIVE);
