@@ -75,6 +75,12 @@ fn the_stored_ledgers_contain_decisions_charter_changes_and_faults() {
         reached.iter().any(|r| r.overridden > 0) && reached.iter().any(|r| r.objections > 0),
         "no input has a decision by override, or none has an objection"
     );
+    assert!(
+        reached
+            .iter()
+            .any(|r| r.cleared > 0 && r.forge_kinds.len() == 5),
+        "no input has a clearance with all five statements about a forge branch"
+    );
     let refused: BTreeSet<_> = reached
         .iter()
         .flat_map(|r| r.refused.iter().copied())

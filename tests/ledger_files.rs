@@ -26,7 +26,8 @@ mod on_demand {
                 1 => random_ledgers::ledger(seed),
                 2 => random_ledgers::ledger_of_version_2(seed),
                 3 => random_ledgers::ledger_of_version_3(seed),
-                other => panic!("LEDGERS_VERSION is {other}, and not 1, 2 or 3"),
+                4 => random_ledgers::ledger_of_version_4(seed),
+                other => panic!("LEDGERS_VERSION is {other}, and not 1 to 4"),
             };
             let vector = LedgerVector {
                 about: format!("the random ledger of seed {seed}"),

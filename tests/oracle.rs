@@ -8,6 +8,8 @@
 //! `ORACLE_CASES=5000 cargo test --release --test search oracle::` runs more cases. `ORACLE_SEED=n`
 //! sets the first seed.
 
+#[path = "common/oracle_forge.rs"]
+mod forge;
 #[path = "common/oracle_objections.rs"]
 mod objections;
 
@@ -25,8 +27,11 @@ use serde_json::json;
 
 use crate::lab::*;
 use crate::needs::has_time;
-use crate::random_ledgers::{ledger, ledger_of_version_2, ledger_of_version_3};
+use crate::random_ledgers::{
+    ledger, ledger_of_version_2, ledger_of_version_3, ledger_of_version_4,
+};
 use crate::rng::{Rng, cases};
+use crate::told::told_of_forge;
 
 // ---------------------------------------------------------------- the oracle
 
@@ -46,6 +51,12 @@ enum Mutant {
     NoEarlierApprovals,
     /// Approvals stand although their members took them back.
     NoTakingBack,
+    /// The proposer is the author, whoever has the account of the request.
+    NoAccounts,
+    /// A former owner's statements keep their authority.
+    NoLapse,
+    /// Objections do not pass on within a request.
+    NoRequests,
 }
 
 struct Said {
@@ -236,11 +247,13 @@ impl Oracle {
         self.lineage(charter)
             .into_iter()
             .take_while(|c| self.charter(*c).protects(name))
+            .take_while(|c| self.start(*c, name) == self.start(charter, name))
             .last()
     }
 
     fn slot(&self, proposal: EntryId) -> SlotOf {
         match self.statement((proposal, 0)) {
+            Statement::Propose(p) if self.is_for_forge(proposal) => (p.name.to_string(), proposal),
             Statement::Propose(p) => (p.name.to_string(), p.base),
             Statement::ProposeCharter(p) => change_of(p.base),
             Statement::ProposeAnswer(p) => (format!("question/{}", p.question), p.base),
@@ -298,6 +311,7 @@ impl Oracle {
                 _ => Ok(()),
             },
             Statement::Ask(_) => Ok(()),
+            Statement::Forge(said) => self.judge_forge_statement(at, said, &known),
             Statement::ProposeAnswer(p) => {
                 let asked = (p.question, 0);
                 let is_question =
@@ -383,7 +397,10 @@ impl Oracle {
         votes: &[Vote],
     ) -> Result<(), Code> {
         let root = self.root(charter, &p.name).ok_or("NOT_PROTECTED")?;
-        if p.base != root {
+        let is_for_forge = self.start(charter, &p.name).is_some();
+        if is_for_forge {
+            Self::judge_forge_base(p, root)?;
+        } else if p.base != root {
             let fits = self.is_valid(p.base, known)
                 && self.slot(p.base).0 == p.name.as_str()
                 && self.root(self.said[&p.base].charter, &p.name) == Some(root);
@@ -411,6 +428,10 @@ impl Oracle {
             .any(|name| p.touches.contains(name));
         if must_cite && p.carries.is_empty() && p.because.is_empty() {
             return Err("NO_ANSWER_CITED");
+        }
+        if is_for_forge {
+            forge::require(p.renews.is_none(), "NOT_A_RENEWAL")?;
+            return forge::require(p.carries.is_empty(), "NOT_A_BATCH");
         }
         if !p.carries.is_empty() && !self.is_batch(charter, member, p, known, votes) {
             return Err("NOT_A_BATCH");
@@ -603,10 +624,10 @@ impl Oracle {
     /// Returns the author's fault domain under the charter of the proposal, or else under that of
     /// its first version.
     fn author_domain(&self, proposal: EntryId) -> &MemberName {
-        let listed = |id| {
-            self.charter(self.said[&id].charter)
-                .member(self.author(proposal))
-        };
+        let author = self
+            .account_holder(proposal)
+            .unwrap_or(self.author(proposal));
+        let listed = |id| self.charter(self.said[&id].charter).member(author);
         &listed(proposal)
             .or(listed(self.first_version(proposal)))
             .unwrap()
@@ -777,6 +798,7 @@ impl Oracle {
             && !q.rewrite
             && q.renews.is_none()
             && q.carries.is_empty()
+            && self.named_request(at.0).is_none()
             && at != first
             && !self.knows(at, first)
     }
@@ -816,7 +838,7 @@ impl Oracle {
             _ if slot != change_of(c) => return Err("WRONG_BASE"),
             _ => Some(c),
         };
-        if Some(slot.1) != root && !self.is_decided(slot.1, votes) {
+        if Some(slot.1) != root && !self.is_for_forge(p) && !self.is_decided(slot.1, votes) {
             return Err("BASE_NOT_DECIDED");
         }
         if !self.charter(c).votes(&vote.member) {
@@ -1131,10 +1153,15 @@ impl Oracle {
             }
             _ => return false,
         }
+        let mut predicate_type = "urn:git-quorum:agreement:v1";
+        if self.is_for_forge(vote.proposal) {
+            predicate_type = "urn:git-quorum:clearance:v1";
+            subjects.truncate(1);
+        }
         let body = json!({
             "_type": "https://in-toto.io/Statement/v1",
             "predicate": predicate,
-            "predicateType": "urn:git-quorum:agreement:v1",
+            "predicateType": predicate_type,
             "subject": subjects,
         })
         .to_string();
@@ -1304,6 +1331,9 @@ fn disagreement(tally: &Tally, oracle: &Oracle) -> Option<String> {
     if let Some(difference) = objections::disagreement(tally, oracle) {
         return Some(difference);
     }
+    if let Err(difference) = forge::compare(tally, oracle) {
+        return Some(difference);
+    }
     let (evidence, pairs) = (tally.evidence(), oracle.pairs());
     let turned = |e: &Evidence| Evidence {
         entries: [e.entries[1], e.entries[0]],
@@ -1411,6 +1441,11 @@ fn check_same(one: &Tally, other: &Tally, seed: u64) {
             "seed {seed}: objections by order"
         );
     }
+    assert_eq!(
+        told_of_forge(one),
+        told_of_forge(other),
+        "seed {seed}: forge by order"
+    );
     let slots = |tally: &Tally| tally.broken_slots().cloned().collect::<Vec<_>>();
     assert_eq!(
         slots(one),
@@ -1584,6 +1619,42 @@ fn the_tally_agrees_with_the_oracle_in_version_3() {
         missed.is_empty() || !has_time(),
         "the ledgers are too tame: nothing gave {missed:?}"
     );
+}
+
+#[test]
+fn the_tally_agrees_with_the_oracle_in_version_4() {
+    let first = cases("ORACLE_SEED", 0);
+    let mut seen = BTreeSet::new();
+    for seed in first..first + cases("ORACLE_CASES", if has_time() { 24 } else { 8 }) {
+        let lab = ledger_of_version_4(seed);
+        let oracle = Oracle::of(&lab.tally, Mutant::None);
+        if let Some(difference) = disagreement(&lab.tally, &oracle) {
+            panic!("seed {seed}: {difference}");
+        }
+        if seed % 4 == 0 {
+            let mut rng = Rng::new(!seed);
+            check_order(&lab, seed, &mut rng);
+            check_part(&lab, &oracle, seed, &mut rng);
+            check_bytes(&lab, &oracle, seed, &mut rng);
+        }
+        seen.extend(forge::cases(&lab.tally, &oracle));
+    }
+    let mut missed = forge::CASES.to_vec();
+    missed.retain(|case| !seen.contains(*case));
+    assert!(
+        missed.is_empty() || !has_time(),
+        "the ledgers are too tame: nothing gave {missed:?}"
+    );
+}
+
+#[test]
+fn the_comparison_notices_a_rule_of_version_4_that_the_oracle_lacks() {
+    for mutant in [Mutant::NoAccounts, Mutant::NoLapse, Mutant::NoRequests] {
+        let is_noticed = (0..40)
+            .map(ledger_of_version_4)
+            .any(|lab| disagreement(&lab.tally, &Oracle::of(&lab.tally, mutant)).is_some());
+        assert!(is_noticed, "nothing noticed {mutant:?}");
+    }
 }
 
 /// Only the renewal touches the requirement that e holds. So e may object to that version alone.

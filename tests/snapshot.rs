@@ -8,7 +8,7 @@ use std::process::{Command, Output, Stdio};
 use curve25519_dalek::EdwardsPoint;
 use curve25519_dalek::traits::Identity as _;
 use git_quorum::charter::MemberName;
-use git_quorum::consensus::DiscountReason;
+use git_quorum::consensus::{DiscountReason, Tally};
 use git_quorum::id::{EntryId, ObjectFormat, Oid};
 use git_quorum::ledger::{LedgerRefs, Precommit, Statement, encode, signed_data};
 use git_quorum::repo::{Environment, Expect, RefEdit, Repo};
@@ -16,7 +16,7 @@ use git_quorum::store::{Loaded, Trust, load};
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::lab::*;
-use crate::random_ledgers::ledger_of_version_3;
+use crate::random_ledgers::{ledger_of_version_3, ledger_of_version_4};
 use crate::rng::{Rng, cases};
 use crate::test_dir::TestDir;
 use crate::told;
@@ -310,41 +310,56 @@ fn the_snapshot_changes_no_result_however_the_refs_move() {
     );
 }
 
-/// The first load writes a snapshot of most entries. Later loads read it, and add the rest.
+/// The first load writes a snapshot of most entries. Later loads read it, and add the rest. Returns
+/// the tally of the last load.
+fn load_through_snapshot(mut lab: Lab, seed: u64) -> Tally {
+    let first = lab.made.len() - 8;
+    // A short ledger gets no snapshot, and these entries know nothing of the last eight.
+    let mut padding = vec![lab.ledger];
+    for n in 0..70 {
+        padding.push(lab.entry("c", lab.ledger, &[padding[n]], vec![]));
+    }
+    let place = Place::holding(lab);
+    let (made, dag) = (&place.lab.made, place.lab.tally.dag());
+    for entries in [first, made.len(), made.len()] {
+        let mut refs = place.genesis();
+        for tip in made[1..entries].iter().chain(made.last()) {
+            let member = &dag.entry(dag.find(tip.id).unwrap()).member;
+            refs.insert(place.refs.fork(member, tip.id), tip.oid);
+        }
+        place.set_refs(&refs);
+        let (with, without) = (place.load(Trust::Cache), place.load(Trust::Nothing));
+        assert_eq!(
+            told(&with),
+            told(&without),
+            "seed {seed}, {entries} entries"
+        );
+        assert!(place.snapshot().exists());
+    }
+    let tally = place.load(Trust::Cache).tally;
+    assert_eq!(
+        told::told(&tally),
+        told::told(&place.lab.tally),
+        "seed {seed}"
+    );
+    tally
+}
+
+#[test]
+fn the_snapshot_changes_no_result_in_version_4() {
+    let mut statements = 0;
+    for seed in 0..cases("SNAPSHOT_CASES", 2) {
+        let tally = load_through_snapshot(ledger_of_version_4(seed), seed);
+        statements += tally.forge_statement_count();
+    }
+    assert!(statements > 20, "too tame: {statements} statements");
+}
+
 #[test]
 fn the_snapshot_changes_no_result_in_version_3() {
     let (mut objections, mut overrulings, mut overrides) = (0, 0, 0);
     for seed in 2..2 + cases("SNAPSHOT_CASES", 3) {
-        let mut lab = ledger_of_version_3(seed);
-        let first = lab.made.len() - 8;
-        // A short ledger gets no snapshot, and these entries know nothing of the last eight.
-        let mut padding = vec![lab.ledger];
-        for n in 0..70 {
-            padding.push(lab.entry("c", lab.ledger, &[padding[n]], vec![]));
-        }
-        let place = Place::holding(lab);
-        let (made, dag) = (&place.lab.made, place.lab.tally.dag());
-        for entries in [first, made.len(), made.len()] {
-            let mut refs = place.genesis();
-            for tip in made[1..entries].iter().chain(made.last()) {
-                let member = &dag.entry(dag.find(tip.id).unwrap()).member;
-                refs.insert(place.refs.fork(member, tip.id), tip.oid);
-            }
-            place.set_refs(&refs);
-            let (with, without) = (place.load(Trust::Cache), place.load(Trust::Nothing));
-            assert_eq!(
-                told(&with),
-                told(&without),
-                "seed {seed}, {entries} entries"
-            );
-            assert!(place.snapshot().exists());
-        }
-        let tally = place.load(Trust::Cache).tally;
-        assert_eq!(
-            told::told(&tally),
-            told::told(&place.lab.tally),
-            "seed {seed}"
-        );
+        let tally = load_through_snapshot(ledger_of_version_3(seed), seed);
         for p in tally.proposals() {
             objections += tally.objections(p.id).len();
             overrulings += tally.overrulings(p.id).len();

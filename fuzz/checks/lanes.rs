@@ -7,8 +7,9 @@
 
 use std::cell::RefCell;
 use std::collections::hash_map::DefaultHasher;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::hash::{Hash as _, Hasher as _};
+use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
 use git_quorum::charter::{
@@ -21,13 +22,15 @@ use git_quorum::consensus::{
 };
 use git_quorum::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
 use git_quorum::ledger::{
-    CharterProposal, Dag, EntryIndex, GenesisPayload, Override, Overrule, ParsedEntry, Payload,
-    Precommit, Prevote, RefProposal, Review, Round, Statement, Verdict, Withdraw, armour, encode,
-    parse, parse_again,
+    CharterProposal, Dag, EntryIndex, ForgeStatement, GenesisPayload, Override, Overrule,
+    ParsedEntry, Payload, Precommit, Prevote, RefProposal, Review, Round, Statement, Verdict,
+    Withdraw, armour, encode, parse, parse_again,
 };
 use serde_json::json;
 
+use super::forge;
 use super::known::signing_key;
+use super::told::told_of_forge;
 
 /// The most entries that an input makes.
 pub const ENTRIES: usize = 20;
@@ -115,6 +118,9 @@ pub struct Reached {
     /// Decisions with an override, and objections that stand.
     pub overridden: usize,
     pub objections: usize,
+    /// Decided forge proposals, and the kinds of statements about forge branches that count.
+    pub cleared: usize,
+    pub forge_kinds: HashSet<Discriminant<ForgeStatement>>,
     /// Pairs of votes that convict, and slots with two decisions.
     pub convicting: usize,
     pub broken: usize,
@@ -149,6 +155,15 @@ pub fn reached(input: &[u8]) -> Reached {
             .proposals()
             .map(|p| tally.objections(p.id).len())
             .sum(),
+        cleared: decisions
+            .iter()
+            .filter(|d| tally.is_for_forge(d.proposal))
+            .count(),
+        forge_kinds: tally
+            .forge_statements_from(0)
+            .iter()
+            .map(|it| discriminant(it.statement))
+            .collect(),
         convicting: tally.evidence().len(),
         broken: tally.broken_slots().count(),
         refused: tally
@@ -160,9 +175,9 @@ pub fn reached(input: &[u8]) -> Reached {
 }
 
 /// The setting of an input. Byte 0: number of members (bits 0 to 2), whether own approvals count
-/// (3), whether the quorum is larger (4), whether the first charter has a policy (5). Byte 1: the
-/// liars, one bit each. Byte 2: the order of the second arrival. Byte 3: where the written bytes of
-/// the tally are damaged.
+/// (3), whether the quorum is larger (4), whether the first charter has a policy (5), whether it
+/// also lists a forge branch (6). Byte 1: the liars, one bit each. Byte 2: the order of the second
+/// arrival. Byte 3: where the written bytes of the tally are damaged.
 #[derive(Clone, Copy)]
 struct Setting([u8; SETTING]);
 
@@ -177,6 +192,10 @@ impl Setting {
 
     fn has_policy(self) -> bool {
         self.0[0] >> 5 & 1 == 1
+    }
+
+    fn has_forge(self) -> bool {
+        self.has_policy() && self.0[0] >> 6 & 1 == 1
     }
 
     fn rules(self, voters: usize) -> CharterRules {
@@ -296,6 +315,9 @@ fn founded(setting: Setting) -> Tally {
         if setting.has_policy() {
             charter = charter.with_policy(policy(0)).expect("a good policy");
         }
+        if setting.has_forge() {
+            charter = forge::listed_in(charter, 1).expect("a good forge");
+        }
         let genesis = GenesisPayload {
             succeeds: None,
             v: charter.version().number,
@@ -319,7 +341,7 @@ fn founded(setting: Setting) -> Tally {
     };
     KNOWN.with_borrow_mut(|known| {
         known
-            .entry(setting.0[0] & 0x3f)
+            .entry(setting.0[0] & 0x7f)
             .or_insert_with(make)
             .clone()
     })
@@ -590,6 +612,10 @@ impl World {
             return None;
         }
         let mut draft = Draft::new(tally, &who, charter, &above_all(tally.dag(), &who));
+        // Bit 1 says that the forge does not answer.
+        if op.byte(2) & 2 == 0 {
+            draft.confirm(tally.unfinished().map(|it| it.id).collect());
+        }
         let judgements = self
             .statements(op, charter, tally)
             .into_iter()
@@ -777,6 +803,10 @@ impl World {
                     round,
                     signature: [0; 64],
                 })),
+                7 if tally.dag().version(charter).has_forge && arg >> 4 != 0 => {
+                    let follows_proposal = matches!(said[..], [Statement::Propose(_)]);
+                    Some(forge::statement(proposal, arg, follows_proposal))
+                }
                 7 if tally.dag().version(charter).has_policy => Some(amendment(proposal, arg)),
                 _ => None,
             };
@@ -874,13 +904,15 @@ fn propose_charter(setting: Setting, tally: &Tally, base: EntryId, arg: u8) -> O
             version,
             value: json!({"v": version}),
         },
-        // Bits 4 to 6 name the holder of `override`.
-        _ if before.version().has_policy => ProposedCharter::Known(Box::new(
-            Charter::new(members, protect, removed, rules)
-                .ok()?
-                .with_policy(policy(usize::from(arg >> 4 & 7)))
-                .ok()?,
-        )),
+        // Bits 4 to 6 name the holder of `override`. Bits 3 and 7 choose the forge branches.
+        _ if before.version().has_policy => {
+            let plain = Charter::new(members, protect, removed, rules).ok()?;
+            let mut next = plain.with_policy(policy(usize::from(arg >> 4 & 7))).ok()?;
+            if before.version().has_forge {
+                next = forge::listed_in(next, (arg >> 3 & 1) + (arg >> 7) * 2)?;
+            }
+            ProposedCharter::Known(Box::new(next))
+        }
         _ => ProposedCharter::Known(Box::new(
             Charter::new(members, protect, removed, rules)
                 .ok()?
@@ -909,6 +941,7 @@ struct Told {
     objections: BTreeSet<(EntryId, MemberName)>,
     overrides: BTreeSet<(EntryId, MemberName)>,
     chains: Vec<Option<Chain>>,
+    forge: String,
     upgrade: Option<u64>,
     history: Vec<EntryId>,
 }
@@ -942,6 +975,7 @@ impl Told {
                 .map(|p| (tally.decision(p.id), tally.report(p.id)))
                 .collect(),
             chains: subjects.map(|subject| tally.chain(subject)).collect(),
+            forge: told_of_forge(tally),
             upgrade: tally.upgrade_needed(),
             history: dag.history().into_iter().map(|e| dag.entry(e).id).collect(),
         }

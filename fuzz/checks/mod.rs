@@ -6,6 +6,7 @@ pub mod answer;
 pub mod charter;
 pub mod dsse;
 pub mod entry;
+pub mod forge;
 pub mod hook_input;
 pub mod known;
 pub mod lanes;

@@ -13,7 +13,7 @@ use git_quorum::id::Oid;
 use git_quorum::ledger::Round;
 use serde_json::{Value, json};
 
-use super::{answer, dsse, known, proof};
+use super::{answer, dsse, forge, known, proof};
 
 /// The largest vector to use, in bytes. A search needs many small inputs, and other tests cover the
 /// limits.
@@ -231,6 +231,9 @@ const AMEND: u8 = 7;
 /// The bit of a setting that gives the first charter a policy.
 const POLICY: u8 = 1 << 5;
 
+/// The bits of a setting that also give it a forge branch.
+const FORGE: u8 = POLICY | 1 << 6;
+
 /// The variation of a charter that is its upgrade to the next format version.
 const UPGRADE: u8 = 15;
 
@@ -342,6 +345,25 @@ fn lanes() -> Vec<Vec<u8>> {
         each(0..1, &[(PREVOTE | 8, 0)]),
     ];
     seeds.push(build([3 | POLICY, 0xff, 0, 0], &ops.concat()));
+    // A request is cleared and gets each statement, from honest members and from liars.
+    let requested = vec![op(0, 0, &[(PROPOSE, 0), (AMEND, forge::REQUEST)])];
+    let merged = [forge::TIP, forge::RECEIPT, forge::REVOKE].map(|arg| (AMEND, arg));
+    let by_owner = [forge::VETO, forge::ACKNOWLEDGE, forge::PLAIN_TIP].map(|arg| (AMEND, arg));
+    let ops = [
+        requested.clone(),
+        honest(4),
+        each(0..3, &merged),
+        each(0..2, &by_owner),
+    ];
+    for liars in [0x00, 0x0b] {
+        seeds.push(build([3 | FORGE, liars, 0, 0], &ops.concat()));
+    }
+    // A charter changes the mode, the start or the owner between a proposal and its statements.
+    for variation in [4, 4 | 1 << 7, 4 | 8 | 1 << 4] {
+        let late = by_owner.map(|(kind, arg)| (kind | 8, arg));
+        let ops = [requested.clone(), changed(3, variation), each(0..2, &late)];
+        seeds.push(build([3 | FORGE, 0xff, 0, 0], &ops.concat()));
+    }
     // The liar writes under its own upgrade, which is not decided.
     let early = vec![op(3, 0, &[(CHARTER, UPGRADE)]), op(3 | 5 << 5, 0, &[])];
     seeds.push(build([3, 0x08, 0, 0], &[early, honest(3)].concat()));

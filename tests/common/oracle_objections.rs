@@ -33,7 +33,7 @@ impl Oracle {
     }
 
     /// Returns a first version, and the first versions that are the same change.
-    fn same_change(&self, first: EntryId) -> BTreeSet<EntryId> {
+    pub(super) fn same_change(&self, first: EntryId) -> BTreeSet<EntryId> {
         let key = |id| {
             let change = self.change(id)?;
             let counts = change.carries.is_empty() && change.change != Digest::of(b"");
@@ -51,11 +51,14 @@ impl Oracle {
     /// Returns the first versions that a first version replaces, directly or through others.
     fn replaced(&self, first: EntryId) -> BTreeSet<EntryId> {
         let mut replaced = BTreeSet::new();
-        for (at, named) in self.withdrawals() {
-            let old = self.first_version(named);
-            if at.0 == first && old != first && self.author(old) == self.author(first) {
-                replaced.insert(old);
-                replaced.extend(self.replaced(old));
+        let mut pending = vec![first];
+        while let Some(new) = pending.pop() {
+            let in_entry = self.withdrawals().filter(|(at, _)| at.0 == new);
+            let withdrawn = in_entry.map(|(_, named)| self.first_version(named));
+            for old in withdrawn.chain(self.same_request(new)) {
+                if old != first && self.author(old) == self.author(first) && replaced.insert(old) {
+                    pending.push(old);
+                }
             }
         }
         replaced
@@ -69,6 +72,7 @@ impl Oracle {
         for old in self.replaced(first) {
             bearing.extend(self.same_change(old));
         }
+        bearing.extend(self.same_request(first));
         let mut kinds = [vec![], vec![]];
         for id in bearing {
             let is_direct = same.contains(&id) && self.author(id) == self.author(first);
@@ -184,14 +188,17 @@ pub fn reported(tally: &Tally, id: EntryId) -> Opinions {
     }
 }
 
-/// Returns the undecided proposals that are no batches, if the charter in force has a policy.
+/// Returns the forge proposals, and the undecided proposals that are no batches, if the charter in
+/// force has a policy.
 fn compared(tally: &Tally) -> Vec<EntryId> {
     if !tally.dag().version(tally.charter_in_force()).has_policy {
         return vec![];
     }
     let ids = tally.proposals().map(|p| p.id);
-    ids.filter(|id| !tally.is_decided(*id) && tally.parts(*id).is_empty())
-        .collect()
+    ids.filter(|id| {
+        tally.is_for_forge(*id) || !tally.is_decided(*id) && tally.parts(*id).is_empty()
+    })
+    .collect()
 }
 
 /// Returns the first difference between the oracle and the tally, or `None` if they agree.

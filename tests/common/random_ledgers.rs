@@ -2,6 +2,8 @@
 //! them. A seed determines the bytes of a ledger.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
+#[path = "random_forges.rs"]
+mod forges;
 #[path = "random_policies.rs"]
 mod policies;
 #[path = "random_workflows.rs"]
@@ -65,6 +67,11 @@ pub fn ledger_of_version_3(seed: u64) -> Lab {
         1 => ledger_in(Versions::UpgradedToThree, seed),
         _ => policies::ledger(seed),
     }
+}
+
+/// Returns a random ledger that begins with version 4, or is upgraded to it.
+pub fn ledger_of_version_4(seed: u64) -> Lab {
+    forges::ledger(seed)
 }
 
 /// Returns the charter in version 3, with objections and a holder of `override`.

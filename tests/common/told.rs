@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::consensus::Tally;
+use git_quorum::consensus::{Signed, Tally};
 use git_quorum::id::EntryId;
-use git_quorum::ledger::Statement;
+use git_quorum::ledger::{Place, Statement};
 
 /// Returns everything that the tally reports. The text names entries by their ids, so it does not
 /// depend on the order in which the tally got them.
@@ -54,7 +54,49 @@ pub fn told(tally: &Tally) -> String {
         "{discounted:?}\n{reports:?}\n{chains:?}\n{broken:?}\n{:?}\n",
         tally.evidence()
     ));
+    text + &told_of_forge(tally)
+}
+
+/// The same as [`told`], for forge branches only.
+pub fn told_of_forge(tally: &Tally) -> String {
+    let unfinished: Vec<_> = tally.unfinished().map(|p| p.id).collect();
+    let mut text = format!("{unfinished:?}\n");
+    for p in tally.proposals().filter(|p| p.is_for_forge()) {
+        let lists = [
+            signed(tally, tally.tips_for(p.id)),
+            signed(tally, tally.revocations(p.id)),
+            signed(tally, tally.receipts_for(p.id)),
+            places(tally, tally.owners_objections(p.id)),
+        ];
+        let others = tally.proposals_of_same_request(p.id);
+        text.push_str(&format!(
+            "{lists:?} {:?} {others:?}\n",
+            tally.request_of(p.id)
+        ));
+    }
+    for period in tally.periods() {
+        let mut lists = vec![
+            signed(tally, tally.vetoes(&period)),
+            signed(tally, tally.acknowledgements(&period)),
+        ];
+        for commit in tally.commits_of_tips(&period) {
+            lists.push(signed(tally, tally.tips_at(&period, commit)));
+        }
+        for commit in tally.commits_of_receipts(&period) {
+            lists.push(signed(tally, tally.receipts_at(&period, commit)));
+        }
+        text.push_str(&format!("{period:?} {lists:?}\n"));
+    }
     text
+}
+
+fn signed<T>(tally: &Tally, statements: Vec<Signed<'_, T>>) -> BTreeSet<(EntryId, usize)> {
+    places(tally, statements.iter().map(|it| it.place).collect())
+}
+
+fn places(tally: &Tally, places: Vec<Place>) -> BTreeSet<(EntryId, usize)> {
+    let named = |at: Place| (tally.dag().entry(at.entry).id, at.statement);
+    places.into_iter().map(named).collect()
 }
 
 /// Returns the author of a proposal, its objections, overrulings and overrides, and whether it is

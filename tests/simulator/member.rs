@@ -596,6 +596,7 @@ impl World {
             Statement::Overrule(o) => format!("overrule {} {}", o.member, short(&o.proposal)),
             Statement::Comment(c) => format!("comment {}", short(&c.proposal)),
             Statement::Withdraw(w) => format!("withdraw {}", short(&w.proposal)),
+            Statement::Forge(said) => format!("{said:?}"),
             Statement::Prevote(v) => format!("prevote {} in {}", short(&v.proposal), v.round),
             Statement::Precommit(v) => format!("precommit {} in {}", short(&v.proposal), v.round),
         };
