@@ -98,7 +98,7 @@ pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
 
 /// The same as [`needs_person`], and a later report on a check ends it too. That report answers a
 /// notice about late CI, or is about a new head.
-pub(super) fn needs_person_since_checks(tally: &Tally, id: EntryId) -> Option<String> {
+pub(crate) fn needs_person_since_checks(tally: &Tally, id: EntryId) -> Option<String> {
     let mut answers = Vec::from_iter(tally.opinions(id).iter().map(|it| it.entry));
     answers.extend(tally.check_results(id).iter().map(|it| it.entry));
     unanswered_need(tally, id, &answers)

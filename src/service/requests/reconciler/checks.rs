@@ -190,13 +190,23 @@ fn refer_checks_of_fork(
 /// because nobody else runs it.
 pub(super) fn can_pass(scene: &Scene<'_>, report: &ProposalReport) -> bool {
     let due = scene.tally.due_checks(report);
-    let has_failed = |name: &str| {
-        let mut results = report.checks.iter();
-        results.any(|it| it.check.as_str() == name && !it.passed)
-    };
     checks_of(report).filter(|it| !it.satisfied).all(|check| {
+        let mut failures = Vec::from_iter(&report.checks);
+        failures.retain(|it| !it.passed && check.name.as_ref() == Some(&it.check));
+        let is_final = is_ci(check) && failures.iter().any(|it| it.member == *scene.proposer);
         let is_due = due.iter().any(|it| check.name.as_ref() == Some(&it.name));
-        is_due && !(is_ci(check) && has_failed(CI_CHECK))
+        failures.is_empty() || (is_due && !is_final)
+    })
+}
+
+/// Returns whether the panel has retracted its pass of the forge's CI twice. No later pass counts
+/// then, so only a new proposal can clear the request.
+pub(super) fn is_ci_over(scene: &Scene<'_>, report: &ProposalReport) -> bool {
+    checks_of(report).any(|check| {
+        is_ci(check)
+            && !check.satisfied
+            && check.taken_back.contains(scene.proposer)
+            && !check.missing.contains(scene.proposer)
     })
 }
 

@@ -7,15 +7,15 @@ use super::merging;
 use super::plan::{Action, NewProposal, Planning};
 use super::revoking::Cause;
 use super::scene::{HeadFacts, Scene};
-use super::status::{self, Standing};
+use super::status::Standing;
 use super::untrusted;
 use crate::client::Result;
 use crate::id::{EntryId, Oid};
-use crate::ledger::{Receipt, Statement, Verdict, Withdraw};
+use crate::ledger::{Receipt, Statement, Withdraw};
 use crate::service::requests::sighting::SightedRequest;
 
 /// Returns whether the panel takes the present head of a request. A draft or a fork needs the label.
-pub(super) fn is_admitted(sighted: &SightedRequest) -> bool {
+fn is_admitted(sighted: &SightedRequest) -> bool {
     let request = &sighted.request;
     if !request.is_draft && !request.is_fork {
         return true;
@@ -33,13 +33,23 @@ pub(super) fn is_admitted(sighted: &SightedRequest) -> bool {
         }
 }
 
-/// Asks for the label. Removes one that does not count, so that a writer can add it again.
-pub(super) fn wait_for_label(planning: &mut Planning<'_>, sighted: &SightedRequest) {
+/// Returns where a request stands that waits for the label, or `None` if it is admitted. Removes a
+/// label that does not count, so that a writer can add it again.
+pub(super) fn wait_for_label(
+    planning: &mut Planning<'_>,
+    sighted: &SightedRequest,
+) -> Option<Standing> {
+    if is_admitted(sighted) {
+        return None;
+    }
     if sighted.has_label() {
+        if sighted.conversation.is_none() {
+            return Some(Standing::Unknown);
+        }
         let removal = Action::RemoveLabel(sighted.request.number);
         planning.plan.actions.push(removal);
     }
-    status::set(planning, sighted.head, Standing::NeedsLabel);
+    Some(Standing::NeedsLabel)
 }
 
 /// Removes the label from a fork's request whose head has its proposal.
@@ -61,68 +71,56 @@ pub(super) fn wait_for_base(
         // The voters' tips are on their way.
         return Standing::Deciding;
     }
-    if merging::matches_pattern(scene, sighted) || sighted.local_change().is_some() {
-        let update = Action::Update(sighted.request.number, sighted.head);
+    let update = Action::Update(sighted.request.number, sighted.head);
+    let is_ours =
+        merging::matches_pattern(scene, sighted) || scene.local_change_of(sighted).is_some();
+    if is_ours && !planning.plan.actions.contains(&update) {
         planning.plan.actions.push(update);
     }
     Standing::NeedsUpdate
 }
 
 /// Proposes the head of a request that has no live proposal of the panel. Returns where the request
-/// stands, or `None` if that is not known yet.
+/// stands.
 pub(super) fn propose(
     planning: &mut Planning<'_>,
     (sighted, proposals): (&SightedRequest, &[EntryId]),
     facts: &HeadFacts,
-) -> Result<Option<Standing>> {
+) -> Result<Standing> {
     let scene = planning.scene;
     let last = proposals.iter().copied().rfind(|id| scene.is_own(*id));
-    if let Some(last) = last
-        && let Some(standing) = obstacle_to_repeating(scene, facts, last)?
-    {
-        return Ok(Some(standing));
-    }
-    if !is_admitted(sighted) {
-        if sighted.conversation.is_some() {
-            wait_for_label(planning, sighted);
-        }
-        return Ok(None);
-    }
     let known_base = facts
         .merge_base
         .filter(|it| scene.known_position(*it).is_some());
-    let Some(base) = known_base else {
-        return Ok(Some(wait_for_base(planning, sighted, facts)));
+    let mut content = known_base.map(|base| (base, facts.head.tree));
+    if let Some(last) = last
+        && let Some(earlier) = content_of(scene, last)
+    {
+        let is_repeated = content == Some(earlier);
+        match live::fit(scene, facts, last)? {
+            // The reviewers remember their verdicts on this content.
+            Liveness::Live(_) => content = Some(earlier),
+            // The same proposal would end in the same way, again and again.
+            Liveness::Ended(Cause::Outdated) if is_repeated => return Ok(Standing::NeedsUpdate),
+            Liveness::Ended(_) if is_repeated => return Ok(Standing::Malformed),
+            Liveness::Ended(_) | Liveness::Waiting => {}
+        }
+    }
+    if let Some(standing) = wait_for_label(planning, sighted) {
+        return Ok(standing);
+    }
+    let Some(content) = content else {
+        return Ok(wait_for_base(planning, sighted, facts));
     };
-    add_proposal(planning, sighted, (base, facts.head.tree), last, None)?;
-    Ok(Some(Standing::Deciding))
+    add_proposal(planning, sighted, content, last, None)?;
+    Ok(Standing::Deciding)
 }
 
-/// Returns why another proposal would end like the last one, if the head still has its change.
-fn obstacle_to_repeating(
-    scene: &Scene<'_>,
-    facts: &HeadFacts,
-    last: EntryId,
-) -> Result<Option<Standing>> {
-    let tally = scene.tally;
-    let mut opinions = tally.opinions(last);
-    opinions.retain(|it| it.verdict == Verdict::Reject && scene.charter.may_override(&it.member));
-    let has_same_base = tally.ref_change(last).map(|it| it.from) == Some(facts.merge_base);
-    if opinions.is_empty() && !has_same_base {
-        return Ok(None);
-    }
-    // The commit of an old proposal may be gone. Then nothing can be compared.
-    if !scene.history.matches(last).unwrap_or(false) {
-        return Ok(None);
-    }
-    Ok(match live::fit(scene, facts, last)? {
-        Liveness::Ended(Cause::Outdated) if has_same_base => Some(Standing::NeedsUpdate),
-        Liveness::Live(_) if !opinions.is_empty() => {
-            let by = opinions.into_iter().map(|it| it.member).collect();
-            Some(Standing::Rejected { by })
-        }
-        _ => None,
-    })
+/// Returns the `from` and the tree of a proposal. `None` if its commit is gone, as that of a
+/// withdrawn proposal can be.
+fn content_of(scene: &Scene<'_>, id: EntryId) -> Option<(Oid, Oid)> {
+    let change = scene.tally.ref_change(id)?;
+    Some((change.from?, scene.history.tree_of(change.to?).ok()?))
 }
 
 /// Plans a proposal from a commit to a tree. Its entry withdraws `last`, as that of any revision does.

@@ -27,9 +27,6 @@ pub(super) fn liveness(
     if let Some(cause) = cause_by_claims(scene, (sighted, proposals), id) {
         return Ok(Liveness::Ended(cause));
     }
-    if scene.tally.is_follow_up(id) || !scene.history.matches(id)? {
-        return Ok(Liveness::Ended(Cause::Untrue));
-    }
     fit(scene, facts, id)
 }
 
@@ -70,6 +67,9 @@ pub(super) fn cause_in_ledger(scene: &Scene<'_>, id: EntryId) -> Option<Cause> {
 
 /// Checks conditions 4 to 6: the head is the proposed change on a known value of the branch.
 pub(super) fn fit(scene: &Scene<'_>, facts: &HeadFacts, id: EntryId) -> Result<Liveness> {
+    if scene.tally.is_follow_up(id) || !scene.history.matches(id)? {
+        return Ok(Liveness::Ended(Cause::Untrue));
+    }
     let Some(base) = facts.merge_base else {
         return Ok(Liveness::Ended(Cause::Revised));
     };
@@ -100,20 +100,24 @@ pub(super) fn start_of(scene: &Scene<'_>, id: EntryId) -> Option<usize> {
 
 /// Returns the position at which a clearance was merged, by the walk or else by the forge.
 fn merged_at(scene: &Scene<'_>, id: EntryId) -> Option<usize> {
-    if !scene.tally.is_decided(id) {
+    let tally = scene.tally;
+    if !tally.is_decided(id) {
         return None;
     }
     if let Some(position) = scene.history.merged_at(id) {
         return Some(position);
     }
-    let number = scene.tally.named_request(id)?.number;
-    let commit = scene.sighting.requests.get(&number)?.merge_commit()?;
-    // An earlier version of a merged request was not merged itself.
-    let is_revoked_earlier = scene.tally.is_withdrawn(id);
-    scene
-        .history
-        .position(commit)
-        .filter(|_| !is_revoked_earlier)
+    // A sighting forgets a merged request. An honest voter's receipt records what the forge said.
+    let receipts = tally.receipts_for(id);
+    let recorded = receipts.iter().map(|it| it.statement.after).find(|after| {
+        let equal = receipts.iter().filter(|it| it.statement.after == *after);
+        tally.are_from_more_than_f(equal.copied())
+    });
+    let commit = recorded.or_else(|| {
+        let number = scene.needed_request(id)?;
+        scene.sighting.requests.get(&number)?.merge_commit()
+    })?;
+    scene.history.position(commit)
 }
 
 /// Returns whether an owner has rejected this request or change, and none has reviewed it since.

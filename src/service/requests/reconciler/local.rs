@@ -5,7 +5,7 @@ use git_quorum_forge::{NewRequest, text};
 use super::live::{self, Liveness};
 use super::plan::{Action, CheckedHead, LiveProposal, Planning};
 use super::revoking::Cause;
-use super::scene::{HeadFacts, Scene};
+use super::scene::HeadFacts;
 use super::{checks, untrusted};
 use crate::client::Result;
 use crate::id::EntryId;
@@ -16,7 +16,7 @@ use crate::service::requests::sighting::{OWN_BRANCH, SightedRequest};
 pub(super) fn advance_all(planning: &mut Planning<'_>) {
     let scene = planning.scene;
     for id in scene.unfinished().filter(|id| scene.is_local_change(*id)) {
-        if request_of(scene, id).is_none() {
+        if scene.request_of_local_change(id).is_none() {
             if let Err(error) = advance_without_request(planning, id) {
                 planning.plan.errors.push(error);
             }
@@ -37,11 +37,6 @@ pub(super) fn advance_all(planning: &mut Planning<'_>) {
             planning.plan.actions.push(Action::DeleteBranch(branch));
         }
     }
-}
-
-fn request_of<'a>(scene: &Scene<'a>, id: EntryId) -> Option<&'a SightedRequest> {
-    let mut requests = scene.sighting.requests.values();
-    requests.find(|it| it.local_change() == Some(id))
 }
 
 fn advance_without_request(planning: &mut Planning<'_>, id: EntryId) -> Result<()> {
@@ -88,12 +83,7 @@ fn advance_without_request(planning: &mut Planning<'_>, id: EntryId) -> Result<(
 /// Records in the ledger that a local change has this request.
 pub(super) fn bind(planning: &mut Planning<'_>, sighted: &SightedRequest, id: EntryId) {
     let scene = planning.scene;
-    let is_bound = scene
-        .tally
-        .requests_for(id)
-        .iter()
-        .any(|it| it.member == scene.proposer);
-    if scene.is_local_change(id) && !is_bound {
+    if scene.is_local_change(id) && scene.bound_request(id).is_none() {
         match untrusted::request(&sighted.request, Some(id)) {
             Ok(request) => planning.sign(scene.proposer, request),
             Err(error) => planning.plan.errors.push(error),
@@ -109,10 +99,7 @@ pub(super) fn close_if_over(
     facts: &HeadFacts,
 ) -> Result<bool> {
     let scene = planning.scene;
-    let Some(id) = sighted
-        .local_change()
-        .filter(|id| scene.is_local_change(*id))
-    else {
+    let Some(id) = scene.local_change_of(sighted) else {
         return Ok(false);
     };
     let is_revised = live::fit(scene, facts, id)? == Liveness::Ended(Cause::Revised);

@@ -86,15 +86,18 @@ fn advance_follow_ups(
         .copied()
         .filter(|id| scene.tally.is_follow_up(*id))
     {
-        if let Some(receipt) = confirmed(scene, (sighted, proposals), receipts, id)? {
-            has_own |= scene.is_own(id);
-            advance_confirmed(planning, sighted, id, receipt);
-        } else {
-            revoking::end(planning, id, Cause::Outdated);
-        }
         if scene.is_own(id) {
             last = Some(id);
         }
+        match confirmed(scene, (sighted, proposals), receipts, id) {
+            Ok(Some(receipt)) => advance_confirmed(planning, sighted, id, receipt),
+            Ok(None) => {
+                revoking::end(planning, id, Cause::Outdated);
+                continue;
+            }
+            Err(error) => planning.fail(sighted, error),
+        }
+        has_own |= scene.is_own(id);
     }
     if !has_own && let Some(receipt) = receipts.last() {
         let content = (receipt.before, scene.history.tree_of(receipt.after)?);

@@ -11,6 +11,7 @@ use super::untrusted;
 use crate::backoff::time_between;
 use crate::charter::wildcard;
 use crate::client::Result;
+use crate::client::changes::notices::needs_person_since_checks;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
 use crate::service::requests::sighting::{Refusal, SightedRequest};
@@ -47,10 +48,7 @@ pub(super) fn advance(planning: &mut Planning<'_>) {
     let scene = planning.scene;
     let candidates = std::mem::take(&mut planning.candidates);
     // Each merge puts all other heads behind again, so only one at a time is updated and tested.
-    let mut is_one_updated = candidates.iter().any(|it| {
-        let is_under_way = matches!(it.standing, Standing::WaitsForCi(_) | Standing::Deciding);
-        is_under_way && it.base == scene.value && scene.tally.is_decided(it.id)
-    });
+    let mut is_one_updated = candidates.iter().any(|it| is_next(scene, it));
     for candidate in candidates.iter().filter(|it| it.standing.is_green()) {
         let sighted = candidate.sighted;
         let number = sighted.request.number;
@@ -62,14 +60,8 @@ pub(super) fn advance(planning: &mut Planning<'_>) {
                 continue;
             }
         }
-        if sighted.refusal == Some(Refusal::Behind) && candidate.base != scene.value {
-            if !is_one_updated {
-                planning
-                    .plan
-                    .actions
-                    .push(Action::Update(number, sighted.head));
-            }
-            is_one_updated = true;
+        let is_behind = sighted.refusal == Some(Refusal::Behind) && candidate.base != scene.value;
+        if is_behind && is_one_updated {
             continue;
         }
         if let Some(Refusal::Because { message, since }) = &sighted.refusal
@@ -87,7 +79,26 @@ pub(super) fn advance(planning: &mut Planning<'_>) {
             }),
             None => planning.leave_to_owner(candidate.id, "the forge allows no way to merge it"),
         }
+        // The merge stays in the plan, so its pauses grow if the forge refuses the update too.
+        if is_behind {
+            let update = Action::Update(number, sighted.head);
+            planning.plan.actions.push(update);
+            is_one_updated = true;
+        }
     }
+}
+
+/// Returns whether a clearance is up to date, and will be merged without anybody's help.
+fn is_next(scene: &Scene<'_>, candidate: &Candidate<'_>) -> bool {
+    let is_under_way = matches!(
+        candidate.standing,
+        Standing::WaitsForCi(_) | Standing::Deciding | Standing::Cleared { .. }
+    );
+    is_under_way
+        && candidate.base == scene.value
+        && candidate.sighted.refusal.is_none()
+        && scene.tally.is_decided(candidate.id)
+        && needs_person_since_checks(scene.tally, candidate.id).is_none()
 }
 
 /// Returns whether nothing but the forge can keep a green candidate from being merged.
@@ -96,10 +107,13 @@ fn may_merge(planning: &mut Planning<'_>, candidate: &Candidate<'_>) -> Result<b
     let id = candidate.id;
     let ci = scene.sighting.ci.get(&candidate.sighted.head);
     let posted = ci.and_then(|it| it.status.as_ref());
-    if posted.is_none_or(|it| it.state != CheckState::Success)
-        || scene.history.pauses_merges()?
-        || scene.history.merged_onto(id, scene.value)?.is_none()
-    {
+    if posted.is_none_or(|it| it.state != CheckState::Success) || scene.history.pauses_merges()? {
+        return Ok(false);
+    }
+    if scene.history.merged_onto(id, scene.value)?.is_none() {
+        let branch = scene.period.name.short();
+        let why = format!("it conflicts with {branch}, so its author must update it");
+        planning.leave_to_owner(id, &why);
         return Ok(false);
     }
     let mut opinions = scene.tally.opinions(id).into_iter();

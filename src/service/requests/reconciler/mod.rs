@@ -28,6 +28,7 @@ use super::sighting::SightedRequest;
 use crate::client::Result;
 use plan::Planning;
 use revoking::Cause;
+use status::Standing;
 
 /// Returns what to do now. A second call, after the plan is carried out, plans none of it again.
 pub(super) fn reconcile(scene: &Scene<'_>) -> Plan {
@@ -35,11 +36,8 @@ pub(super) fn reconcile(scene: &Scene<'_>) -> Plan {
     tips::sign_value(&mut planning);
     if scene.sighting.is_current {
         for sighted in scene.sighting.requests.values() {
-            if let Err(mut error) = advance(&mut planning, sighted) {
-                let number = sighted.request.number;
-                error.message = format!("Pull request #{number}: {}", error.message);
-                planning.plan.errors.push(error);
-                planning.plan.requests.insert(number);
+            if let Err(error) = advance(&mut planning, sighted) {
+                planning.fail(sighted, error);
             }
         }
         local::advance_all(&mut planning);
@@ -47,8 +45,10 @@ pub(super) fn reconcile(scene: &Scene<'_>) -> Plan {
         status::post_all(&mut planning);
     }
     for proposal in scene.unfinished() {
-        let request = scene.tally.request_of(proposal);
-        planning.plan.requests.extend(request.map(|it| it.number));
+        planning
+            .plan
+            .requests
+            .extend(scene.needed_request(proposal));
         revoking::advance(&mut planning, proposal);
     }
     planning.plan
@@ -65,7 +65,12 @@ fn advance<'a>(planning: &mut Planning<'a>, sighted: &'a SightedRequest) -> Resu
     } else if let Some(commit) = sighted.merge_commit() {
         return merged::advance(planning, sighted, &proposals, commit);
     } else if sighted.is_open() {
-        return open::advance(planning, sighted, &proposals);
+        let standing = open::advance(planning, sighted, &proposals).unwrap_or_else(|error| {
+            planning.fail(sighted, error);
+            Standing::Unknown
+        });
+        status::set(planning, sighted.head, standing);
+        return Ok(());
     } else {
         Cause::Closed
     };

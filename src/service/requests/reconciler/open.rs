@@ -3,30 +3,27 @@
 use super::live::{self, Liveness};
 use super::merging::{self, Candidate};
 use super::plan::{CheckedHead, LiveProposal, Planning};
-use super::scene::HeadFacts;
+use super::scene::{HeadFacts, Scene};
 use super::status::{self, Standing};
 use super::{checks, intake, local, review, revoking, tips};
 use crate::client::Result;
 use crate::id::{EntryId, Oid};
 use crate::service::requests::sighting::SightedRequest;
 
+/// Returns where the head stands. `proposals` are all that belong to the request.
 pub(super) fn advance<'a>(
     planning: &mut Planning<'a>,
     sighted: &'a SightedRequest,
     proposals: &[EntryId],
-) -> Result<()> {
+) -> Result<Standing> {
     let scene = planning.scene;
     let Some(facts) = scene.history.head(sighted.head)? else {
         // The head of a fork is not fetched before the request is admitted.
-        if !intake::is_admitted(sighted) && sighted.conversation.is_some() {
-            intake::wait_for_label(planning, sighted);
-        }
-        return Ok(());
+        return Ok(intake::wait_for_label(planning, sighted).unwrap_or(Standing::Unknown));
     };
     if facts.merge_base == Some(sighted.head) {
         // The branch has the head already, so the forge may be about to report a merge.
-        status::set(planning, sighted.head, Standing::NothingToMerge);
-        return Ok(());
+        return Ok(Standing::NothingToMerge);
     }
     let mut standings = Vec::new();
     let mut has_own_proposal = false;
@@ -35,28 +32,31 @@ pub(super) fn advance<'a>(
         .copied()
         .filter(|id| scene.is_unfinished(*id))
     {
-        match live::liveness(scene, (sighted, proposals), &facts, id)? {
-            Liveness::Live(base) => {
-                standings.push(advance_live(planning, (sighted, &facts), id, base)?);
+        match live::liveness(scene, (sighted, proposals), &facts, id) {
+            Ok(Liveness::Live(base)) => {
+                standings.push(advance_live(planning, (sighted, &facts), id, base));
             }
-            Liveness::Waiting => standings.push(intake::wait_for_base(planning, sighted, &facts)),
-            Liveness::Ended(cause) => {
+            Ok(Liveness::Waiting) => {
+                standings.push(intake::wait_for_base(planning, sighted, &facts));
+            }
+            Ok(Liveness::Ended(cause)) => {
                 revoking::end(planning, id, cause);
                 continue;
             }
+            // A faulty member's proposal without objects must not stop the others.
+            Err(error) => planning.fail(sighted, error),
         }
         has_own_proposal |= scene.is_own(id) || scene.is_local_change(id);
     }
     if has_own_proposal {
         intake::use_up_label(planning, sighted);
-    } else if !local::close_if_over(planning, sighted, &facts)? {
-        standings.extend(intake::propose(planning, (sighted, proposals), &facts)?);
+    } else if local::close_if_over(planning, sighted, &facts)? {
+        standings.push(Standing::Over);
+    } else {
+        standings.push(intake::propose(planning, (sighted, proposals), &facts)?);
     }
     // A faulty member's copy must not hold a request up, so its best proposal counts.
-    if let Some(best) = standings.into_iter().max() {
-        status::set(planning, sighted.head, best);
-    }
-    Ok(())
+    Ok(standings.into_iter().max().unwrap_or(Standing::Unknown))
 }
 
 /// Plans the reports, tips and posts of a live proposal, and returns where it stands.
@@ -65,7 +65,7 @@ fn advance_live<'a>(
     (sighted, facts): (&'a SightedRequest, &HeadFacts),
     id: EntryId,
     base: Oid,
-) -> Result<Standing> {
+) -> Standing {
     let scene = planning.scene;
     let head = sighted.head;
     let live = LiveProposal {
@@ -74,7 +74,7 @@ fn advance_live<'a>(
     };
     planning.plan.live.insert(id, live);
     let Some(report) = scene.tally.report_on_head(id, head) else {
-        return Ok(Standing::Deciding);
+        return Standing::Deciding;
     };
     local::bind(planning, sighted, id);
     review::advance(planning, sighted, &report);
@@ -85,8 +85,11 @@ fn advance_live<'a>(
         if tips::sign_for(planning, id, &facts.head) && scene.tally.is_decided(id) {
             standing = status::of_cleared(scene, &report, facts);
         }
-    } else if matches!(standing, Standing::CheckFailed { .. }) && !checks::can_pass(scene, &report)
-    {
+    } else if checks::is_ci_over(scene, &report) {
+        revoking::end(planning, id, revoking::Cause::CheckFailed);
+    } else if is_stranded(scene, id) {
+        revoking::end(planning, id, revoking::Cause::Objection);
+    } else if !checks::can_pass(scene, &report) {
         planning.ended.insert(id, revoking::Cause::CheckFailed);
     }
     if merging::is_automatic(scene, sighted, id) {
@@ -98,5 +101,14 @@ fn advance_live<'a>(
             standing: standing.clone(),
         });
     }
-    Ok(standing)
+    standing
+}
+
+/// Returns whether a clearance has lost an approval before it got its tips. Nobody would revoke it,
+/// and no reviewer looks at a proposal that is decided.
+fn is_stranded(scene: &Scene<'_>, id: EntryId) -> bool {
+    let tally = scene.tally;
+    tally.is_decided(id)
+        && !tally.is_reviewed(id)
+        && !tally.are_from_more_than_f(tally.tips_for(id))
 }

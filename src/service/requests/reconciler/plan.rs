@@ -10,10 +10,10 @@ use super::scene::Scene;
 use super::status::Standing;
 use crate::charter::MemberName;
 use crate::client::Error;
-use crate::client::changes::notices::{Notice, needs_person};
+use crate::client::changes::notices::{Notice, may_ask_for_person, needs_person_since_checks};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{PullRequest, Receipt, Statement};
-use crate::service::requests::sighting::Intent;
+use crate::service::requests::sighting::{Intent, SightedRequest};
 
 /// What a panel does now about its branch.
 #[derive(Debug, Default)]
@@ -124,6 +124,14 @@ impl<'a> Planning<'a> {
         own.push(statement.into());
     }
 
+    /// Notes why a request, or one of its proposals, has to wait.
+    pub fn fail(&mut self, sighted: &SightedRequest, mut error: Error) {
+        let number = sighted.request.number;
+        error.message = format!("Pull request #{number}: {}", error.message);
+        self.plan.errors.push(error);
+        self.plan.requests.insert(number);
+    }
+
     /// Returns whether the last fetch came after this intent. If not, the next one will.
     pub fn is_prepared(&mut self, intent: Intent) -> bool {
         let is_prepared = self.scene.sighting.prepared.contains(&intent);
@@ -135,9 +143,10 @@ impl<'a> Planning<'a> {
 
     /// Says that a proposal needs the owner, unless somebody has said so.
     pub fn leave_to_owner(&mut self, id: EntryId, why: &str) {
-        // A notice by the proposer would not count.
-        if let Some(voter) = self.scene.voters.first()
-            && needs_person(self.scene.tally, id).is_none()
+        let tally = self.scene.tally;
+        let mut voters = self.scene.voters.iter();
+        if let Some(voter) = voters.find(|it| may_ask_for_person(tally, id, it))
+            && needs_person_since_checks(tally, id).is_none()
             && !self.has_planned_comment(voter, id)
         {
             self.sign(voter, Notice::NeedsPerson(why).on(id));

@@ -46,9 +46,12 @@ pub(super) fn advance(
         .opinions
         .iter()
         .any(|it| it.verdict == Verdict::Reject);
-    let is_complete = !report.opinions.is_empty()
-        && !scene.reading.contains(&id)
-        && (is_rejected || report.has_quorum() || needs_person(scene.tally, id).is_some());
+    // Another member's early rejection must not use up the one review that a change gets.
+    let mut reviewers = report.opinions.iter().map(|it| &it.member);
+    let has_begun = reviewers.any(|it| scene.voters.contains(it) || scene.charter.may_override(it));
+    let is_stopped = is_rejected || needs_person(scene.tally, id).is_some();
+    let is_complete =
+        !scene.reading.contains(&id) && (report.has_quorum() || (has_begun && is_stopped));
     let mut planned = planning.plan.actions.iter();
     let number = sighted.request.number;
     if is_complete

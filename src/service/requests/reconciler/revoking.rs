@@ -1,6 +1,6 @@
 //! Ends proposals: withdrawals and revocations (`ledger-spec/pull-requests.md`, "Revoking").
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use git_quorum_forge::{CheckState, Status};
 
@@ -81,8 +81,15 @@ pub(super) fn advance(planning: &mut Planning<'_>, id: EntryId) {
         sign_at(planning, id, scene.value, cause);
         return;
     }
-    let heads = tips.iter().filter_map(|tip| tip.statement.head.as_ref());
-    for head in BTreeSet::from_iter(heads.map(|it| it.commit)) {
+    let mut by_head: BTreeMap<Oid, Vec<_>> = BTreeMap::new();
+    for tip in tips {
+        if let Some(head) = &tip.statement.head {
+            by_head.entry(head.commit).or_default().push(tip);
+        }
+    }
+    // A faulty voter's tips can name any commit, and never made it green.
+    by_head.retain(|_, tips| scene.tally.are_from_more_than_f(tips.iter().copied()));
+    for head in by_head.into_keys() {
         // Another proposal may have cleared the same head.
         if !planning
             .standings

@@ -106,16 +106,46 @@ impl Scene<'_> {
         let mut ids = tally.proposals_of_request(self.period, sighted.request.number);
         // Anybody can bind a local change to a request, so only the name of the branch counts.
         ids.retain(|id| tally.named_request(*id).is_some());
-        ids.extend(
-            sighted
-                .local_change()
-                .filter(|id| self.is_local_change(*id)),
-        );
+        ids.extend(self.local_change_of(sighted));
         ids.sort_by_cached_key(|id| {
             let place = tally.proposal(*id).map(|it| it.place);
             (place.map(|it| tally.dag().entry(it.entry).seq), *id)
         });
         ids
+    }
+
+    /// Returns the local change that belongs to a request. Only the first request from its branch
+    /// has one.
+    pub(super) fn local_change_of(&self, sighted: &SightedRequest) -> Option<EntryId> {
+        let id = sighted.local_change()?;
+        let first = self.request_of_local_change(id)?;
+        (self.is_local_change(id) && first == sighted.request.number).then_some(id)
+    }
+
+    /// Returns the number of the first request from the branch of a local change.
+    pub(super) fn request_of_local_change(&self, id: EntryId) -> Option<u64> {
+        let mut requests = self.sighting.requests.values();
+        self.bound_request(id).or_else(|| {
+            let first = requests.find(|it| it.local_change() == Some(id))?;
+            Some(first.request.number)
+        })
+    }
+
+    /// Returns the request that the panel itself has signed for a proposal.
+    pub(super) fn bound_request(&self, id: EntryId) -> Option<u64> {
+        let mut signed = self.tally.requests_for(id).into_iter();
+        let own = signed.find(|it| it.member == self.proposer)?;
+        Some(own.statement.number)
+    }
+
+    /// Returns the request that the panel must read for a proposal even if it is closed. The word
+    /// of one other member is not enough, because each number costs a call of the API.
+    pub(super) fn needed_request(&self, id: EntryId) -> Option<u64> {
+        let tally = self.tally;
+        match tally.named_request(id) {
+            Some(named) if tally.are_from_more_than_f(tally.tips_for(id)) => Some(named.number),
+            _ => self.bound_request(id),
+        }
     }
 
     pub(super) fn proposer_of(&self, id: EntryId) -> Option<&MemberName> {

@@ -7,7 +7,7 @@ use super::live;
 use super::plan::{Action, Planning};
 use super::scene::{HeadFacts, Scene};
 use crate::charter::MemberName;
-use crate::client::changes::notices::needs_person;
+use crate::client::changes::notices::needs_person_since_checks;
 use crate::consensus::{ProposalReport, State};
 use crate::id::Oid;
 use crate::ledger::Verdict;
@@ -18,7 +18,13 @@ use crate::wording::with_commas;
 /// Where a head stands. If a request has several live proposals, the latest variant is shown.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Standing {
+    /// The forge has not answered, or objects have not arrived.
+    Unknown,
     NothingToMerge,
+    /// The request is for a local change that is withdrawn or revoked.
+    Over,
+    /// No proposal can stand for the head's tree.
+    Malformed,
     NeedsLabel,
     NeedsUpdate,
     /// Reviews, local checks or votes are under way.
@@ -51,6 +57,18 @@ impl Standing {
 
         let mut url = None;
         let (state, description) = match self {
+            Self::Unknown => (
+                Pending,
+                "The panel cannot read this request yet.".to_owned(),
+            ),
+            Self::Over => (
+                Failure,
+                "The author must propose this change again.".to_owned(),
+            ),
+            Self::Malformed => (
+                Failure,
+                "The author must repair this commit, because its tree is malformed.".to_owned(),
+            ),
             Self::NothingToMerge => (Pending, format!("{branch} has this commit already.")),
             Self::NeedsLabel => (
                 Pending,
@@ -100,12 +118,14 @@ pub(super) fn of_undecided(scene: &Scene<'_>, report: &ProposalReport, ci: &Ci) 
             objectors.push(objection.member);
         }
     }
-    if objectors.is_empty() && report.state == State::Rejected {
-        let rejections = report
-            .opinions
-            .iter()
-            .filter(|it| it.verdict == Verdict::Reject);
-        objectors.extend(rejections.map(|it| it.member.clone()));
+    if objectors.is_empty() {
+        for opinion in &report.opinions {
+            let stops_it =
+                report.state == State::Rejected || scene.charter.may_override(&opinion.member);
+            if opinion.verdict == Verdict::Reject && stops_it {
+                objectors.push(opinion.member.clone());
+            }
+        }
     }
     if let Ci::Failed { name, link } = ci {
         let (name, link) = (name.clone(), link.clone());
@@ -115,7 +135,7 @@ pub(super) fn of_undecided(scene: &Scene<'_>, report: &ProposalReport, ci: &Ci) 
         let name = name.to_owned();
         return Standing::CheckFailed { name, link: None };
     }
-    if let Some(why) = needs_person(tally, id) {
+    if let Some(why) = needs_person_since_checks(tally, id) {
         Standing::NeedsOwner(why)
     } else if !objectors.is_empty() {
         Standing::Rejected { by: objectors }
@@ -149,9 +169,12 @@ pub(super) fn of_cleared(
 }
 
 /// Notes where a head stands. If several requests have one head, it is green only if all are.
+///
+/// A request that waits for the label does not count then, because anybody can open one.
 pub(super) fn set(planning: &mut Planning<'_>, head: Oid, standing: Standing) {
+    let rank = |it: &Standing| (*it == Standing::NeedsLabel, it.clone());
     let known = planning.standings.entry(head).or_insert(standing.clone());
-    if standing < *known {
+    if rank(&standing) < rank(known) {
         *known = standing;
     }
 }
@@ -166,7 +189,10 @@ pub(super) fn post_all(planning: &mut Planning<'_>) {
         };
         let wanted = standing.status(scene.period.name.short());
         let is_shown = ci.status.as_ref().is_some_and(|shown| {
-            shown.state == wanted.state && shown.description == wanted.description
+            // GitHub takes 1000 statuses for a commit. A voter that keeps changing its review must
+            // not use them up while the head is green.
+            shown.state == wanted.state
+                && (standing.is_green() || shown.description == wanted.description)
         });
         if !is_shown {
             actions.push(Action::SetStatus(*head, wanted));
