@@ -18,6 +18,7 @@ mod dashboard;
 mod earlier_authors;
 mod equal_edits;
 mod flow;
+mod forge_branches;
 mod git_options;
 mod hints;
 mod inbox;

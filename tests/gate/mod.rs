@@ -4,6 +4,7 @@ mod attacks;
 mod batches;
 mod early;
 mod first_versions;
+mod forge_branches;
 #[cfg(unix)]
 mod forges;
 mod handover;

@@ -8,6 +8,8 @@ mod condition;
 mod dry_push;
 mod follow;
 mod forge;
+#[cfg(test)]
+mod forge_branch_tests;
 mod landed;
 mod merge;
 mod publish;
