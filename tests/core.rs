@@ -7,6 +7,8 @@
     missing_docs
 )]
 
+#[path = "common/forge_lab.rs"]
+mod forge_lab;
 #[path = "common/lab.rs"]
 mod lab;
 #[path = "common/ledger_form.rs"]
@@ -41,3 +43,4 @@ mod tally;
 mod threat_model;
 mod trial_reviewers;
 mod vectors_stock;
+mod walks;

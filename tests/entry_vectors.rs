@@ -19,7 +19,7 @@ fn root() -> PathBuf {
 /// The checked-in files, by their path below the directory.
 fn checked_in() -> BTreeMap<String, Vec<u8>> {
     let mut files = BTreeMap::new();
-    for directory in ["", "valid/", "invalid/", "ledgers/", "proofs/"] {
+    for directory in ["", "valid/", "invalid/", "ledgers/", "proofs/", "walks/"] {
         for found in fs::read_dir(root().join(directory)).unwrap() {
             let path = found.unwrap().path();
             if path.is_file() {
@@ -254,7 +254,7 @@ mod on_demand {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("ledger-spec/vectors");
         // A story that does not hold ends the test here, before anything is deleted.
         let files = vectors::files();
-        for directory in ["valid", "invalid", "ledgers", "proofs"] {
+        for directory in ["valid", "invalid", "ledgers", "proofs", "walks"] {
             // Files of vectors that are no longer generated would look like vectors.
             let _ = fs::remove_dir_all(root.join(directory));
             fs::create_dir_all(root.join(directory)).unwrap();

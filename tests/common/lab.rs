@@ -244,8 +244,13 @@ impl Lab {
             member: name(founder),
             nonce,
         };
-        let unsigned = encode_genesis(&payload, format, 1_700_000_000).unwrap();
-        let raw = sign(&unsigned, founder);
+        Lab::with_genesis(format, &payload)
+    }
+
+    /// Creates a ledger with this genesis.
+    pub fn with_genesis(format: ObjectFormat, payload: &GenesisPayload) -> Lab {
+        let unsigned = encode_genesis(payload, format, 1_700_000_000).unwrap();
+        let raw = sign(&unsigned, payload.member.as_str());
         let (id, oid) = (unsigned.id, oid_of(&raw));
         let tally = Tally::found(parse(&raw).unwrap(), oid).unwrap();
         let made = vec![Made { id, oid, raw }];

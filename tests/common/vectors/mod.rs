@@ -18,6 +18,7 @@ mod paths;
 pub mod proofs;
 pub mod valid;
 mod valid_forge;
+pub mod walks;
 
 use std::collections::BTreeMap;
 
@@ -72,6 +73,9 @@ pub fn files() -> BTreeMap<String, Vec<u8>> {
             ledger.vector.to_json(),
         );
         assert!(twice.is_none(), "two ledgers named {}", ledger.name);
+    }
+    for (name, walk) in walks::all() {
+        files.insert(format!("walks/{name}.json"), pretty(&walk.to_json()));
     }
     let proofs = proofs::all();
     files.insert("proofs/answers.json".to_owned(), pretty(&answers(&proofs)));
