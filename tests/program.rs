@@ -9,6 +9,8 @@
 
 #[path = "common/aftermath.rs"]
 mod aftermath;
+#[path = "common/forge_desk.rs"]
+mod forge_desk;
 #[path = "common/forgery.rs"]
 mod forgery;
 #[path = "common/lab.rs"]

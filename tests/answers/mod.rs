@@ -12,6 +12,7 @@ mod help;
 mod import;
 mod page;
 mod plugin;
+mod pull_requests;
 mod stage;
 mod story;
 mod team;

@@ -42,6 +42,7 @@ mod panel;
 mod patch;
 mod polls;
 mod propose_wait;
+mod pull_requests;
 mod questions;
 mod queue;
 mod quoting;

@@ -21,7 +21,6 @@ use crate::client::changes::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
     prepare_check, run_prepared,
 };
-use crate::client::changes::forge::clearance::name_present_head;
 use crate::client::changes::no_result::announce_no_result;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::note_on_renewal;
@@ -163,7 +162,6 @@ pub fn run(args: CheckArgs) -> CommandResult {
         if let Some(path) = &args.log {
             report.log = Some(digest_and_size(path)?.0);
         }
-        name_present_head(&session.loaded.tally, &mut report);
         mark_if_by_hand(charter, &mut report, &[]);
         if !is_waiver(charter, writer.member(), &report) {
             check_is_tested(session, session.proposal(&args.id)?, &report)?;

@@ -4,7 +4,7 @@
 use crate::charter::MemberName;
 use crate::client::excerpt::start_of;
 use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
+use crate::id::EntryId;
 use crate::ledger::{Comment, Statement};
 
 /// A comment that tools read. A ledger holds it as a line of English.
@@ -90,29 +90,22 @@ pub(crate) fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec
         .collect()
 }
 
-/// Returns why a change waits for the owner, and who says so. A later review ends that.
-pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
-    let reviews = Vec::from_iter(tally.opinions(id).iter().map(|it| it.entry));
-    unanswered_need(tally, id, &reviews)
-}
-
-/// The same as [`needs_person`], and a later report on a check ends it too. That report answers a
-/// notice about late CI, or is about a new head.
-pub(crate) fn needs_person_since_checks(tally: &Tally, id: EntryId) -> Option<String> {
-    let mut answers = Vec::from_iter(tally.opinions(id).iter().map(|it| it.entry));
-    answers.extend(tally.check_results(id).iter().map(|it| it.entry));
-    unanswered_need(tally, id, &answers)
-}
-
 /// Returns whether a member can say that a change needs the owner. Its author cannot, but the member
 /// that proposes a pull request is not its author.
 pub(crate) fn may_ask_for_person(tally: &Tally, id: EntryId, member: &MemberName) -> bool {
     tally.named_request(id).is_some() || tally.proposal(id).is_some_and(|it| it.author != *member)
 }
 
-/// Returns the last notice for the owner that none of the entries in `answers` knows.
-fn unanswered_need(tally: &Tally, id: EntryId, answers: &[EntryId]) -> Option<String> {
+/// Returns why a change waits for the owner, and who says so. A later review ends that.
+///
+/// For an approved forge proposal, a later report on a check ends it too. That report answers a
+/// notice about late CI, or is about a new head.
+pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
     let dag = tally.dag();
+    let mut answers = Vec::from_iter(tally.opinions(id).iter().map(|it| it.entry));
+    if tally.is_for_forge(id) && tally.is_reviewed(id) {
+        answers.extend(tally.check_results(id).iter().map(|it| it.entry));
+    }
     let mut latest = None;
     for (entry, comment) in tally.versions(id).flat_map(|it| tally.comments(it)) {
         if let Some(Notice::NeedsPerson(why)) = Notice::parse(&comment.text)
@@ -127,20 +120,7 @@ fn unanswered_need(tally: &Tally, id: EntryId, answers: &[EntryId]) -> Option<St
         }
     }
     let (_, member, why) = latest?;
-    let (reason, _) = split_head(why);
-    Some(format!("{member}: {}", start_of(reason, SHOWN_CHARS)))
-}
-
-/// Splits a notice into its reason and the head that a last line `head: COMMIT` names.
-///
-/// If the forge's CI never reports, that line is all that tells which head the owner waives it for.
-pub(crate) fn split_head(text: &str) -> (&str, Option<Oid>) {
-    if let Some((reason, commit)) = text.rsplit_once("\nhead: ")
-        && let Ok(head) = commit.parse()
-    {
-        return (reason, Some(head));
-    }
-    (text, None)
+    Some(format!("{member}: {}", start_of(why, SHOWN_CHARS)))
 }
 
 /// Returns the last notice of a reviewer program that has still not reviewed a change.

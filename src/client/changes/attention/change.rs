@@ -122,9 +122,9 @@ impl Change<'_> {
         )))
     }
 
-    /// Returns the notice on a forge proposal that lacks nothing but checks, such as late CI.
+    /// Returns the notice on a pull request that lacks nothing but checks, such as late CI.
     fn notice_about_checks(&self, report: &ProposalReport) -> Option<String> {
-        if self.view.status.is_for_forge && report.needs == Lack::Checks {
+        if self.view.status.request.is_some() && report.needs == Lack::Checks {
             self.view.status.needs_person.clone()
         } else {
             None

@@ -4,15 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::charter::MemberName;
-use crate::client::changes::notices::{Notice, may_ask_for_person, split_head};
 use crate::client::changes::proposal_state::ProposalState;
 use crate::client::changes::successor::successor;
 use crate::client::excerpt::{REASON, start_of};
-use crate::consensus::{
-    Proposal, ProposalReport, Signed, State, Tally, head_evidence, head_of_report,
-};
+use crate::consensus::{Proposal, ProposalReport, Signed, State, Tally};
 use crate::id::{EntryId, Oid};
-use crate::ledger::{CheckReport, ForgeStatement, Receipt, Revoke};
+use crate::ledger::{ForgeStatement, Receipt, Revoke};
 
 /// Returns the state of a forge proposal. A rejection or a failed check leaves it open, because its
 /// request stays open too.
@@ -128,19 +125,8 @@ pub(crate) fn why_stale(tally: &Tally, id: EntryId) -> String {
     }
 }
 
-/// Makes a report that names no head one about the present head, if the ledger knows that head.
-/// Tools would not read it otherwise.
-pub(crate) fn name_present_head(tally: &Tally, report: &mut CheckReport) {
-    if tally.is_for_forge(report.proposal)
-        && head_of_report(report).is_none()
-        && let Some(head) = present_head(tally, report.proposal)
-    {
-        report.evidence.insert(0, head_evidence(head));
-    }
-}
-
-/// Returns the head that the latest tip, report on a check or notice for the owner names. Returns
-/// `None` if all of them are about the proposed commit itself.
+/// Returns the head that the latest tip or report on a check names. Returns `None` if all of them
+/// are about the proposed commit itself.
 pub(crate) fn present_head(tally: &Tally, id: EntryId) -> Option<Oid> {
     let proposed = tally.ref_change(id)?.to;
     let mut named = Vec::new();
@@ -151,14 +137,6 @@ pub(crate) fn present_head(tally: &Tally, id: EntryId) -> Option<Oid> {
     for tip in tally.tips_for(id) {
         if let Some(head) = &tip.statement.head {
             named.push((tip.place.entry, head.commit));
-        }
-    }
-    for (entry, comment) in tally.comments(id) {
-        if let Some(Notice::NeedsPerson(text)) = Notice::parse(&comment.text)
-            && may_ask_for_person(tally, id, &entry.member)
-        {
-            let (_, head) = split_head(text);
-            named.extend(tally.dag().find(entry.id).zip(head));
         }
     }
     named.retain(|(_, head)| Some(*head) != proposed);

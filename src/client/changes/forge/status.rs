@@ -9,7 +9,7 @@ use super::clearance::{forge_state, has_tips, objecting_owners, present_head, pr
 use super::request::{RequestStage, RequestView, is_web_address};
 use crate::charter::MemberName;
 use crate::client::changes::no_result::could_not_check;
-use crate::client::changes::notices::{could_not_review, needs_person, needs_person_since_checks};
+use crate::client::changes::notices::{could_not_review, needs_person};
 use crate::client::changes::objection::failed_version;
 use crate::client::changes::status::{Blocker, Duty, ProposalState, Status};
 use crate::client::changes::successor::successor;
@@ -126,10 +126,7 @@ impl Status {
 
     /// Adds what a panel has said. It can need the owner at any step, also after the decision.
     fn add_forge_notices(&mut self, tally: &Tally, id: EntryId) {
-        self.needs_person = match self.blocker {
-            Some(Blocker::Reviews | Blocker::Objection) => needs_person(tally, id),
-            _ => needs_person_since_checks(tally, id),
-        };
+        self.needs_person = needs_person(tally, id);
         if self.needs_person.is_some() {
             self.blocker = Some(Blocker::Person);
         } else if self.blocker == Some(Blocker::Reviews) && self.no_result.is_none() {

@@ -11,7 +11,7 @@ use super::untrusted;
 use crate::backoff::time_between;
 use crate::charter::wildcard;
 use crate::client::Result;
-use crate::client::changes::notices::needs_person_since_checks;
+use crate::client::changes::notices::needs_person;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
 use crate::service::requests::sighting::{Refusal, SightedRequest};
@@ -98,7 +98,7 @@ fn is_next(scene: &Scene<'_>, candidate: &Candidate<'_>) -> bool {
         && candidate.base == scene.value
         && candidate.sighted.refusal.is_none()
         && scene.tally.is_decided(candidate.id)
-        && needs_person_since_checks(scene.tally, candidate.id).is_none()
+        && needs_person(scene.tally, candidate.id).is_none()
 }
 
 /// Returns whether nothing but the forge can keep a green candidate from being merged.

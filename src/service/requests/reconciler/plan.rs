@@ -10,7 +10,7 @@ use super::scene::Scene;
 use super::status::Standing;
 use crate::charter::MemberName;
 use crate::client::Error;
-use crate::client::changes::notices::{Notice, may_ask_for_person, needs_person_since_checks};
+use crate::client::changes::notices::{Notice, may_ask_for_person, needs_person};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{PullRequest, Receipt, Statement};
 use crate::service::requests::sighting::{Intent, SightedRequest};
@@ -146,7 +146,7 @@ impl<'a> Planning<'a> {
         let tally = self.scene.tally;
         let mut voters = self.scene.voters.iter();
         if let Some(voter) = voters.find(|it| may_ask_for_person(tally, id, it))
-            && needs_person_since_checks(tally, id).is_none()
+            && needs_person(tally, id).is_none()
             && !self.has_planned_comment(voter, id)
         {
             self.sign(voter, Notice::NeedsPerson(why).on(id));

@@ -7,7 +7,7 @@ use super::live;
 use super::plan::{Action, Planning};
 use super::scene::{HeadFacts, Scene};
 use crate::charter::MemberName;
-use crate::client::changes::notices::needs_person_since_checks;
+use crate::client::changes::notices::needs_person;
 use crate::consensus::{ProposalReport, State};
 use crate::id::Oid;
 use crate::ledger::Verdict;
@@ -135,7 +135,7 @@ pub(super) fn of_undecided(scene: &Scene<'_>, report: &ProposalReport, ci: &Ci) 
         let name = name.to_owned();
         return Standing::CheckFailed { name, link: None };
     }
-    if let Some(why) = needs_person_since_checks(tally, id) {
+    if let Some(why) = needs_person(tally, id) {
         Standing::NeedsOwner(why)
     } else if !objectors.is_empty() {
         Standing::Rejected { by: objectors }
