@@ -11,6 +11,8 @@
 mod aftermath;
 #[path = "common/forge_desk.rs"]
 mod forge_desk;
+#[path = "common/forge_lab.rs"]
+mod forge_lab;
 #[path = "common/forgery.rs"]
 mod forgery;
 #[path = "common/lab.rs"]

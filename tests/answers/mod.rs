@@ -10,6 +10,7 @@ mod errors;
 mod evidence;
 mod help;
 mod import;
+mod merges;
 mod page;
 mod plugin;
 mod pull_requests;

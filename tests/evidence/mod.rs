@@ -10,6 +10,7 @@ mod compare;
 mod example;
 mod export;
 mod history;
+pub mod merges;
 mod policy;
 mod tampering;
 
