@@ -58,5 +58,8 @@ pub fn write_ledger<'a>(
 pub fn write_ref(git_dir: &Path, name: &str, value: Oid) {
     let path = git_dir.join(name);
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-    std::fs::write(path, format!("{value}\n")).unwrap();
+    // A program may read the ref at any moment.
+    let written = git_dir.join("new-ref");
+    std::fs::write(&written, format!("{value}\n")).unwrap();
+    std::fs::rename(written, path).unwrap();
 }
