@@ -23,6 +23,7 @@ The printed object has the fields of vectors/README.md, and these:
     entries     the number of entries
     no_entries  the commits that refs lead to and that are not entries, with the reasons
     population  for each ref in direct mode, its decisions in the order of their chain
+    clearances  the ids of the decided forge proposals, which have no chain
     branches    for each forge branch: the result of each commit, the code of each receipt, the open
                 gaps, whether the branch is rewritten, and whether it passes
 
@@ -74,6 +75,7 @@ from nacl.exceptions import CryptoError
 from second_verifier.lines import merge_lines
 from second_verifier.objects import Missing, Objects
 from second_verifier.patterns import covers, covers_ref
+from second_verifier.period import Receipt
 from second_verifier.walk import walk
 
 INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 5)
@@ -1304,6 +1306,7 @@ def judge_clone(path: str, told: str | None, stock: bool, remote: str | None, at
         said = ledger.proposals[decision["proposal"]].said
         decision |= {word: said[word] for word in ("from", "to") if word in said}
     report["population"] = ledger.population(report["decisions"])
+    report["clearances"] = [each["proposal"] for each in report["decisions"] if ledger.proposals[each["proposal"]].for_forge]
     report |= {"ledger": ledger.id, "pinned": wanted is not None, "entries": len(ledger.entries)}
     report["branches"] = walk_branches(clone, ledger, remote, at)
     print(json.dumps(report | {"no_entries": refused}, sort_keys=True, indent=1))
@@ -1346,6 +1349,45 @@ def check_ledger(vector: dict) -> Any:
     same_members = "upgrade" in report or {e[:4] for e in named} == {e[:4] for e in pairs}
     return differ + ([] if same_members and named <= pairs else ["evidence"])
 
+def walked(vector: dict[str, Any]) -> dict[str, Any] | None:
+    """Walks the branch of a vector. Returns what it finds in the form of `expected`."""
+    ledger = ledger_of([raw.encode() for raw in vector["entries"]])
+    old = [ledger_of([raw.encode() for raw in vector["old_entries"]])] if vector["old_entries"] else []
+    stored = {}
+    for oid, written in vector["objects"].items():
+        [(kind, text)] = written.items()
+        stored[oid] = kind, bytes.fromhex(text) if kind == "tree" else text.encode()
+    objects = Objects(ledger.format.name, stored.get)
+    try:
+        result = walk(ledger, vector["ref"], vector["value"], objects, {each.id: each for each in old}.get)
+    except Missing:
+        return None
+    report = result.report()
+    signed = [at.said for entry in ledger.entries.values() for at in entry.statements if at.kind == "receipt"]
+    receipts = []
+    for proposal, after, before in sorted({(said["proposal"], said["after"], said["before"]) for said in signed}):
+        code = result.codes.get(Receipt(proposal, before, after))
+        word = "IGNORED" if code is None else "FITS" if code.fits else code
+        receipts.append({"proposal": proposal, "after": after, "before": before, "code": word})
+    asked = vector["expected"]["at"] if vector["expected"] else {}
+    return {
+        "at": {commit: result.passes_at(commit) for commit in asked},
+        "commits": [{word: each[word] for word in ("commit", "result", "checked_tree")} for each in report["commits"]],
+        "open_gaps": report["open_gaps"],
+        "receipts": receipts,
+        "rewritten": report["rewritten"],
+    }
+
+def check_walk(vector: dict[str, Any]) -> Any:
+    try:
+        found = walked(vector)
+    except Refused as why:
+        return why
+    expected = vector["expected"]
+    if found is None or expected is None:
+        return [] if found == expected else ["whether there is a result"]
+    return [word for word in found | expected if found.get(word) != expected.get(word)]
+
 def is_merged(case: dict) -> bool:
     old, new, *since = (file.encode() for file in [case["old"], case["new"], *case["since"]])
     merged = merge_lines(old, new, since, case.get("version", 2), case.get("list", False))
@@ -1358,7 +1400,9 @@ def check_vectors(folders: list[str]) -> int:
     checked, differ = Counter(), 0
     for path in sorted(path for named in map(Path, folders) for path in ([named] if named.is_file() else named.rglob("*.json"))):
         vector, kind = json.loads(path.read_bytes()), path.parent.name
-        if "entries" in vector:
+        if "objects" in vector:
+            kind, difference = "walks", check_walk(vector)
+        elif "entries" in vector:
             kind, difference = "ledgers", check_ledger(vector)
         elif "context" in vector:
             context = [(path.parent.parent / f"valid/{name}.entry").read_bytes() for name in vector["context"]]

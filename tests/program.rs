@@ -62,6 +62,7 @@ mod readme;
 mod released;
 mod requests;
 mod second_verifier;
+mod second_verifier_rules;
 mod start_over;
 mod transports;
 mod whole_ledger;

@@ -13,7 +13,7 @@
 //! ```
 #![cfg(unix)]
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use git_quorum::charter::{Charter, CharterRules, ProposedCharter, Threshold};
@@ -24,6 +24,7 @@ use serde_json::{Value, json};
 use crate::lab::*;
 use crate::ledger_form::{LedgerVector, expected};
 use crate::rng::{Rng, cases};
+use crate::second_verifier_rules::{BROKEN_IN_VERSION_4, BROKEN_WALKS};
 use crate::test_dir::TestDir;
 use crate::verifier::{VERIFIER, check, printed, python};
 use crate::world::{Seat, Team, World, id};
@@ -56,10 +57,11 @@ fn it_agrees_on_all_vectors() {
     let python = python();
     let (agrees, text) = check(&python, Path::new(VERIFIER), &[PathBuf::from(VECTORS)]);
     let all = format!(
-        "{} invalid, {} ledgers, 3 tables, {} valid: 0 differ\n",
+        "{} invalid, {} ledgers, 3 tables, {} valid, {} walks: 0 differ\n",
         count("invalid"),
         count("ledgers"),
-        count("valid")
+        count("valid"),
+        count("walks")
     );
     assert!(agrees && text == all, "{text}");
 }
@@ -294,17 +296,34 @@ fn the_vectors_notice_each_rule_that_the_second_verifier_lacks() {
 #[test]
 #[ignore = "takes long, and needs Python with PyNaCl"]
 fn the_vectors_notice_each_rule_of_version_3_that_the_second_verifier_lacks() {
+    assert_noticed(&BROKEN_IN_VERSION_3, &vectors_about("version-3"));
+}
+
+#[test]
+#[ignore = "takes long, and needs Python with PyNaCl"]
+fn the_vectors_notice_each_rule_of_version_4_that_the_second_verifier_lacks() {
+    assert_noticed(BROKEN_IN_VERSION_4, &vectors_about("version-4"));
+}
+
+#[test]
+#[ignore = "takes long, and needs Python with PyNaCl"]
+fn the_vectors_notice_each_rule_of_the_walk_that_the_second_verifier_lacks() {
+    assert_noticed(BROKEN_WALKS, &[Path::new(VECTORS).join("walks")]);
+}
+
+/// Returns the vectors of entries and ledgers that have this word in their names.
+fn vectors_about(word: &str) -> Vec<PathBuf> {
     let mut files = vec![];
-    for directory in ["invalid", "ledgers"] {
+    for directory in ["invalid", "ledgers", "valid"] {
         for file in std::fs::read_dir(Path::new(VECTORS).join(directory)).unwrap() {
             let file = file.unwrap();
             let name = file.file_name().into_string().unwrap();
-            if name.contains("version-3") && name.ends_with(".json") {
+            if name.contains(word) && name.ends_with(".json") {
                 files.push(file.path());
             }
         }
     }
-    assert_noticed(&BROKEN_IN_VERSION_3, &files);
+    files
 }
 
 /// Returns the files of the second verifier: each path below `ledger-spec/`, and the text.
@@ -732,6 +751,11 @@ fn it_agrees_on_random_ledgers() {
                 &format!("version-3-{seed}"),
                 random_ledgers::ledger_of_version_3(*seed),
             );
+            save(
+                directory.path(),
+                &format!("version-4-{seed}"),
+                random_ledgers::ledger_of_version_4(*seed),
+            );
             let length = |field: &str| {
                 [&lie, &random]
                     .map(|e| e[field].as_array().map_or(0, Vec::len))
@@ -749,7 +773,7 @@ fn it_agrees_on_random_ledgers() {
         }
         let (agrees, text) = check(&python, Path::new(VERIFIER), &[directory.path().to_owned()]);
         assert!(
-            agrees && text == format!("{} ledgers: 0 differ\n", 4 * seeds.len()),
+            agrees && text == format!("{} ledgers: 0 differ\n", 5 * seeds.len()),
             "{text}"
         );
     }
@@ -997,6 +1021,113 @@ fn it_reads_the_lanes_of_version_3() {
         let found: Value = serde_json::from_str(&printed(&output)).unwrap();
         assert_eq!(found["entries"], oids.len(), "{lanes}: {found}");
         assert_eq!(found["charter"], vector.expected["charter"]);
+    }
+}
+
+/// Returns the exit status that a walk vector asks for, with the reason.
+fn outcome(vector: &Value) -> (i32, &'static str) {
+    let expected = &vector["expected"];
+    if expected.is_null() {
+        (7, "no result")
+    } else if expected["rewritten"] == true {
+        (7, "rewritten")
+    } else if expected["open_gaps"] != json!([]) {
+        (7, "an open gap")
+    } else if vector["old_entries"] != json!([]) {
+        (0, "a successor passes")
+    } else {
+        (0, "passes")
+    }
+}
+
+/// Stores entries in a repository, with a lane for each member. Returns the ledger id.
+fn store_ledger(world: &World, clone: &Path, entries: &Value) -> String {
+    let texts: Vec<String> = serde_json::from_value(entries.clone()).unwrap();
+    let raws: Vec<_> = texts.iter().map(|text| text.as_bytes().to_vec()).collect();
+    let ledger = ledger_form::tally_of(&raws).dag().ledger().to_string();
+    let mut refs = BTreeMap::new();
+    for text in &texts {
+        let payload: Value = serde_json::from_str(text.lines().next_back().unwrap()).unwrap();
+        let name = if payload["type"] == "genesis" {
+            "genesis".to_owned()
+        } else {
+            format!("lane4/{}", payload["member"].as_str().unwrap())
+        };
+        refs.insert(name, world.store(clone, "commit", text.as_bytes()));
+    }
+    for (name, oid) in refs {
+        let full = format!("refs/quorum/{}/{name}", &ledger[..16]);
+        world.git(clone, &["update-ref", &full, &oid]);
+    }
+    ledger
+}
+
+/// Makes the repository that a walk vector describes. Returns the ledger id.
+fn store_walk(world: &World, clone: &Path, vector: &Value) -> String {
+    let objects = vector["objects"].as_object().unwrap();
+    let format = match objects.keys().next().unwrap().len() {
+        40 => "--object-format=sha1",
+        _ => "--object-format=sha256",
+    };
+    std::fs::create_dir(clone).unwrap();
+    world.git(clone, &["init", "-q", "--bare", format]);
+    for object in objects.values() {
+        let (kind, text) = object.as_object().unwrap().iter().next().unwrap();
+        let raw = match kind.as_str() {
+            "tree" => hex::decode(text.as_str().unwrap()).unwrap(),
+            _ => text.as_str().unwrap().into(),
+        };
+        world.store(clone, kind, &raw);
+    }
+    if let Some(value) = vector["value"].as_str() {
+        let name = vector["ref"].as_str().unwrap();
+        // `git update-ref` would refuse a commit that is malformed or missing.
+        std::fs::write(clone.join(name), format!("{value}\n")).unwrap();
+    }
+    if vector["old_entries"] != json!([]) {
+        store_ledger(world, clone, &vector["old_entries"]);
+    }
+    store_ledger(world, clone, &vector["entries"])
+}
+
+/// Makes a repository from the first walk vector with each outcome.
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
+fn it_walks_a_forge_branch_in_a_real_repository() {
+    let files = std::fs::read_dir(Path::new(VECTORS).join("walks")).unwrap();
+    let paths: BTreeSet<_> = files.map(|file| file.unwrap().path()).collect();
+    let mut vectors = BTreeMap::new();
+    for path in paths {
+        let vector: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        vectors.entry(outcome(&vector)).or_insert(vector);
+    }
+    assert_eq!(vectors.len(), 5, "{:?}", vectors.keys());
+
+    let world = World::new();
+    for ((status, reason), vector) in vectors {
+        let clone = world.path(reason);
+        let ledger = store_walk(&world, &clone, &vector);
+        let output = world
+            .command(python(), &clone)
+            .args([VERIFIER, ".", "--ledger", &ledger])
+            .output()
+            .unwrap();
+        let found: Value = serde_json::from_str(&printed(&output)).unwrap();
+        assert_eq!(output.status.code(), Some(status), "{reason}: {found}");
+
+        let expected = &vector["expected"];
+        if expected.is_null() {
+            assert_eq!(found["code"], "INCOMPLETE_CLONE");
+            continue;
+        }
+        let branch = &found["branches"][vector["ref"].as_str().unwrap()];
+        let commit = ["commit", "result", "checked_tree"];
+        assert_eq!(
+            only(&branch["commits"], &commit),
+            only(&expected["commits"], &commit)
+        );
+        assert_eq!(branch["open_gaps"], expected["open_gaps"]);
+        assert_eq!(branch["rewritten"], expected["rewritten"]);
     }
 }
 

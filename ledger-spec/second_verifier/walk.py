@@ -189,7 +189,7 @@ class Walk:
                 "commit": self.branch.commits[position].oid,
                 "result": finding.result,
                 "proposal": finding.proposal,
-                "on_checked_tree": finding.on_checked_tree,
+                "checked_tree": finding.on_checked_tree,
             }
             for position, finding in self.findings.items()
         ]
