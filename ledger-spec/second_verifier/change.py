@@ -100,6 +100,8 @@ class Change:
     """The change from one commit, or from none, to another. Raises NoDigest if it has no digest."""
 
     def __init__(self, objects: Objects, old: Commit | None, new: Commit) -> None:
+        if not all(commit.has_author() for commit in (old, new) if commit):
+            raise NoDigest
         if any(commit and len(commit.raw) > LARGEST_OBJECT for commit in (old, new)):
             raise NoDigest
         old_tree = old.tree if old else objects.empty_tree

@@ -43,6 +43,11 @@ class Commit:
     def header(self) -> list[bytes]:
         return self.raw.partition(b"\n\n")[0].split(b"\n")
 
+    def has_author(self) -> bool:
+        """Returns whether an author line directly follows the tree and the parents: pull-requests.md, section 7."""
+        rest = self.header()[1 + len(self.parents) :]
+        return bool(rest) and rest[0].startswith(b"author ")
+
     def author_digest(self) -> str | None:
         """Returns the author digest, or None if the commit has none: pull-requests.md, section 3."""
         authors = [line for line in self.header() if line.startswith(b"author ")]
