@@ -1,0 +1,51 @@
+//! Measures the walk of a forge branch: how it grows, and how it judges the merges of real projects.
+//! See README.md.
+#![allow(
+    clippy::unwrap_used,
+    clippy::indexing_slicing,
+    clippy::panic,
+    missing_docs
+)]
+
+#[path = "../../tests/common/forge_lab.rs"]
+mod forge_lab;
+#[path = "../../tests/common/lab.rs"]
+mod lab;
+mod length;
+mod replay;
+#[path = "../timing.rs"]
+mod timing;
+
+use std::path::Path;
+use std::process::Command;
+
+fn main() {
+    // Cargo itself passes this argument.
+    let args: Vec<_> = std::env::args().filter(|it| it != "--bench").collect();
+    match &args[1..] {
+        [part, git_dirs @ ..] if part == "replay" => {
+            for git_dir in git_dirs {
+                replay::run(Path::new(git_dir));
+            }
+        }
+        _ => length::run(timing::Form::of_process()),
+    }
+}
+
+/// Returns a directory in memory, unless the environment names another place.
+fn scratch() -> tempfile::TempDir {
+    let asked = std::env::var_os("GIT_QUORUM_BENCH_DIR");
+    let directory = tempfile::tempdir_in(asked.unwrap_or("/dev/shm".into()));
+    directory.or_else(|_| tempfile::tempdir()).unwrap()
+}
+
+/// Returns a Git command that reads none of the user's settings.
+fn git(git_dir: &Path, args: &[&str]) -> Command {
+    let mut command = Command::new("git");
+    command
+        .env("GIT_CONFIG_GLOBAL", "/dev/null")
+        .env("GIT_CONFIG_NOSYSTEM", "1")
+        .env("GIT_DIR", git_dir)
+        .args(args);
+    command
+}
