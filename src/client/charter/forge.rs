@@ -7,8 +7,8 @@ use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep, Note};
 use crate::consensus::Tally;
 use crate::id::Oid;
-use crate::quote;
-use crate::wording::with_commas;
+use crate::ledger::Acknowledge;
+use crate::quote::shell_word;
 
 /// One change of the forge branches or accounts.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -97,23 +97,31 @@ pub(super) fn ending_rules(tally: &Tally, next: &Charter) -> Vec<Note> {
     let mut texts = Vec::new();
     for period in tally.periods() {
         for rule in tally.acknowledgements(&period) {
-            if let Some(from) = rule.statement.from
-                && rule.statement.is_standing_rule()
+            if rule.statement.is_standing_rule()
                 && !next.may_override(rule.member)
                 && !tally.has_rule_ended(&period, rule)
             {
-                texts.push(format!(
-                    "The standing rule of {} for {} on {} ends with this charter, and the gaps \
-                     that it covers open again. To keep them closed, an owner first acknowledges \
-                     the range from {from} to the branch's present value, with the same paths.",
-                    rule.member,
-                    quote::line(&with_commas(&rule.statement.paths)),
-                    period.name,
-                ));
+                texts.push(describe_ending(rule.member, rule.statement));
             }
         }
     }
     texts.sort();
     texts.dedup();
     texts.into_iter().map(Note::ToDo).collect()
+}
+
+/// The range must come first, because it keeps its authority only if the proposal knows it.
+fn describe_ending(owner: &MemberName, rule: &Acknowledge) -> String {
+    let words: Vec<_> = rule
+        .paths
+        .iter()
+        .map(|it| shell_word(it.as_str()))
+        .collect();
+    let paths = words.join(" --path ");
+    let branch = shell_word(rule.name.as_str());
+    format!(
+        "A standing rule of {owner} ends with this charter, and the gaps that it covers open again. \
+         To keep them closed, an owner replaces it by a range before the charter is proposed: \
+         git quorum acknowledge --end --ref {branch} --path {paths}"
+    )
 }
