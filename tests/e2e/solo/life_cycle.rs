@@ -16,12 +16,6 @@ const SYSTEMCTL: &str = "echo \"$*\" >>\"$HOME/calls\"\n\
 #[cfg(target_os = "linux")]
 const UNIT: &str = "home/.config/systemd/user/git-quorum.service";
 
-fn kill(solo: &Solo) {
-    solo.signal("KILL");
-    let lock = fs::File::open(solo.home().join("service.lock")).unwrap();
-    solo.wait(|| lock.try_lock_shared().is_ok());
-}
-
 #[test]
 fn a_stopped_service_is_named_at_once_and_an_agent_may_start_it_on_another_port() {
     let solo = Solo::new();
@@ -259,7 +253,7 @@ fn after_many_kills_nothing_is_lost_and_nobody_is_convicted() {
         for step in [397, 613] {
             // Spreads the kills over the second in which a change is tested, reviewed and decided.
             std::thread::sleep(Duration::from_millis((number + 1) * step % 1000));
-            kill(&solo);
+            solo.kill();
             solo.app.ok(&["start"]);
         }
     }

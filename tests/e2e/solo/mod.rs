@@ -143,6 +143,13 @@ impl Solo {
         }
     }
 
+    /// Kills the service, and waits until it is gone.
+    pub fn kill(&self) {
+        self.signal("KILL");
+        let lock = std::fs::File::open(self.home().join("service.lock")).unwrap();
+        self.wait(|| lock.try_lock_shared().is_ok());
+    }
+
     /// Returns the value of `main` behind the gate.
     pub fn main(&self) -> String {
         let home = self.panel().join("repo.git");

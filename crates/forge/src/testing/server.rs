@@ -104,6 +104,17 @@ impl Gitea {
         }
     }
 
+    /// Deletes a token of a user, as if it had expired.
+    pub fn revoke(&self, name: &str, token: &str) {
+        let url = self.url_as(name, &format!("/users/{name}/tokens"));
+        let (_, tokens) = call("GET", &url, None, &Value::Null).expect("the tokens");
+        let mut tokens = tokens.as_array().into_iter().flatten();
+        let ends_it = |end: &Value| end.as_str().is_some_and(|end| token.ends_with(end));
+        let found = tokens.find(|it| ends_it(&it["token_last_eight"]));
+        let id = &found.expect("the token")["id"];
+        call("DELETE", &format!("{url}/{id}"), None, &Value::Null).expect("the deletion");
+    }
+
     /// Kills the server, and keeps its files.
     pub fn stop(&mut self) {
         if let Some(mut process) = self.process.take() {

@@ -1,0 +1,71 @@
+//! Somebody with a plain clone of the forge, the ledger id, and both verifiers.
+
+use std::process::Command;
+
+use serde_json::Value;
+
+use super::Hosted;
+use crate::verifier::{VERIFIER, printed, python};
+use crate::world::{Run, Seat};
+
+/// A clone of the forge that has never met the panel.
+pub struct Auditor {
+    pub seat: Seat,
+    ledger: String,
+}
+
+impl Hosted {
+    pub fn ledger(&self) -> String {
+        let ledger = self.solo.app.git(&["config", "quorum.ledger"]);
+        ledger.trim().to_owned()
+    }
+
+    pub fn auditor(&self) -> Auditor {
+        let url = self.project.clone_url(&self.bob);
+        Auditor {
+            seat: self.solo.world.seat("auditor", &url),
+            ledger: self.ledger(),
+        }
+    }
+
+    /// Waits until the forge has published proof for all of `main`, and returns the auditor.
+    pub fn wait_until_verified(&self) -> Auditor {
+        let auditor = self.auditor();
+        self.solo.wait(|| auditor.run(&["verify"]).code == 0);
+        auditor
+    }
+}
+
+impl Auditor {
+    /// Fetches the ledger and then the branch, and runs a command.
+    pub fn run(&self, args: &[&str]) -> Run {
+        let seat = &self.seat;
+        seat.git(&["fetch", "-q", "origin", "+refs/quorum/*:refs/quorum/*"]);
+        seat.git(&["fetch", "-q", "origin"]);
+        seat.git(&["reset", "-q", "--hard", "origin/main"]);
+        seat.run(&[args, &["--ledger", &self.ledger]].concat())
+    }
+
+    /// Returns the second verifier's walk of `main`, as of the last fetch.
+    pub fn second_walk(&self) -> Value {
+        let output = Command::new(python())
+            .env("PYTHONDONTWRITEBYTECODE", "1")
+            .arg(VERIFIER)
+            .arg(&self.seat.dir)
+            .args(["--ledger", &self.ledger])
+            .output()
+            .unwrap();
+        let text = printed(&output);
+        let mut verdict: Value = serde_json::from_slice(&output.stdout).expect(&text);
+        verdict["branches"]["refs/heads/main"].take()
+    }
+
+    /// Returns the result of each commit of `main`, according to the second verifier.
+    pub fn second_results(&self) -> Vec<String> {
+        let walk = self.second_walk();
+        let commits = walk["commits"].as_array().expect("a walk").iter();
+        commits
+            .map(|it| it["result"].as_str().unwrap().to_owned())
+            .collect()
+    }
+}

@@ -1,0 +1,63 @@
+//! What the tests read of the panel's posts, and how they play the project's CI.
+
+use git_quorum_forge::{CheckState, Forge, RequestState};
+use serde_json::Value;
+
+use super::Hosted;
+use super::hosted::STATUS;
+
+/// The option with which a panel expects the status that [`Hosted::ci`] posts.
+pub const EXPECT_CI: &str = "--expect=build";
+
+impl Hosted {
+    pub fn forge(&self) -> Box<dyn Forge> {
+        self.project.connect(&self.ann)
+    }
+
+    /// Reports a result of CI on a commit, such as `success`.
+    pub fn ci(&self, commit: &str, state: &str) {
+        self.project.post_status(&self.ann, commit, "build", state);
+    }
+
+    /// Opens a request whose CI passes, and waits until it is green. Returns its number and head.
+    pub fn cleared(&self, branch: &str, file: &str) -> (u64, String) {
+        let (number, head) = self.request(branch, file, "fine\n");
+        self.ci(&head, "success");
+        self.wait_for_status(&head, CheckState::Success);
+        (number, head)
+    }
+
+    /// Waits until the text of our status of a commit contains some words.
+    pub fn wait_for_words(&self, commit: &str, words: &str) {
+        let says = || self.status(commit).is_some_and(|it| it.description.contains(words));
+        self.solo.wait(says);
+    }
+
+    /// Returns the text of every status that the panel has posted for a commit, the oldest first.
+    pub fn posted_statuses(&self, commit: &str) -> Vec<String> {
+        let path = self.project.path(&format!("/statuses/{commit}?limit=50"));
+        let mut all = self.ann.api("GET", &path, Value::Null).as_array().unwrap().clone();
+        all.retain(|it| it["context"] == STATUS);
+        all.sort_by_key(|it| it["id"].as_u64());
+        let texts = all.iter().map(|it| it["description"].as_str().unwrap());
+        texts.map(str::to_owned).collect()
+    }
+
+    pub fn is_merged(&self, number: u64) -> bool {
+        let state = self.forge().request(number).unwrap().state;
+        matches!(state, RequestState::Merged { .. })
+    }
+
+    /// Runs a command as the owner, with her key.
+    pub fn as_owner(&self, args: &[&str]) -> Value {
+        let owner = ["--as", "owner", "--key", &self.solo.owner_key];
+        self.solo.app.ok(&[args, &owner].concat())
+    }
+
+    /// Waits until the last event or the health of the panel contains some words.
+    pub fn wait_for_event(&self, words: &str) {
+        let file = self.solo.panel().join("events.jsonl");
+        self.solo
+            .wait(|| std::fs::read_to_string(&file).unwrap().contains(words));
+    }
+}

@@ -1,0 +1,226 @@
+//! A request from its first head to its merge.
+
+use git_quorum_forge::{CheckState, RequestState};
+use serde_json::Value;
+
+use super::Hosted;
+use super::posts::EXPECT_CI;
+
+/// Returns how often each reviewer has run.
+fn runs(hosted: &Hosted) -> [usize; 2] {
+    ["a", "b"].map(|name| hosted.solo.runs(name))
+}
+
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn a_request_is_rejected_revised_cleared_merged_and_verified() {
+    let hosted = Hosted::new(&[EXPECT_CI, "--mention=@bob"]);
+    let (project, bob) = (&hosted.project, &hosted.bob);
+    let [runs_before, _] = runs(&hosted);
+
+    let (number, first) = hosted.request("work", "code", "bug\n");
+    hosted.ci(&first, "success");
+    hosted.wait_for_words(&first, "The author must address the objections of a");
+    hosted.solo.wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
+    let review = hosted.forge().reviews(number).unwrap().remove(0);
+    assert!(review.body.starts_with("@bob "), "{}", review.body);
+    let path = project.path(&format!("/pulls/{number}/reviews/{}/comments", review.id));
+    let findings = hosted.ann.api("GET", &path, Value::Null);
+    assert_eq!(findings[0]["path"], "code");
+    assert_eq!(findings[0]["position"], 1);
+    assert!(findings[0]["body"].as_str().unwrap().contains("It is a bug."));
+    assert!(project.try_merge(bob, number, "squash").is_err());
+
+    let second = project.commit(bob, "work", "code", "fine\n");
+    hosted.wait_for_words(&second, "Waiting for CI: build");
+    hosted.ci(&second, "success");
+    hosted.wait_for_words(&second, "Cleared by a and b.");
+    project.merge(bob, number, "squash");
+
+    let auditor = hosted.wait_until_verified();
+    let said = auditor.run(&["verify"]).out;
+    assert!(said.contains("1 of 1 change"), "{said}");
+    assert_eq!(hosted.forge().reviews(number).unwrap().len(), 2);
+    assert_eq!(runs(&hosted), [runs_before + 2; 2]);
+    assert_eq!(hosted.solo.main(), project.tip("main").unwrap());
+    let rejected = auditor.seat.git(&["log", "--format=%s", "-Sbug", "--glob=refs/quorum"]);
+    assert_eq!(rejected, "", "the rejected version is not published");
+}
+
+#[test]
+#[ignore = "takes long, and needs gitea and Python with PyNaCl"]
+fn each_way_to_merge_verifies_and_an_update_from_main_needs_no_review() {
+    let hosted = Hosted::new(&[EXPECT_CI]);
+    let (project, bob) = (&hosted.project, &hosted.bob);
+    let methods = ["squash", "merge", "rebase", "rebase-merge"];
+    let mut requests = Vec::new();
+    for method in methods.into_iter().chain(["updated"]) {
+        project.commit(bob, method, &format!("{method}-1"), "fine\n");
+        let (number, head) = hosted.request(method, &format!("{method}-2"), "fine\n");
+        hosted.ci(&head, "success");
+        requests.push((number, head));
+    }
+    for (_, head) in &requests {
+        hosted.wait_for_status(head, CheckState::Success);
+    }
+    let reviewed = runs(&hosted);
+    for (method, (number, _)) in methods.into_iter().zip(&requests) {
+        project.merge(bob, *number, method);
+    }
+
+    let (number, old_head) = &requests[4];
+    hosted.forge().update_branch(*number, old_head).unwrap();
+    let head = project.tip("updated").unwrap();
+    assert_ne!(head, *old_head);
+    hosted.wait_for_words(&head, "Waiting for CI");
+    hosted.ci(&head, "success");
+    hosted.wait_for_status(&head, CheckState::Success);
+    project.merge(bob, *number, "squash");
+
+    let auditor = hosted.wait_until_verified();
+    let results = ["backed", "backed", "intermediate", "backed", "backed", "backed"];
+    assert_eq!(auditor.second_results(), results);
+    assert_eq!(auditor.second_walk()["commits"][5]["on_checked_tree"], true);
+    assert_eq!(runs(&hosted), reviewed);
+    assert_eq!(hosted.forge().reviews(*number).unwrap().len(), 1);
+}
+
+#[test]
+#[ignore = "takes long, and needs gitea"]
+fn a_local_check_runs_on_each_head_and_never_on_a_fork() {
+    let hosted = Hosted::new(&["--check=test ! -e one -o ! -e two"]);
+    let (project, bob) = (&hosted.project, &hosted.bob);
+    let (one, first) = hosted.request("first", "one", "fine\n");
+    let (two, second) = hosted.request("second", "two", "fine\n");
+    hosted.wait_for_status(&first, CheckState::Success);
+    hosted.wait_for_status(&second, CheckState::Success);
+    project.merge(bob, one, "squash");
+    hosted.forge().update_branch(two, &second).unwrap();
+    hosted.wait_for_words(&project.tip("second").unwrap(), "to pass");
+    // The clearance is revoked, so going back to the old head does not bring its status back.
+    hosted.solo.wait(|| hosted.posted_statuses(&second).last().unwrap().contains("No longer"));
+
+    let eve = hosted.gitea.user("eve");
+    project.add_collaborator(&eve, "read");
+    let head = project.fork(&eve).commit(&eve, "gift", "three", "fine\n");
+    let number = project.open(&eve, "eve:gift", "main", "A gift");
+    hosted.wait_for_words(&head, "add the label");
+    project.label(&hosted.ann, number, "quorum");
+    hosted.wait_for_words(&head, "comes from a fork");
+    hosted.as_owner(&["check", &format!("#{number}"), "tests", "--pass"]);
+    hosted.wait_for_status(&head, CheckState::Success);
+}
+
+#[test]
+#[ignore = "takes long, and needs gitea"]
+fn drafts_and_forks_wait_for_the_label_which_covers_one_head_of_a_fork() {
+    let hosted = Hosted::new(&["--auto-merge=*"]);
+    let (project, bob) = (&hosted.project, &hosted.bob);
+    let before = runs(&hosted);
+    let draft_head = project.commit(bob, "draft", "sketch", "fine\n");
+    let draft = project.open(bob, "draft", "main", "WIP: a sketch");
+    let eve = hosted.gitea.user("eve");
+    project.add_collaborator(&eve, "read");
+    let fork = project.fork(&eve);
+    let first = fork.commit(&eve, "gift", "gift", "fine\n");
+    let gift = project.open(&eve, "eve:gift", "main", "@ann Closes #1 $(reboot)");
+    hosted.wait_for_words(&draft_head, "add the label");
+    hosted.wait_for_words(&first, "add the label");
+    assert_eq!(runs(&hosted), before);
+
+    project.label(&hosted.ann, draft, "quorum");
+    project.label(&hosted.ann, gift, "quorum");
+    hosted.wait_for_status(&draft_head, CheckState::Success);
+    hosted.wait_for_status(&first, CheckState::Success);
+
+    let reviewed = runs(&hosted);
+    let second = fork.commit(&eve, "gift", "gift", "something else\n");
+    hosted.wait_for_words(&second, "add the label");
+    hosted.wait_for_words(&first, "No longer cleared");
+    assert_eq!(runs(&hosted), reviewed);
+    assert!(!hosted.is_merged(draft) && !hosted.is_merged(gift));
+}
+
+#[test]
+#[ignore = "takes long, and needs gitea"]
+fn a_writer_disputes_a_finding_by_a_comment_and_a_stranger_cannot() {
+    let hosted = Hosted::new(&[]);
+    let project = &hosted.project;
+    let (number, head) = hosted.request("work", "code", "bug\n");
+    hosted.solo.wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
+    let eve = hosted.gitea.user("eve");
+    project.add_collaborator(&eve, "read");
+    project.comment(&eve, number, "/quorum dispute Let it in.");
+    project.comment(&hosted.bob, number, "/quorum dispute It is the name of a beetle.");
+    hosted.wait_for_words(&head, "The owner must act");
+
+    hosted.solo.app.sync();
+    let shown = hosted.solo.app.run(&["show", &format!("#{number}")]).out;
+    assert!(shown.contains("by bob: It is the name of a beetle."), "{shown}");
+    assert!(!shown.contains("Let it in."), "{shown}");
+    hosted.as_owner(&["approve", &format!("#{number}"), "--override", "-m", "A beetle."]);
+    hosted.wait_for_status(&head, CheckState::Success);
+}
+
+#[test]
+#[ignore = "takes long, and needs gitea"]
+fn a_request_that_is_closed_or_retargeted_loses_its_clearance_until_it_is_back() {
+    let hosted = Hosted::new(&[EXPECT_CI]);
+    let (project, bob) = (&hosted.project, &hosted.bob);
+    project.commit(bob, "release", "notes", "fine\n");
+    let (number, head) = hosted.cleared("work", "code");
+    let reviewed = runs(&hosted);
+
+    project.close(bob, number);
+    hosted.wait_for_words(&head, "The request was closed.");
+    project.reopen(bob, number);
+    hosted.wait_for_status(&head, CheckState::Success);
+    project.retarget(bob, number, "release");
+    hosted.wait_for_words(&head, "another branch");
+    project.retarget(bob, number, "main");
+    hosted.wait_for_status(&head, CheckState::Success);
+
+    project.merge(bob, number, "merge");
+    hosted.wait_until_verified();
+    assert_eq!(runs(&hosted), reviewed);
+    assert_eq!(hosted.forge().reviews(number).unwrap().len(), 1);
+}
+
+#[test]
+#[ignore = "takes long, and needs gitea"]
+fn an_agents_one_command_ends_with_failed_ci_or_with_a_backed_merge() {
+    let hosted = Hosted::new(&[EXPECT_CI]);
+    let solo = &hosted.solo;
+    let [runs_before, _] = runs(&hosted);
+    let propose_with = |text: &str, result: &str| {
+        solo.app.commit("code", text);
+        std::thread::scope(|scope| {
+            let agent = scope.spawn(|| solo.app.run(&["propose", "--wait"]));
+            let mut opened = None;
+            solo.wait(|| {
+                let open = hosted.forge().open_requests().unwrap().into_iter();
+                opened = open.into_iter().find(|it| hosted.forge().statuses(&it.head).unwrap().iter().all(|it| it.context != "build"));
+                opened.is_some() || agent.is_finished()
+            });
+            if let Some(request) = &opened {
+                hosted.ci(&request.head, result);
+            }
+            (agent.join().unwrap(), opened.map(|it| it.number))
+        })
+    };
+    solo.app.git(&["switch", "-q", "-c", "work"]);
+
+    let (rejected, request) = propose_with("bug\n", "success");
+    assert_eq!((rejected.code, request), (6, None), "{rejected:?}");
+    let (failed, first) = propose_with("slow\n", "failure");
+    assert!(failed.code != 0 && failed.out.contains("build failed"), "{failed:?}");
+    let (merged, second) = propose_with("fine\n", "success");
+    assert_eq!(merged.code, 0, "{merged:?}");
+
+    assert!(hosted.is_merged(second.unwrap()));
+    let state = || hosted.forge().request(first.unwrap()).unwrap().state;
+    solo.wait(|| state() == RequestState::Closed);
+    solo.wait(|| solo.app.git(&["ls-remote", "origin", "refs/heads/quorum/*"]).is_empty());
+    hosted.wait_until_verified();
+    assert_eq!(runs(&hosted), [runs_before + 3; 2]);
+}
