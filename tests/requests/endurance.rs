@@ -35,7 +35,10 @@ fn assert_settled(hosted: &Hosted, requests: &[(u64, String, bool)]) {
     for (number, head, is_good) in requests {
         assert_eq!(hosted.is_merged(*number), *is_good, "#{number}");
         let reviews = hosted.forge().reviews(*number).unwrap().len();
-        assert!(reviews <= 1 && (reviews == 1 || !is_good), "#{number}: {reviews}");
+        assert!(
+            reviews <= 1 && (reviews == 1 || !is_good),
+            "#{number}: {reviews}"
+        );
         let statuses = hosted.posted_statuses(head);
         let different = BTreeSet::from_iter(&statuses).len();
         assert_eq!(different, statuses.len(), "#{number}: {statuses:?}");
@@ -79,7 +82,9 @@ fn a_branch_that_must_be_up_to_date_is_updated_before_each_merge() {
     let hosted = Hosted::new(&[AUTO_MERGE]);
     hosted.project.require_up_to_date("main");
     let requests = ["one", "two"].map(|it| hosted.request(&format!("bot/{it}"), it, "fine\n").0);
-    hosted.solo.wait(|| requests.iter().all(|it| hosted.is_merged(*it)));
+    hosted
+        .solo
+        .wait(|| requests.iter().all(|it| hosted.is_merged(*it)));
     hosted.wait_until_verified();
 }
 
@@ -106,7 +111,9 @@ fn what_happens_while_the_panel_is_off_or_its_token_is_dead_is_recorded_afterwar
     hosted.project.merge(&hosted.bob, third, "squash");
     let new = hosted.write_token(&["write:repository", "write:issue", "read:user"]);
     hosted.solo.start(&["--token-file=../token"]);
-    hosted.solo.wait(|| auditor.run(&["verify"]).out.contains("3 of 3 changes"));
+    hosted
+        .solo
+        .wait(|| auditor.run(&["verify"]).out.contains("3 of 3 changes"));
 
     for token in [dead.trim(), &new] {
         let search = format!("grep -rlF --exclude=git-quorum --exclude='*token' {token} ../home");

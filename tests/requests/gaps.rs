@@ -38,7 +38,10 @@ fn every_way_around_the_quorum_is_a_gap_in_both_verifiers_and_work_goes_on() {
     let (forged, forged_head) = hosted.request("forged", "code", "bug\n");
     hosted.wait_for_status(&forged_head, CheckState::Failure);
     hosted.as_owner(&["reject", &format!("#{objected}"), "-m", "Not now."]);
-    assert_eq!(hosted.status(&objected_head).unwrap().state, CheckState::Failure);
+    assert_eq!(
+        hosted.status(&objected_head).unwrap().state,
+        CheckState::Failure
+    );
 
     // The panel would put its own status back.
     hosted.solo.app.ok(&["stop"]);
@@ -55,13 +58,18 @@ fn every_way_around_the_quorum_is_a_gap_in_both_verifiers_and_work_goes_on() {
     let (honest, _) = hosted.cleared("honest", "three");
     project.merge(bob, honest, "squash");
     let auditor = hosted.auditor();
-    hosted.solo.wait(|| auditor.run(&["verify"]).out.contains("1 of 5 changes"));
+    hosted
+        .solo
+        .wait(|| auditor.run(&["verify"]).out.contains("1 of 5 changes"));
     assert_eq!(auditor.run(&["verify"]).code, 7);
     let gaps = [by_forged_status, over_objection, pushed, with_false_receipt];
     let walk = auditor.second_walk();
     assert_eq!(walk["open_gaps"], json!(gaps));
     let codes = walk["receipts"].to_string();
-    assert!(codes.contains("REVOKED") && codes.contains("TREE_DIFFERS"), "{codes}");
+    assert!(
+        codes.contains("REVOKED") && codes.contains("TREE_DIFFERS"),
+        "{codes}"
+    );
 
     hosted.solo.app.sync();
     hosted.as_owner(&["acknowledge", "--all", "-m", "We know."]);

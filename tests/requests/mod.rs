@@ -3,9 +3,15 @@
 //! Mark each test with `#[cfg_attr(not(has_gitea), ignore = "needs gitea")]`.
 #![cfg(unix)]
 
+mod auditor;
 mod doctor;
+mod endurance;
+mod gaps;
 mod hosted;
 mod modes;
+mod posts;
+mod reviews;
+mod screenshot;
 mod start;
 
 pub use hosted::Hosted;

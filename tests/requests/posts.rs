@@ -29,14 +29,22 @@ impl Hosted {
 
     /// Waits until the text of our status of a commit contains some words.
     pub fn wait_for_words(&self, commit: &str, words: &str) {
-        let says = || self.status(commit).is_some_and(|it| it.description.contains(words));
+        let says = || {
+            self.status(commit)
+                .is_some_and(|it| it.description.contains(words))
+        };
         self.solo.wait(says);
     }
 
     /// Returns the text of every status that the panel has posted for a commit, the oldest first.
     pub fn posted_statuses(&self, commit: &str) -> Vec<String> {
         let path = self.project.path(&format!("/statuses/{commit}?limit=50"));
-        let mut all = self.ann.api("GET", &path, Value::Null).as_array().unwrap().clone();
+        let mut all = self
+            .ann
+            .api("GET", &path, Value::Null)
+            .as_array()
+            .unwrap()
+            .clone();
         all.retain(|it| it["context"] == STATUS);
         all.sort_by_key(|it| it["id"].as_u64());
         let texts = all.iter().map(|it| it["description"].as_str().unwrap());

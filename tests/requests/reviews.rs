@@ -21,14 +21,21 @@ fn a_request_is_rejected_revised_cleared_merged_and_verified() {
     let (number, first) = hosted.request("work", "code", "bug\n");
     hosted.ci(&first, "success");
     hosted.wait_for_words(&first, "The author must address the objections of a");
-    hosted.solo.wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
+    hosted
+        .solo
+        .wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
     let review = hosted.forge().reviews(number).unwrap().remove(0);
     assert!(review.body.starts_with("@bob "), "{}", review.body);
     let path = project.path(&format!("/pulls/{number}/reviews/{}/comments", review.id));
     let findings = hosted.ann.api("GET", &path, Value::Null);
     assert_eq!(findings[0]["path"], "code");
     assert_eq!(findings[0]["position"], 1);
-    assert!(findings[0]["body"].as_str().unwrap().contains("It is a bug."));
+    assert!(
+        findings[0]["body"]
+            .as_str()
+            .unwrap()
+            .contains("It is a bug.")
+    );
     assert!(project.try_merge(bob, number, "squash").is_err());
 
     let second = project.commit(bob, "work", "code", "fine\n");
@@ -43,7 +50,9 @@ fn a_request_is_rejected_revised_cleared_merged_and_verified() {
     assert_eq!(hosted.forge().reviews(number).unwrap().len(), 2);
     assert_eq!(runs(&hosted), [runs_before + 2; 2]);
     assert_eq!(hosted.solo.main(), project.tip("main").unwrap());
-    let rejected = auditor.seat.git(&["log", "--format=%s", "-Sbug", "--glob=refs/quorum"]);
+    let rejected = auditor
+        .seat
+        .git(&["log", "--format=%s", "-Sbug", "--glob=refs/quorum"]);
     assert_eq!(rejected, "", "the rejected version is not published");
 }
 
@@ -78,7 +87,14 @@ fn each_way_to_merge_verifies_and_an_update_from_main_needs_no_review() {
     project.merge(bob, *number, "squash");
 
     let auditor = hosted.wait_until_verified();
-    let results = ["backed", "backed", "intermediate", "backed", "backed", "backed"];
+    let results = [
+        "backed",
+        "backed",
+        "intermediate",
+        "backed",
+        "backed",
+        "backed",
+    ];
     assert_eq!(auditor.second_results(), results);
     assert_eq!(auditor.second_walk()["commits"][5]["on_checked_tree"], true);
     assert_eq!(runs(&hosted), reviewed);
@@ -98,7 +114,13 @@ fn a_local_check_runs_on_each_head_and_never_on_a_fork() {
     hosted.forge().update_branch(two, &second).unwrap();
     hosted.wait_for_words(&project.tip("second").unwrap(), "to pass");
     // The clearance is revoked, so going back to the old head does not bring its status back.
-    hosted.solo.wait(|| hosted.posted_statuses(&second).last().unwrap().contains("No longer"));
+    hosted.solo.wait(|| {
+        hosted
+            .posted_statuses(&second)
+            .last()
+            .unwrap()
+            .contains("No longer")
+    });
 
     let eve = hosted.gitea.user("eve");
     project.add_collaborator(&eve, "read");
@@ -147,18 +169,33 @@ fn a_writer_disputes_a_finding_by_a_comment_and_a_stranger_cannot() {
     let hosted = Hosted::new(&[]);
     let project = &hosted.project;
     let (number, head) = hosted.request("work", "code", "bug\n");
-    hosted.solo.wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
+    hosted
+        .solo
+        .wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
     let eve = hosted.gitea.user("eve");
     project.add_collaborator(&eve, "read");
     project.comment(&eve, number, "/quorum dispute Let it in.");
-    project.comment(&hosted.bob, number, "/quorum dispute It is the name of a beetle.");
+    project.comment(
+        &hosted.bob,
+        number,
+        "/quorum dispute It is the name of a beetle.",
+    );
     hosted.wait_for_words(&head, "The owner must act");
 
     hosted.solo.app.sync();
     let shown = hosted.solo.app.run(&["show", &format!("#{number}")]).out;
-    assert!(shown.contains("by bob: It is the name of a beetle."), "{shown}");
+    assert!(
+        shown.contains("by bob: It is the name of a beetle."),
+        "{shown}"
+    );
     assert!(!shown.contains("Let it in."), "{shown}");
-    hosted.as_owner(&["approve", &format!("#{number}"), "--override", "-m", "A beetle."]);
+    hosted.as_owner(&[
+        "approve",
+        &format!("#{number}"),
+        "--override",
+        "-m",
+        "A beetle.",
+    ]);
     hosted.wait_for_status(&head, CheckState::Success);
 }
 
@@ -199,7 +236,14 @@ fn an_agents_one_command_ends_with_failed_ci_or_with_a_backed_merge() {
             let mut opened = None;
             solo.wait(|| {
                 let open = hosted.forge().open_requests().unwrap().into_iter();
-                opened = open.into_iter().find(|it| hosted.forge().statuses(&it.head).unwrap().iter().all(|it| it.context != "build"));
+                opened = open.into_iter().find(|it| {
+                    hosted
+                        .forge()
+                        .statuses(&it.head)
+                        .unwrap()
+                        .iter()
+                        .all(|it| it.context != "build")
+                });
                 opened.is_some() || agent.is_finished()
             });
             if let Some(request) = &opened {
@@ -213,14 +257,21 @@ fn an_agents_one_command_ends_with_failed_ci_or_with_a_backed_merge() {
     let (rejected, request) = propose_with("bug\n", "success");
     assert_eq!((rejected.code, request), (6, None), "{rejected:?}");
     let (failed, first) = propose_with("slow\n", "failure");
-    assert!(failed.code != 0 && failed.out.contains("build failed"), "{failed:?}");
+    assert!(
+        failed.code != 0 && failed.out.contains("build failed"),
+        "{failed:?}"
+    );
     let (merged, second) = propose_with("fine\n", "success");
     assert_eq!(merged.code, 0, "{merged:?}");
 
     assert!(hosted.is_merged(second.unwrap()));
     let state = || hosted.forge().request(first.unwrap()).unwrap().state;
     solo.wait(|| state() == RequestState::Closed);
-    solo.wait(|| solo.app.git(&["ls-remote", "origin", "refs/heads/quorum/*"]).is_empty());
+    solo.wait(|| {
+        solo.app
+            .git(&["ls-remote", "origin", "refs/heads/quorum/*"])
+            .is_empty()
+    });
     hosted.wait_until_verified();
     assert_eq!(runs(&hosted), [runs_before + 3; 2]);
 }

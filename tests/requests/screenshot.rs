@@ -7,7 +7,8 @@ mod on_demand {
     use crate::requests::Hosted;
     use crate::requests::hosted::{MODE, STATUS};
 
-    const CODE: &str = "def total(items, servings):\n    return sum(item.calories for item in items)\n";
+    const CODE: &str =
+        "def total(items, servings):\n    return sum(item.calories for item in items)\n";
 
     const REVIEWER: &str = r#"
 prompt=$(cat)
@@ -27,9 +28,14 @@ printf '{"words":[%s],"summary":"%s","findings":[%s]}\n' "$words" "$summary" "$f
         let (solo, project) = (&hosted.solo, &hosted.project);
         hosted.instruct_agents();
         project.protect("main", &[STATUS]);
-        hosted.ann.api("PATCH", &project.path(""), json!({"private": false}));
+        hosted
+            .ann
+            .api("PATCH", &project.path(""), json!({"private": false}));
         solo.world.script("review.sh", REVIEWER);
-        let reviewers = ["--reviewer=claude=../review.sh", "--reviewer=codex=../review.sh"];
+        let reviewers = [
+            "--reviewer=claude=../review.sh",
+            "--reviewer=codex=../review.sh",
+        ];
         solo.start(&[&MODE[..], &reviewers, &["--expect=build"]].concat());
         hosted.hurry("");
 
@@ -40,7 +46,10 @@ printf '{"words":[%s],"summary":"%s","findings":[%s]}\n' "$words" "$summary" "$f
         solo.wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
 
         let page = format!("{}/pulls/{number}", project.url());
-        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/screenshots/pull-request.png");
+        let file = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/docs/screenshots/pull-request.png"
+        );
         solo.works(&format!(
             "chromium --headless=new --no-sandbox --disable-gpu --hide-scrollbars \
              --window-size=1120,1150 --screenshot=../page.png {page} && \
