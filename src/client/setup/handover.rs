@@ -69,10 +69,12 @@ fn check_handover(
     let name = &period.name;
     let objects = session.loaded.objects();
     let inherited = match inherited_entries(&session.loaded.tally, objects, item.decision)? {
-        Some(tally) if tally.period(name).as_ref() == Some(period) => tally,
+        // Under an earlier charter, a removed owner could acknowledge gaps again.
+        Some(tally) if tally.charter_in_force() == session.loaded.tally.charter_in_force() => tally,
         _ => {
-            let why = format!("inherits only entries from before the present start of {name}");
-            return Err(refusal(&why));
+            return Err(refusal(
+                "inherits only entries from before the present charter",
+            ));
         }
     };
     let position = item.value.and_then(|value| whole.position(value));
@@ -91,11 +93,21 @@ fn check_handover(
         counted(open.count(), "open gap")
     )];
     let mut hidden = Vec::new();
+    let mut unproven = Vec::new();
     for (all, few) in whole.commits().zip(kept.commits()).take(position) {
         let is_new_gap = all.result == CommitResult::Gap && few.result != CommitResult::Gap;
         if is_new_gap || (all.is_open_gap() && !few.is_open_gap()) {
             hidden.push(all.commit.short());
+        } else if few.is_open_gap() && !all.is_open_gap() {
+            unproven.push(all.commit.short());
         }
+    }
+    if !unproven.is_empty() {
+        texts.push(format!(
+            "The new ledger leaves out the entries that explain these commits of {name}, so they \
+             become gaps: {}.",
+            quote::first_few(unproven.into_iter(), NAMED)
+        ));
     }
     if !hidden.is_empty() {
         texts.push(format!(

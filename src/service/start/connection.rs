@@ -138,8 +138,8 @@ impl Connection {
         }
         if self.access.allows_fast_forward() {
             lines.push(format!(
-                "The forge allows fast-forward merges. So a request that contains a merge commit \
-                 gets no green status, and must be rebased onto {branch}."
+                "The forge allows fast-forward merges. Use none for a request that contains a merge \
+                 commit, because {branch} would then count as rewritten."
             ));
         }
         lines.into_iter().map(Note::Install).collect()

@@ -101,6 +101,7 @@ impl Gitea {
             id: account["id"].as_i64().expect("an id").to_string(),
             token: token["sha1"].as_str().expect("a token").to_owned(),
             site: self.url.clone(),
+            directory: self.directory().join("data/gitea-repositories").join(name),
         }
     }
 

@@ -1,5 +1,6 @@
 //! A user of the test server, and raw calls in her name.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -17,6 +18,8 @@ pub struct User {
     /// The token, which also works as Git's password.
     pub token: String,
     pub(super) site: String,
+    /// The directory of the user's repositories on the server.
+    pub(super) directory: PathBuf,
 }
 
 impl User {
@@ -62,6 +65,9 @@ impl User {
             "readme": "Default",
         });
         self.api("POST", "/user/repos", body);
+        // It starts Gitea's program once for each pushed ref, only to refuse pushes to `refs/pull/`.
+        let hook = self.directory.join(format!("{name}.git/hooks/update"));
+        std::fs::remove_file(hook).expect("the update hook");
         Project {
             owner: self.clone(),
             name: name.to_owned(),

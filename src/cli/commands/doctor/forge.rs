@@ -67,9 +67,10 @@ fn findings(access: &Access) -> Vec<Finding> {
             check: "forge-fast-forward",
             status: Status::Missing,
             weight: Weight::Advised,
-            found: "the forge allows fast-forward merges, so a request that contains a merge \
-                    commit gets no green status"
-                .to_owned(),
+            found:
+                "the forge allows fast-forward merges, and one that brings a merge commit makes \
+                    the branch count as rewritten"
+                    .to_owned(),
             mend:
                 "turn fast-forward merges off in the repository's settings, or rebase such requests"
                     .to_owned(),

@@ -13,7 +13,7 @@ use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::service::requests::settings::STATUS;
 use crate::service::requests::sighting::LABEL;
-use crate::wording::with_commas;
+use crate::wording::with_and;
 
 /// Where a head stands. If a request has several live proposals, the latest variant is shown.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -86,7 +86,7 @@ impl Standing {
                 Failure,
                 format!(
                     "The author must address the objections of {}.",
-                    with_commas(by)
+                    with_and(by)
                 ),
             ),
             Self::CheckFailed { name, link } => {
@@ -97,7 +97,7 @@ impl Standing {
                 Failure,
                 format!("The author must rebase this branch onto {branch}."),
             ),
-            Self::Cleared { by } => (Success, format!("Cleared by {}.", with_commas(by))),
+            Self::Cleared { by } => (Success, format!("Cleared by {}.", with_and(by))),
         };
         Status {
             context: STATUS.to_owned(),
