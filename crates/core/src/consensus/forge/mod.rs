@@ -11,6 +11,5 @@ mod statements;
 
 pub use heads::{head_evidence, head_of_report};
 pub use period::Period;
-pub(super) use period::PeriodKey;
 pub(super) use record::{check_base, check_is_first_version};
 pub use signed::Signed;

@@ -2,7 +2,7 @@
 
 use crate::charter::RefName;
 use crate::consensus::slot::Subject;
-use crate::consensus::tally::Tally;
+use crate::consensus::tally::{PeriodKey, Tally};
 use crate::id::{EntryId, Oid};
 
 /// A run of consecutive charters that list a forge branch with the same `start`.
@@ -16,9 +16,6 @@ pub struct Period {
     /// The commit after which verification begins.
     pub start: Oid,
 }
-
-/// The key under which a tally keeps the statements of a period: its branch and its root.
-pub(in crate::consensus) type PeriodKey = (RefName, EntryId);
 
 impl Period {
     pub(super) fn key(&self) -> PeriodKey {

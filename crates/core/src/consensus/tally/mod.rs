@@ -12,7 +12,6 @@ mod record;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::casts::Casts;
-use super::forge::PeriodKey;
 use super::slot::{Slot, Subject};
 use super::stances::Stances;
 use crate::charter::{CheckName, MemberName, RefName};
@@ -148,6 +147,9 @@ tally! {
     /// The vetoes and acknowledgements.
     pub(super) by_owners: LazyMap<PeriodKey, Vec<Place>>,
 }
+
+/// The key under which a tally keeps the statements of a period: its branch and its root.
+pub(super) type PeriodKey = (RefName, EntryId);
 
 impl Tally {
     /// Serializes the tally for [`Tally::from_bytes`].
