@@ -189,8 +189,8 @@ impl Client {
             let open = self.call(method, &url, &origin, body, etag)?;
             // After the other redirects, the forge may have carried out a write.
             let is_redirect = match open.status().as_u16() {
-                307 | 308 => true,
-                301..=303 => method == Method::GET,
+                301 | 307 | 308 => true,
+                302 | 303 => method == Method::GET,
                 _ => false,
             };
             if !is_redirect {

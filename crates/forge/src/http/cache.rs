@@ -38,7 +38,7 @@ impl Cache {
         }
     }
 
-    fn remove(&mut self, url: &str) -> Option<Response> {
+    pub(super) fn remove(&mut self, url: &str) -> Option<Response> {
         let index = self.entries.iter().position(|(key, _)| key == url)?;
         let (_, response) = self.entries.remove(index)?;
         self.bytes -= response.size();

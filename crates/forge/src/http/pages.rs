@@ -2,7 +2,7 @@
 
 use serde::de::IgnoredAny;
 
-use super::{Client, Response, absolute};
+use super::{Client, Response, absolute, lock};
 use crate::origin::Origin;
 use crate::{Error, Result};
 
@@ -50,6 +50,10 @@ impl<'a> Pages<'a> {
         self.bytes += page.size();
         if !self.client.has_page_numbers {
             self.next = page.next().map(|link| absolute(&self.client.origin, link));
+            if self.next.is_none() && self.is_full(&page) {
+                // If the list grows, this page keeps its ETag, and the 304 has no link to the next.
+                lock(&self.client.cache).remove(url);
+            }
             return Ok(page);
         }
         let items = page.json::<Vec<IgnoredAny>>()?.len();
@@ -61,6 +65,16 @@ impl<'a> Pages<'a> {
             self.next = Some(format!("{}&page={}", self.list, self.pages + 1));
         }
         Ok(page)
+    }
+
+    /// A page that is an object is never full, because its total changes when the list grows.
+    fn is_full(&self, page: &Response) -> bool {
+        let mut parameters = self.list.split(['?', '&']);
+        let Some(size) = parameters.find_map(|text| text.strip_prefix("per_page=")) else {
+            return false;
+        };
+        let items = page.json::<Vec<IgnoredAny>>();
+        items.is_ok_and(|items| size.parse() == Ok(items.len()))
     }
 }
 

@@ -242,6 +242,8 @@ fn make_conditional(mut reply: Reply, known_etag: &str) -> Reply {
     if etag == known_etag {
         reply.status = 304;
         reply.body = Value::Null;
+        // The ETag covers only the body, and GitHub sends no links with a 304.
+        reply.headers.retain(|(name, _)| *name != "link");
     }
     reply.header("etag", etag)
 }

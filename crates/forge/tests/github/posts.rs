@@ -139,3 +139,31 @@ fn removing_a_label_succeeds_only_if_it_is_gone() {
     assert_eq!(remove(), Ok(()));
     assert_eq!(mock.forge.request(1).unwrap().labels, ["bug"]);
 }
+
+/// As in github-mirror 57.
+#[test]
+fn a_comment_after_a_full_page_is_read() {
+    let mock = with_request();
+    mock.forge.post_comment(1, "Text").unwrap();
+    let page = vec![mock.state().comments[&1][0].clone(); 100];
+    mock.state().comments.insert(1, page);
+    assert_eq!(mock.forge.comments(1).unwrap().len(), 100);
+    mock.forge.post_comment(1, "One more").unwrap();
+    assert_eq!(mock.forge.comments(1).unwrap().len(), 101);
+
+    mock.take_calls();
+    assert_eq!(mock.forge.comments(1).unwrap().len(), 101);
+    assert_eq!(mock.take_calls(), [("issues/list-comments", 304); 2]);
+}
+
+#[test]
+fn a_label_is_removed_in_a_repository_that_has_moved() {
+    let mock = with_request();
+    mock.state().edit(1)["labels"] = json!([{ "name": "quorum" }]);
+    // The mock has only one name for its repository.
+    let location = "/api/v3/repos/acme/app/issues/1/labels/quorum";
+    let moved = Reply::failure(301, "Moved Permanently").header("location", location);
+    mock.reply_once("issues/remove-label", moved);
+    assert_eq!(mock.forge.remove_label(1, "quorum"), Ok(()));
+    assert!(mock.forge.request(1).unwrap().labels.is_empty());
+}
