@@ -11,10 +11,14 @@ use crate::wire;
 const USUAL: u64 = 60;
 /// The longest pause in seconds, so that one wrong header cannot stop all calls for days.
 const LONGEST: u64 = 3600;
+/// A limit that is reported again within this time after a pause counts as the same limit.
+const RELAPSE: Duration = Duration::from_secs(600);
 
 #[derive(Default)]
 pub(super) struct Pause {
     until: Option<Instant>,
+    /// The seconds of the last pause for which the forge named no length.
+    guessed: u64,
 }
 
 impl Pause {
@@ -35,11 +39,19 @@ impl Pause {
         }
     }
 
-    /// Begins a pause of the usual length.
+    /// Begins a pause whose length the forge has not named.
+    ///
+    /// The pause doubles while the limit lasts, because GitHub may otherwise ban the caller. A call
+    /// that succeeds does not reset it, since a limit on writes still allows reads.
     pub(super) fn begin_unless_paused(&mut self, now: Instant) {
-        if self.seconds_left(now).is_none() {
-            self.until = Some(now + Duration::from_secs(USUAL));
+        if self.seconds_left(now).is_some() {
+            return;
         }
+        self.guessed = match self.until {
+            Some(end) if now < end + RELAPSE => (self.guessed * 2).clamp(USUAL, LONGEST),
+            _ => USUAL,
+        };
+        self.until = Some(now + Duration::from_secs(self.guessed));
     }
 }
 

@@ -233,6 +233,20 @@ fn a_rate_limit_stops_calls_for_as_long_as_the_forge_asks() {
 }
 
 #[test]
+fn a_pause_of_unknown_length_doubles_while_the_limit_lasts() {
+    let mut pause = Pause::default();
+    let mut now = Instant::now();
+    for expected in [60, 120, 240, 480, 960, 1920, 3600, 3600] {
+        pause.begin_unless_paused(now);
+        assert_eq!(pause.seconds_left(now), Some(expected));
+        now += Duration::from_secs(expected + 30);
+    }
+    now += Duration::from_secs(600);
+    pause.begin_unless_paused(now);
+    assert_eq!(pause.seconds_left(now), Some(60));
+}
+
+#[test]
 fn an_unchanged_resource_comes_from_the_cache_with_a_new_date() {
     let forge = Mock::start(|call| match call.header("if-none-match") {
         Some("\"a\"") => reply(304, &[DATE], ""),
