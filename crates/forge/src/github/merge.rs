@@ -38,8 +38,8 @@ pub(super) fn merge(
         Ok(response) => Ok(MergeOutcome::Merged {
             commit: wire::commit_id(&response.json::<api::Merge>()?.sha)?,
         }),
-        Err(Error::Refused { status: 409, .. }) => Ok(MergeOutcome::HeadMoved),
-        // The message misleads: for a head that is behind, it says that a status is expected.
+        // The response misleads. For a head that is behind, it says that a status is expected. And
+        // the status 409 also comes while the request still shows this head, possibly for hours.
         Err(Error::Refused { message, .. }) => {
             let outcome = outcome_of(&github.request(number)?, head);
             Ok(outcome.unwrap_or(MergeOutcome::Refused { message }))

@@ -86,6 +86,15 @@ fn a_head_that_moves_at_the_last_moment_is_not_merged() {
     assert_eq!(merge(&mock), Ok(MergeOutcome::HeadMoved));
 }
 
+/// As in strands-labs/robots 2538, where the request lagged behind its branch for hours.
+#[test]
+fn a_conflict_status_for_an_unchanged_head_is_a_refusal_with_its_reason() {
+    let mock = with_request("clean");
+    let reason = "Head branch is out of date. Review and try the merge again.";
+    mock.reply_once("pulls/merge", Reply::failure(409, reason));
+    assert_eq!(refusal(&mock), reason);
+}
+
 /// As in Kodiak 397.
 #[test]
 fn a_merge_whose_response_was_lost_is_found_and_not_repeated() {
