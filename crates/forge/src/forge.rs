@@ -69,6 +69,9 @@ pub trait Forge: Send + Sync {
 
     /// Returns all workflow runs for a head. The list is empty if the forge runs no workflows.
     ///
+    /// On GitHub, the list leaves out the sessions of agents, and runs that only happen to start
+    /// while the default branch is at `head`, such as scheduled ones.
+    ///
     /// Gitea shows runs only to the repository's owner. For other tokens the list is empty, and
     /// [`Forge::statuses`] has the result of each job.
     fn runs(&self, head: &str) -> Result<Vec<Run>>;

@@ -18,6 +18,8 @@ use crate::{
 };
 
 /// The version of the API is fixed, so that a later one cannot remove a field that we read.
+///
+/// GitHub supports this one until 10 March 2028. The next one lacks `merge_commit_sha`.
 const HEADERS: &[(&str, &str)] = &[
     ("accept", "application/vnd.github+json"),
     ("x-github-api-version", "2022-11-28"),
@@ -151,7 +153,9 @@ impl Forge for GitHub {
     }
 
     fn request_from(&self, branch: &str) -> Result<Option<Request>> {
-        let head = wire::encode(&format!("{}:{branch}", self.address.owner));
+        // After a rename or a transfer, GitHub promises only that the old name works in a path.
+        let owner = self.get::<api::Repository>("")?.owner.login;
+        let head = wire::encode(&format!("{owner}:{branch}"));
         let path = format!("/pulls?state=all&head={head}&sort=created&direction=asc&per_page=100");
         let requests = api::requests(self.client.get_all(&self.path(&path))?)?;
         // The filter also matches a fork that has the same owner.
@@ -212,7 +216,10 @@ impl Forge for GitHub {
             return Err(Error::TooLarge);
         }
         let runs = pages.into_iter().flat_map(|page| page.workflow_runs);
-        Ok(runs.map(Run::from).collect())
+        Ok(runs
+            .filter(api::Run::is_about_its_commit)
+            .map(Run::from)
+            .collect())
     }
 
     fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {

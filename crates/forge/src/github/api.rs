@@ -7,10 +7,37 @@ use crate::{Account, Answer, CheckState, Error, Labelling, Request, RequestState
 /// The id that stands for a deleted account. GitHub's own ids begin at 1.
 pub(super) const DELETED_ACCOUNT: &str = "0";
 
+/// GitHub files the runs of these events under whatever commit the default branch has at the time.
+const DEFAULT_BRANCH_EVENTS: &[&str] = &[
+    "branch_protection_rule",
+    "check_run",
+    "check_suite",
+    "delete",
+    "discussion",
+    "discussion_comment",
+    "fork",
+    "gollum",
+    "image_version",
+    "issue_comment",
+    "issues",
+    "label",
+    "milestone",
+    "page_build",
+    "public",
+    "repository_dispatch",
+    "schedule",
+    "status",
+    "watch",
+    "workflow_run",
+];
+
+/// How the paths of the runs begin in which Copilot, Dependabot and other agents do their work.
+const AGENT_PATHS: &[&str] = &["dynamic/agents/", "dynamic/copilot-", "dynamic/dependabot/"];
+
 #[derive(Deserialize)]
 pub(super) struct User {
     id: u64,
-    login: String,
+    pub(super) login: String,
 }
 
 /// Converts a user. GitHub sends null for a deleted one.
@@ -51,6 +78,7 @@ impl Collaborator {
 /// GitHub shows the fields `allow_*` only to a token that may write.
 #[derive(Deserialize)]
 pub(super) struct Repository {
+    pub(super) owner: User,
     pub(super) html_url: String,
     pub(super) default_branch: String,
     pub(super) permissions: Option<Permissions>,
@@ -257,6 +285,14 @@ pub(super) struct Run {
     status: Option<String>,
     conclusion: Option<String>,
     html_url: String,
+}
+
+impl Run {
+    /// An unknown event or service counts, so that no failure of a test is overlooked.
+    pub(super) fn is_about_its_commit(&self) -> bool {
+        let is_agent = AGENT_PATHS.iter().any(|path| self.path.starts_with(path));
+        !is_agent && !DEFAULT_BRANCH_EVENTS.contains(&self.event.as_str())
+    }
 }
 
 impl From<Run> for crate::Run {

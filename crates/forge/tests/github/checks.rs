@@ -83,6 +83,32 @@ fn a_run_is_named_by_its_file_and_belongs_to_one_head() {
 }
 
 #[test]
+fn a_run_that_does_not_test_its_commit_is_left_out() {
+    let mock = Mock::start();
+    let file = ".github/workflows/ci.yml";
+    let cases = [
+        ("push", file, true),
+        ("workflow_dispatch", file, true),
+        ("a_new_event", file, true),
+        ("dynamic", "dynamic/github-code-scanning/codeql", true),
+        ("schedule", file, false),
+        ("issue_comment", file, false),
+        ("workflow_run", file, false),
+        ("dynamic", "dynamic/dependabot/dependabot-updates", false),
+        ("dynamic", "dynamic/copilot-swe-agent/copilot", false),
+        ("dynamic", "dynamic/agents/reviewer", false),
+    ];
+    for (event, path, is_listed) in cases {
+        let mut failed = run(1, "completed", Some("failure"));
+        failed["event"] = json!(event);
+        failed["path"] = json!(path);
+        mock.state().runs = vec![failed];
+        let runs = mock.forge.runs(&commit(1)).unwrap();
+        assert_eq!(!runs.is_empty(), is_listed, "{event} {path}");
+    }
+}
+
+#[test]
 fn only_a_completed_successful_run_is_a_success() {
     let mock = Mock::start();
     let cases = [

@@ -161,6 +161,15 @@ fn an_opened_request_is_found_again_by_its_branch() {
 }
 
 #[test]
+fn a_request_is_found_by_its_branch_after_the_owner_was_renamed() {
+    let mock = Mock::start();
+    mock.state().repository["owner"]["login"] = json!("renamed");
+    mock.state().open("topic")["head"]["label"] = json!("renamed:topic");
+    let found = mock.forge.request_from("topic").unwrap();
+    assert_eq!(found.map(|request| request.number), Some(1));
+}
+
+#[test]
 fn merged_requests_are_ordered_by_their_merge() {
     let mock = with_open_requests(6);
     for number in [3, 1, 2, 4] {

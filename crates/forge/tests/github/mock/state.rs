@@ -61,6 +61,7 @@ impl State {
         Self {
             repository: json!({
                 "html_url": format!("{site}/acme/app"),
+                "owner": user(9, "acme"),
                 "default_branch": "main",
                 "permissions": { "push": true },
             }),
