@@ -2,12 +2,12 @@
 
 use git_quorum_forge::Answer;
 
+use super::cause::Cause;
 use super::live::{self, Liveness};
 use super::merging;
 use super::plan::{Action, NewProposal, Planning};
-use super::revoking::Cause;
 use super::scene::{HeadFacts, Scene};
-use super::status::Standing;
+use super::standing::Standing;
 use super::untrusted;
 use crate::client::Result;
 use crate::id::{EntryId, Oid};

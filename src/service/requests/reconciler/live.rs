@@ -1,10 +1,14 @@
 //! Which proposals are live and ready (`ledger-spec/pull-requests.md`, "Live proposals").
 
-use super::revoking::Cause;
+use std::collections::BTreeSet;
+
+use super::cause::Cause;
 use super::scene::{HeadFacts, Scene};
+use crate::charter::MemberName;
 use crate::client::Result;
 use crate::consensus::{ProposalReport, State};
 use crate::id::{EntryId, Oid};
+use crate::ledger::Verdict;
 use crate::service::requests::sighting::SightedRequest;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -126,6 +130,23 @@ pub(super) fn awaits_owners_answer(scene: &Scene<'_>, id: EntryId) -> bool {
     objections
         .iter()
         .any(|objection| scene.tally.owners_answers(id, *objection).is_empty())
+}
+
+/// Returns the owners whose rejection of this very change stands.
+pub(super) fn rejecting_owners(scene: &Scene<'_>, id: EntryId) -> BTreeSet<MemberName> {
+    let mut owners = BTreeSet::new();
+    if !awaits_owners_answer(scene, id) {
+        return owners;
+    }
+    let same = scene.tally.forge_proposals_of_same_change(id);
+    for proposal in same.into_iter().chain([id]) {
+        for opinion in scene.tally.opinions(proposal) {
+            if opinion.verdict == Verdict::Reject && scene.charter.may_override(&opinion.member) {
+                owners.insert(opinion.member);
+            }
+        }
+    }
+    owners
 }
 
 /// Returns whether a live proposal has everything that the ledger must show for its head.

@@ -2,9 +2,9 @@
 
 use git_quorum_forge::{NewRequest, text};
 
+use super::cause::Cause;
 use super::live::{self, Liveness};
 use super::plan::{Action, CheckedHead, LiveProposal, Planning};
-use super::revoking::Cause;
 use super::scene::HeadFacts;
 use super::{checks, untrusted};
 use crate::client::Result;

@@ -1,10 +1,10 @@
 //! What follows a merge: receipts, revocations and follow-ups
 //! (`ledger-spec/pull-requests.md`, "After a merge").
 
+use super::cause::Cause;
 use super::plan::{CheckedHead, LiveProposal, Planning};
-use super::revoking::{self, Cause};
 use super::scene::Scene;
-use super::{checks, intake, live};
+use super::{checks, intake, live, review, revoking};
 use crate::client::Result;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Receipt;
@@ -150,12 +150,8 @@ fn advance_confirmed(
     };
     planning.plan.live.insert(id, live);
     checks::advance_follow_up(planning, sighted, &report, receipt.after);
+    review::ask_owner_again(planning, &report);
     if live::is_ready(scene, &report) {
         planning.plan.ready.insert(id);
-    } else if scene.tally.is_reviewed(id) && live::awaits_owners_answer(scene, id) {
-        planning.leave_to_owner(
-            id,
-            "an owner has rejected this request or this change before",
-        );
     }
 }

@@ -4,31 +4,21 @@ use std::time::Duration;
 
 use git_quorum_forge::{CheckState, MergeMethod};
 
-use super::plan::{Action, Planning};
+use super::plan::{Action, Candidate, Planning};
 use super::scene::Scene;
-use super::status::Standing;
+use super::standing::Standing;
 use super::untrusted;
 use crate::backoff::time_between;
 use crate::charter::wildcard;
 use crate::client::Result;
 use crate::client::changes::notices::needs_person;
-use crate::id::{EntryId, Oid};
+use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::service::requests::sighting::{Refusal, SightedRequest};
 
 /// After how long the owner hears that the forge refuses a merge. A forge also refuses while it is
 /// still looking for conflicts.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(300);
-
-/// A live proposal that the panel merges once it is green.
-pub(super) struct Candidate<'a> {
-    pub sighted: &'a SightedRequest,
-    pub id: EntryId,
-    /// The merge base of its head.
-    pub base: Oid,
-    pub brings_merge: bool,
-    pub standing: Standing,
-}
 
 /// Returns whether the panel merges a request by itself.
 pub(super) fn is_automatic(scene: &Scene<'_>, sighted: &SightedRequest, id: EntryId) -> bool {

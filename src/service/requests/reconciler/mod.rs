@@ -4,6 +4,7 @@
 //! what to sign, post and merge. It remembers nothing and does no I/O. So a crash repeats nothing,
 //! and the simulation runs the same rules.
 
+mod cause;
 mod checks;
 mod intake;
 mod live;
@@ -15,6 +16,7 @@ mod plan;
 mod review;
 mod revoking;
 mod scene;
+mod standing;
 mod status;
 mod tips;
 mod untrusted;
@@ -26,9 +28,9 @@ pub(super) use scene::{HeadFacts, History, Scene};
 
 use super::sighting::SightedRequest;
 use crate::client::Result;
+use cause::Cause;
 use plan::Planning;
-use revoking::Cause;
-use status::Standing;
+use standing::Standing;
 
 /// Returns what to do now. A second call, after the plan is carried out, plans none of it again.
 pub(super) fn reconcile(scene: &Scene<'_>) -> Plan {

@@ -1,11 +1,11 @@
 //! Takes an open request a step further.
 
+use super::cause::Cause;
 use super::live::{self, Liveness};
-use super::merging::{self, Candidate};
-use super::plan::{CheckedHead, LiveProposal, Planning};
+use super::plan::{Candidate, CheckedHead, LiveProposal, Planning};
 use super::scene::{HeadFacts, Scene};
-use super::status::{self, Standing};
-use super::{checks, intake, local, review, revoking, tips};
+use super::standing::Standing;
+use super::{checks, intake, local, merging, review, revoking, status, tips};
 use crate::client::Result;
 use crate::id::{EntryId, Oid};
 use crate::service::requests::sighting::SightedRequest;
@@ -78,6 +78,7 @@ fn advance_live<'a>(
     };
     local::bind(planning, sighted, id);
     review::advance(planning, sighted, &report);
+    review::ask_owner_again(planning, &report);
     let ci = checks::advance(planning, sighted, &report);
     let mut standing = status::of_undecided(scene, &report, &ci);
     if live::is_ready(scene, &report) && ci.has_passed() {
@@ -86,11 +87,11 @@ fn advance_live<'a>(
             standing = status::of_cleared(scene, &report, facts);
         }
     } else if checks::is_ci_over(scene, &report) {
-        revoking::end(planning, id, revoking::Cause::CheckFailed);
+        revoking::end(planning, id, Cause::CheckFailed);
     } else if is_stranded(scene, id) {
-        revoking::end(planning, id, revoking::Cause::Objection);
+        revoking::end(planning, id, Cause::Objection);
     } else if !checks::can_pass(scene, &report) {
-        planning.ended.insert(id, revoking::Cause::CheckFailed);
+        planning.ended.insert(id, Cause::CheckFailed);
     }
     if merging::is_automatic(scene, sighted, id) {
         planning.candidates.push(Candidate {

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_forge::{MergeMethod, NewRequest, NewReview, Status};
 
-use super::merging::Candidate;
-use super::revoking::Cause;
+use super::cause::Cause;
 use super::scene::Scene;
-use super::status::Standing;
+use super::standing::Standing;
 use crate::charter::MemberName;
 use crate::client::Error;
 use crate::client::changes::notices::{Notice, may_ask_for_person, needs_person};
@@ -91,6 +90,16 @@ pub(in crate::service::requests) enum Action {
         /// The value of the branch and the request's last change. A refusal holds until one differs.
         state: (Oid, String),
     },
+}
+
+/// A live proposal that the panel merges once it is green.
+pub(super) struct Candidate<'a> {
+    pub sighted: &'a SightedRequest,
+    pub id: EntryId,
+    /// The merge base of its head.
+    pub base: Oid,
+    pub brings_merge: bool,
+    pub standing: Standing,
 }
 
 /// A plan in the making.

@@ -2,6 +2,7 @@
 
 use git_quorum_forge::{LineComment, NewReview, text};
 
+use super::live;
 use super::plan::{Action, Planning};
 use super::scene::Scene;
 use super::untrusted;
@@ -65,6 +66,18 @@ pub(super) fn advance(
             .plan
             .actions
             .push(Action::PostReview(number, review));
+    }
+}
+
+/// Asks the owner about a proposal that the reviewers approve, if she has rejected another version.
+pub(super) fn ask_owner_again(planning: &mut Planning<'_>, report: &ProposalReport) {
+    let scene = planning.scene;
+    let id = report.id;
+    if report.has_quorum()
+        && live::awaits_owners_answer(scene, id)
+        && live::rejecting_owners(scene, id).is_empty()
+    {
+        planning.leave_to_owner(id, "an owner has rejected an earlier version");
     }
 }
 

@@ -4,51 +4,16 @@ use std::collections::BTreeMap;
 
 use git_quorum_forge::{CheckState, Status};
 
+use super::cause::Cause;
 use super::live;
 use super::plan::{Action, Planning};
 use super::scene::Scene;
-use super::status::Standing;
+use super::standing::Standing;
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Revoke, Withdraw};
 use crate::service::requests::settings::STATUS;
 use crate::service::requests::sighting::Intent;
-
-/// Why a proposal must not be merged from now on.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Cause {
-    Merged,
-    Closed,
-    Retargeted,
-    Revised,
-    /// Its `from` was never seen, or the same change was merged since.
-    Outdated,
-    /// It does not match its objects or its request.
-    Untrue,
-    Withdrawn,
-    NewCharter,
-    Revoked,
-    Objection,
-    CheckFailed,
-}
-
-impl Cause {
-    fn text(self) -> &'static str {
-        match self {
-            Self::Merged => "The request was merged.",
-            Self::Closed => "The request was closed.",
-            Self::Retargeted => "The request is for another branch.",
-            Self::Revised => "The request was revised.",
-            Self::Outdated => "The request must be updated from its target branch.",
-            Self::Untrue => "The proposal does not match the request.",
-            Self::Withdrawn => "The proposal was withdrawn.",
-            Self::NewCharter => "The charter has changed.",
-            Self::Revoked => "Other voters have revoked the proposal.",
-            Self::Objection => "An approval is missing, or somebody objects.",
-            Self::CheckFailed => "A check has failed.",
-        }
-    }
-}
 
 /// Notes that a proposal is no longer live, and withdraws it if it is the panel's.
 pub(super) fn end(planning: &mut Planning<'_>, id: EntryId, cause: Cause) {

@@ -1,131 +1,33 @@
-//! The commit status of a head, whose text says who must act.
+//! Finds where a head stands, and posts its commit status.
 
-use git_quorum_forge::{CheckState, MergeMethod, Status, text};
+use git_quorum_forge::MergeMethod;
 
 use super::checks::{self, Ci};
 use super::live;
 use super::plan::{Action, Planning};
 use super::scene::{HeadFacts, Scene};
-use crate::charter::MemberName;
+use super::standing::Standing;
 use crate::client::changes::notices::needs_person;
 use crate::consensus::{ProposalReport, State};
 use crate::id::Oid;
 use crate::ledger::Verdict;
-use crate::service::requests::settings::STATUS;
-use crate::service::requests::sighting::LABEL;
-use crate::wording::with_and;
-
-/// Where a head stands. If a request has several live proposals, the latest variant is shown.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Standing {
-    /// The forge has not answered, or objects have not arrived.
-    Unknown,
-    NothingToMerge,
-    /// The request is for a local change that is withdrawn or revoked.
-    Over,
-    /// No proposal can stand for the head's tree.
-    Malformed,
-    NeedsLabel,
-    NeedsUpdate,
-    /// Reviews, local checks or votes are under way.
-    Deciding,
-    /// The text names what has no result.
-    WaitsForCi(String),
-    /// The text says why.
-    NeedsOwner(String),
-    Rejected {
-        by: Vec<MemberName>,
-    },
-    CheckFailed {
-        name: String,
-        link: Option<String>,
-    },
-    /// It is cleared, but a fast-forward to it would rewrite the first-parent line.
-    NeedsRebase,
-    Cleared {
-        by: Vec<MemberName>,
-    },
-}
-
-impl Standing {
-    pub fn is_green(&self) -> bool {
-        matches!(self, Self::Cleared { .. })
-    }
-
-    fn status(&self, branch: &str) -> Status {
-        use CheckState::{Failure, Pending, Success};
-
-        let mut url = None;
-        let (state, description) = match self {
-            Self::Unknown => (
-                Pending,
-                "The panel cannot read this request yet.".to_owned(),
-            ),
-            Self::Over => (
-                Failure,
-                "The author must propose this change again.".to_owned(),
-            ),
-            Self::Malformed => (
-                Failure,
-                "The author must repair this commit, because its tree is malformed.".to_owned(),
-            ),
-            Self::NothingToMerge => (Pending, format!("{branch} has this commit already.")),
-            Self::NeedsLabel => (
-                Pending,
-                format!("A maintainer must add the label \"{LABEL}\" to start the review."),
-            ),
-            Self::NeedsUpdate => (
-                Pending,
-                format!("The author must update this branch from {branch}."),
-            ),
-            Self::Deciding => (Pending, "Waiting for the quorum.".to_owned()),
-            Self::WaitsForCi(names) if names.is_empty() => (Pending, "Waiting for CI.".to_owned()),
-            Self::WaitsForCi(names) => (Pending, format!("Waiting for CI: {names}")),
-            Self::NeedsOwner(why) => (Pending, format!("The owner must act: {why}")),
-            Self::Rejected { by } => (
-                Failure,
-                format!(
-                    "The author must address the objections of {}.",
-                    with_and(by)
-                ),
-            ),
-            Self::CheckFailed { name, link } => {
-                url.clone_from(link);
-                (Failure, format!("The author must get {name} to pass."))
-            }
-            Self::NeedsRebase => (
-                Failure,
-                format!("The author must rebase this branch onto {branch}."),
-            ),
-            Self::Cleared { by } => (Success, format!("Cleared by {}.", with_and(by))),
-        };
-        Status {
-            context: STATUS.to_owned(),
-            state,
-            description: text::status_description(&description),
-            url,
-        }
-    }
-}
 
 /// Returns where a live proposal stands while it is not green.
 pub(super) fn of_undecided(scene: &Scene<'_>, report: &ProposalReport, ci: &Ci) -> Standing {
     let tally = scene.tally;
     let id = report.id;
-    let mut objectors = Vec::new();
+    let mut objectors = live::rejecting_owners(scene, id);
     for objection in tally.objections(id) {
         if objection.is_about_this_change {
-            objectors.push(objection.member);
+            objectors.insert(objection.member);
         }
     }
-    if objectors.is_empty() {
-        for opinion in &report.opinions {
-            let stops_it =
-                report.state == State::Rejected || scene.charter.may_override(&opinion.member);
-            if opinion.verdict == Verdict::Reject && stops_it {
-                objectors.push(opinion.member.clone());
-            }
-        }
+    if objectors.is_empty() && report.state == State::Rejected {
+        let rejections = report
+            .opinions
+            .iter()
+            .filter(|it| it.verdict == Verdict::Reject);
+        objectors.extend(rejections.map(|it| it.member.clone()));
     }
     if let Ci::Failed { name, link } = ci {
         let (name, link) = (name.clone(), link.clone());
@@ -138,11 +40,10 @@ pub(super) fn of_undecided(scene: &Scene<'_>, report: &ProposalReport, ci: &Ci) 
     if let Some(why) = needs_person(tally, id) {
         Standing::NeedsOwner(why)
     } else if !objectors.is_empty() {
-        Standing::Rejected { by: objectors }
+        let by = objectors.into_iter().collect();
+        Standing::Rejected { by }
     } else if !tally.is_reviewed(id) {
         Standing::Deciding
-    } else if live::awaits_owners_answer(scene, id) {
-        Standing::NeedsOwner("she has rejected an earlier version.".to_owned())
     } else if let Ci::Pending(names) = ci {
         Standing::WaitsForCi(names.clone())
     } else {
