@@ -293,7 +293,14 @@ impl Search<'_> {
 pub fn impurities(program: &Crate, pure: &ModulePath, forbidden: &[String]) -> Vec<String> {
     assert!(program.files.contains_key(pure), "{pure:?} is not in src/");
     let index = Index::of(program);
-    let owners = index.owners();
+    let mut owners = index.owners();
+    // A trait that pure code declares is how it asks for facts. Its caller chooses who answers.
+    for types in owners.values_mut() {
+        types.retain(|at| {
+            let item = &index.items[*at];
+            !(item.module.starts_with(pure) && item.code.first() == Some(&"trait"))
+        });
+    }
     let own = (0..index.items.len()).filter(|at| index.items[*at].module.starts_with(pure));
     let mut search = Search {
         index: &index,
@@ -328,6 +335,8 @@ mod proofs_that_the_search_can_fail {
             pub fn save(&self) { fs::write() }
             pub fn size(&self) -> usize { add() }
         }
+        pub struct Disk;
+        impl crate::pure::rule::Source for Disk { fn ask(&self) { load() } }
         pub struct Guard;
         impl Drop for Guard { fn drop(&mut self) { load() } }
         pub fn add() {}
@@ -361,6 +370,7 @@ mod proofs_that_the_search_can_fail {
             "fn f() { use crate::other::mixed; mixed::load() }",
             "fn f(data: crate::other::mixed::Data) { data.save() }",
             "fn f(_: crate::other::mixed::Guard) {}",
+            "trait Source {} fn f(disk: crate::other::mixed::Disk) { disk.ask() }",
         ] {
             assert!(!search(text).is_empty(), "{text}");
         }
@@ -378,6 +388,7 @@ mod proofs_that_the_search_can_fail {
         for text in [
             "use crate::other::add; fn f() { add() }",
             "fn f(data: crate::other::mixed::Data) { data.size() }",
+            "trait Source {} fn f(source: &dyn Source) { source.ask() }",
             "fn f() {} #[cfg(test)] mod tests { fn g() { std::fs::read() } }",
         ] {
             assert_eq!(search(text), Vec::<String>::new(), "{text}");
