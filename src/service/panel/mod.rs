@@ -30,7 +30,7 @@ mod runner;
 mod serve;
 pub(crate) mod settings;
 #[cfg(test)]
-mod simulator;
+pub(super) mod simulator;
 pub(crate) mod ssh_agent;
 mod survey;
 mod testers;

@@ -12,6 +12,8 @@ mod reconciler;
 mod running;
 mod settings;
 mod sighting;
+#[cfg(test)]
+mod simulation;
 mod visit;
 
 pub(crate) use orders::Orders;

@@ -106,7 +106,7 @@ pub struct World {
     pub restarts: Vec<i64>,
 }
 
-fn member(text: &str, kind: MemberKind, vote: bool, holds_check: bool) -> Member {
+pub fn member(text: &str, kind: MemberKind, vote: bool, holds_check: bool) -> Member {
     Member {
         domain: name(text),
         key: keys_of(&name(text)).1,
@@ -117,7 +117,7 @@ fn member(text: &str, kind: MemberKind, vote: bool, holds_check: bool) -> Member
     }
 }
 
-fn condition(text: &str, by: Holders) -> Condition {
+pub fn condition(text: &str, by: Holders) -> Condition {
     Condition {
         by,
         charter: false,
