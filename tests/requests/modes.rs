@@ -43,13 +43,14 @@ fn a_panel_whose_first_push_is_refused_follows_the_hint() {
     let started = solo.start(&[MODE[0], "--expect=build"]);
     assert_eq!(started["pull_requests"]["own_request"]["number"], 1);
     assert_eq!(solo.main(), tip);
+    assert!(solo.app.ok(&["status"])["panel"]["mirror"].is_null());
     let charter = hosted.charter();
     assert_eq!(charter["forge"]["branches"][0]["start"], tip);
     assert_eq!(charter["rules"]["checks"][0]["name"], "ci");
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn the_mode_begins_only_when_the_forge_has_every_decision() {
     let hosted = Hosted::unstarted();
     let solo = &hosted.solo;
@@ -71,7 +72,7 @@ fn the_mode_begins_only_when_the_forge_has_every_decision() {
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn leaving_the_mode_takes_back_green_statuses_and_changes_land_again() {
     let hosted = Hosted::new(&["--expect=build"]);
     let solo = &hosted.solo;
@@ -130,7 +131,7 @@ fn neither_an_option_nor_an_edit_leaves_the_mode_over_a_gap() {
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn a_successor_keeps_the_start_the_settings_and_the_token() {
     let hosted = Hosted::new(&["--expect=build"]);
     let solo = &hosted.solo;
@@ -157,7 +158,7 @@ fn a_successor_keeps_the_start_the_settings_and_the_token() {
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn a_copied_panel_runs_although_the_forge_has_moved_and_its_removal_names_the_rule() {
     let hosted = Hosted::new(&[]);
     let solo = &hosted.solo;

@@ -99,6 +99,7 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests(
         "{found:?}"
     );
     assert!(!run.err.contains(&token));
+    assert!(run.err.contains("commits that the forge lacks"), "{run:?}");
 }
 
 #[test]

@@ -61,8 +61,8 @@ impl MirrorState {
         StateFile::MIRROR.write(directory, self)
     }
 
-    /// Records that the settings have no mirror any more.
-    pub(super) fn turn_off(directory: &Path) -> Result<()> {
+    /// Records that the panel does not push the branch any more.
+    pub fn turn_off(directory: &Path) -> Result<()> {
         let condition = MirrorCondition::Off;
         match Self::read(directory)? {
             Some(state) => Self { condition, ..state }.write(directory),

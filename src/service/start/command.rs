@@ -161,10 +161,15 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     }
     notes.extend(hint);
     let mut pull_requests = RequestMode::of(&document, forge);
+    if pull_requests.is_some() {
+        // Otherwise `status` would show the mirror's last condition for ever.
+        MirrorState::turn_off(&panel.0)?;
+    }
     match (&mut pull_requests, forge) {
         (Some(mode), Some(forge)) => {
             notes.extend(forge.warnings());
             if (was_untried || updated.changes_mode) && !panel.is_untried() {
+                notes.extend(forge.note_on_own_commits(site)?);
                 mode.own_request = own_request::open(site, forge, &mut notes)?;
             }
         }
@@ -183,8 +188,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     if has_changed {
         notes.extend(note_on_logins(site, &document)?);
     }
-    if pull_requests.is_none()
-        && let Some(state) = MirrorState::read(&panel.0)?
+    if let Some(state) = MirrorState::read(&panel.0)?
         && matches!(state.condition, MirrorCondition::Refused { .. })
     {
         let warning = "The mirror is stuck: the forge has refused its last push. For the way out: git quorum next";

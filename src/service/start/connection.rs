@@ -125,6 +125,22 @@ impl Connection {
         self.credential.write(&panel.0.join(TOKEN_FILE))
     }
 
+    /// Warns if the user's own branch has commits that the forge lacks. No mirror pushes them.
+    pub fn note_on_own_commits(&self, site: &Site<'_>) -> Result<Option<Note>> {
+        let Some(own) = site.repo.read(self.remote.branch.as_str())? else {
+            return Ok(None);
+        };
+        if site.repo.objects()?.is_ancestor(own, self.tip)? {
+            return Ok(None);
+        }
+        let branch = self.remote.branch.short();
+        Ok(Some(Note::Install(format!(
+            "Your {branch} has commits that the forge lacks, and only a pull request can bring \
+             them there. Keep those that you need on another branch, and reset {branch} to {}.",
+            self.tip.short()
+        ))))
+    }
+
     /// Returns what the owner should know about the forge's CI and its ways to merge.
     pub fn warnings(&self) -> Vec<Note> {
         let branch = self.remote.branch.short();

@@ -116,7 +116,11 @@ pub(super) fn successor(
     let last = decided
         .iter()
         .find(|it| it.name.as_str() == branch.as_str());
-    let commit = last.and_then(|last| last.value).unwrap_or(commit);
+    let commit = match forge {
+        // Without the panel's copy, only the forge knows a branch that it merges.
+        Some(forge) if !panel.repository().exists() => forge.tip,
+        _ => last.and_then(|last| last.value).unwrap_or(commit),
+    };
 
     let period = branch
         .exact()

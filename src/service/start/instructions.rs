@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::links::{Way, follow};
 use super::request::Site;
@@ -96,9 +96,13 @@ pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid,
         }
     }
     // Git overwrites an ignored file when it checks out a commit that has the same path.
-    let is_hers = trees
-        .iter()
-        .any(|it| it.join(AGENTS).symlink_metadata().is_ok());
+    let is_there = |tree: &PathBuf| tree.join(AGENTS).symlink_metadata().is_ok();
+    let is_tracked = match site.repo.read(branch)? {
+        // Her branch can be ahead of the forge, with the commit of an earlier `start`.
+        Some(own) => objects.entry_at(own, AGENTS.as_bytes())?.is_some(),
+        None => false,
+    };
+    let is_hers = !is_tracked && trees.iter().any(is_there);
     if !is_hers && objects.entry_at(parent, AGENTS.as_bytes())?.is_none() {
         changed.extend(with_line(AGENTS, b"", &line).map(|new| (AGENTS.to_owned(), new)));
     }
