@@ -1,6 +1,7 @@
 //! Somebody with a plain clone of the forge, the ledger id, and both verifiers.
 
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
@@ -22,16 +23,16 @@ impl Hosted {
 
     pub fn auditor(&self) -> Auditor {
         let url = self.project.clone_url(&self.bob);
-        Auditor {
-            seat: self.solo.world.seat("auditor", &url),
-            ledger: self.ledger(),
-        }
+        let seat = self.solo.world.seat("auditor", &url);
+        let ledger = self.ledger();
+        seat.git(&["config", "quorum.ledger", &ledger]);
+        Auditor { seat, ledger }
     }
 
     /// Waits until the forge has published proof for all of `main`, and returns the auditor.
     pub fn wait_until_verified(&self) -> Auditor {
         let auditor = self.auditor();
-        self.solo.wait(|| auditor.run(&["verify"]).code == 0);
+        auditor.wait_for(|run| run.code == 0);
         auditor
     }
 }
@@ -43,7 +44,20 @@ impl Auditor {
         seat.git(&["fetch", "-q", "origin", "+refs/quorum/*:refs/quorum/*"]);
         seat.git(&["fetch", "-q", "origin"]);
         seat.git(&["reset", "-q", "--hard", "origin/main"]);
-        seat.run(&[args, &["--ledger", &self.ledger]].concat())
+        seat.run(args)
+    }
+
+    /// Verifies until the result is the wanted one, which it returns.
+    pub fn wait_for(&self, is_wanted: impl Fn(&Run) -> bool) -> Run {
+        let deadline = Instant::now() + Duration::from_secs(120);
+        loop {
+            let run = self.run(&["verify", "--genesis", &self.ledger]);
+            if is_wanted(&run) {
+                return run;
+            }
+            assert!(Instant::now() < deadline && run.code != 2, "{run:?}");
+            std::thread::sleep(Duration::from_millis(500));
+        }
     }
 
     /// Returns the second verifier's walk of `main`, as of the last fetch.

@@ -24,7 +24,7 @@ fn open_one(hosted: &Hosted, index: u64) -> (u64, String, bool) {
 fn assert_settled(hosted: &Hosted, requests: &[(u64, String, bool)]) {
     for (number, head, is_good) in requests {
         if *is_good {
-            hosted.solo.wait(|| hosted.is_merged(*number));
+            hosted.wait_for_merge(*number);
         } else {
             hosted.wait_for_status(head, CheckState::Failure);
         }
@@ -111,9 +111,7 @@ fn what_happens_while_the_panel_is_off_or_its_token_is_dead_is_recorded_afterwar
     hosted.project.merge(&hosted.bob, third, "squash");
     let new = hosted.write_token(&["write:repository", "write:issue", "read:user"]);
     hosted.solo.start(&["--token-file=../token"]);
-    hosted
-        .solo
-        .wait(|| auditor.run(&["verify"]).out.contains("3 of 3 changes"));
+    auditor.wait_for(|run| run.out.contains("3 of 3 changes"));
 
     for token in [dead.trim(), &new] {
         let search = format!("grep -rlF --exclude=git-quorum --exclude='*token' {token} ../home");

@@ -58,9 +58,7 @@ fn every_way_around_the_quorum_is_a_gap_in_both_verifiers_and_work_goes_on() {
     let (honest, _) = hosted.cleared("honest", "three");
     project.merge(bob, honest, "squash");
     let auditor = hosted.auditor();
-    hosted
-        .solo
-        .wait(|| auditor.run(&["verify"]).out.contains("1 of 5 changes"));
+    auditor.wait_for(|run| run.out.contains("1 of 5 changes"));
     assert_eq!(auditor.run(&["verify"]).code, 7);
     let gaps = [by_forged_status, over_objection, pushed, with_false_receipt];
     let walk = auditor.second_walk();
@@ -73,7 +71,7 @@ fn every_way_around_the_quorum_is_a_gap_in_both_verifiers_and_work_goes_on() {
 
     hosted.solo.app.sync();
     hosted.as_owner(&["acknowledge", "--all", "-m", "We know."]);
-    hosted.solo.wait(|| auditor.run(&["verify"]).code == 0);
+    auditor.wait_for(|run| run.code == 0);
     assert_eq!(auditor.second_walk()["passes"], true);
     let audit = auditor.run(&["audit"]).out;
     for gap in &gaps {
@@ -83,25 +81,20 @@ fn every_way_around_the_quorum_is_a_gap_in_both_verifiers_and_work_goes_on() {
 
 #[test]
 #[ignore = "takes long, and needs gitea and Python with PyNaCl"]
-fn a_merge_across_a_rename_is_reviewed_afterwards_and_listed_as_different() {
+fn a_merge_of_another_head_is_reviewed_afterwards_and_listed_as_different() {
     let hosted = Hosted::new(&[]);
-    let (project, bob, solo) = (&hosted.project, &hosted.bob, &hosted.solo);
-    let text = "one\ntwo\nthree\nfour\nfive\nsix\n";
-    let (added, head) = hosted.request("add", "old", text);
+    let project = &hosted.project;
+    let (number, head) = hosted.request("work", "code", "fine\n");
     hosted.wait_for_status(&head, CheckState::Success);
-    project.merge(bob, added, "squash");
 
-    let (edited, head) = hosted.request("edit", "old", &text.replace("six", "seven"));
-    solo.works(
-        "git fetch -q origin && git switch -q --no-track -c rename origin/main && \
-         git mv old new && git commit -qm Rename && git push -q origin rename",
-    );
-    let renamed = project.open(bob, "rename", "main", "Rename");
-    hosted.wait_for_status(&head, CheckState::Success);
-    hosted.wait_for_status(&project.tip("rename").unwrap(), CheckState::Success);
-    project.merge(bob, renamed, "squash");
-    project.merge(bob, edited, "squash");
+    hosted.solo.app.ok(&["stop"]);
+    project.commit(&hosted.bob, "work", "more", "fine\n");
+    project.unprotect("main");
+    project.merge(&hosted.ann, number, "squash");
+    hosted.solo.start(&[]);
 
-    let results = hosted.wait_until_verified().second_results();
-    assert_eq!(results, ["backed", "backed", "merged-differently"]);
+    let auditor = hosted.wait_until_verified();
+    assert_eq!(auditor.second_results(), ["merged-differently"]);
+    let audit = auditor.run(&["audit"]).out;
+    assert!(audit.contains("merged differently"), "{audit}");
 }

@@ -1,5 +1,7 @@
 //! What the tests read of the panel's posts, and how they play the project's CI.
 
+use std::time::{Duration, Instant};
+
 use git_quorum_forge::{CheckState, Forge, RequestState};
 use serde_json::Value;
 
@@ -54,6 +56,20 @@ impl Hosted {
     pub fn is_merged(&self, number: u64) -> bool {
         let state = self.forge().request(number).unwrap().state;
         matches!(state, RequestState::Merged { .. })
+    }
+
+    /// Waits until the panel has merged a request. Shows Gitea's view if it never does.
+    pub fn wait_for_merge(&self, number: u64) {
+        let deadline = Instant::now() + Duration::from_secs(120);
+        while !self.is_merged(number) {
+            if Instant::now() > deadline {
+                let request = self.forge().request(number).unwrap();
+                let statuses = self.posted_statuses(&request.head);
+                let by_hand = self.project.try_merge(&self.ann, number, "squash");
+                panic!("{request:?} {statuses:?} {by_hand:?}\n{}", self.gitea.log());
+            }
+            std::thread::sleep(Duration::from_millis(500));
+        }
     }
 
     /// Runs a command as the owner, with her key.

@@ -3,11 +3,9 @@
 //! A write that fails may still have happened. So whatever it concerns is read again before the
 //! reconciler can plan it a second time.
 
-use git_quorum_forge::{
-    CheckState, Forge, MergeMethod, MergeOutcome, NewRequest, Result, UpdateOutcome,
-};
+use git_quorum_forge::{CheckState, MergeMethod, MergeOutcome, NewRequest, Result, UpdateOutcome};
 
-use super::reader::Reader;
+use super::reader::{Poll, Reader, stops_all_calls};
 use super::reconciler::Action;
 use super::settings::STATUS;
 use super::sighting::{LABEL, Refusal};
@@ -15,18 +13,16 @@ use crate::id::Oid;
 
 /// The writes of one visit.
 pub(super) struct Writes<'a> {
-    forge: &'a dyn Forge,
+    poll: &'a Poll<'a>,
     reader: &'a mut Reader,
-    now: i64,
     has_merged: bool,
 }
 
 impl<'a> Writes<'a> {
-    pub fn new(forge: &'a dyn Forge, reader: &'a mut Reader, now: i64) -> Self {
+    pub fn new(poll: &'a Poll<'a>, reader: &'a mut Reader) -> Self {
         Self {
-            forge,
+            poll,
             reader,
-            now,
             has_merged: false,
         }
     }
@@ -38,7 +34,7 @@ impl<'a> Writes<'a> {
 
     /// Calls the API for an action. The branch of [`Action::Open`] must be on the forge.
     pub fn perform(&mut self, action: &Action) -> Result<()> {
-        let forge = self.forge;
+        let forge = self.poll.forge;
         match action {
             Action::SetStatus(commit, status) => {
                 self.reader.forget_ci(*commit);
@@ -69,10 +65,12 @@ impl<'a> Writes<'a> {
             }
             Action::DeleteBranch(branch) => forge.delete_branch(branch),
             Action::Update(number, head) => {
-                if let UpdateOutcome::Refused { message } =
-                    forge.update_branch(*number, &head.to_string())?
-                {
-                    self.refuse(*number, message);
+                match forge.update_branch(*number, &head.to_string()) {
+                    Ok(UpdateOutcome::Accepted | UpdateOutcome::HeadMoved) => {}
+                    Ok(UpdateOutcome::Refused { message }) => self.refuse(*number, message),
+                    Err(error) if stops_all_calls(&error) => return Err(error),
+                    // Otherwise this request would keep the others from being updated.
+                    Err(error) => self.refuse(*number, error.to_string()),
                 }
                 self.reader.read_request(forge, *number)
             }
@@ -86,19 +84,25 @@ impl<'a> Writes<'a> {
     }
 
     fn open(&mut self, new: &NewRequest) -> Result<()> {
-        let request = match self.forge.request_from(&new.branch)? {
+        let request = match self.poll.forge.request_from(&new.branch)? {
             Some(request) => request,
-            None => self.forge.open_request(new)?,
+            None => self.poll.forge.open_request(new)?,
         };
         self.reader.update(request)
     }
 
     fn merge(&mut self, number: u64, head: Oid, method: MergeMethod) -> Result<()> {
+        // The merge pins the head, but neither the target nor the result of CI.
+        if !self.reader.confirm(self.poll, number, head)? {
+            return Ok(());
+        }
         // Until the forge answers, it may have merged.
         self.has_merged = true;
-        match self.forge.merge(number, &head.to_string(), method)? {
-            MergeOutcome::Merged { .. } => return self.reader.read_request(self.forge, number),
-            MergeOutcome::HeadMoved => self.reader.read_request(self.forge, number)?,
+        match self.poll.forge.merge(number, &head.to_string(), method)? {
+            MergeOutcome::Merged { .. } => {
+                return self.reader.read_request(self.poll.forge, number);
+            }
+            MergeOutcome::HeadMoved => self.reader.read_request(self.poll.forge, number)?,
             MergeOutcome::Behind => {
                 if let Some(sighted) = self.reader.sighting.requests.get_mut(&number) {
                     sighted.refusal = Some(Refusal::Behind);
@@ -114,7 +118,7 @@ impl<'a> Writes<'a> {
         if let Some(sighted) = self.reader.sighting.requests.get_mut(&number) {
             let since = match sighted.refusal {
                 Some(Refusal::Because { since, .. }) => since,
-                _ => self.now,
+                _ => self.poll.now,
             };
             sighted.refusal = Some(Refusal::Because { message, since });
         }

@@ -24,6 +24,16 @@ const LOG_BYTES: usize = 4000;
 /// For how long after a change a panel polls more often.
 const ACTIVE: Duration = Duration::from_secs(900);
 
+/// For how many commits one poll reads CI that it knows already. With a poll each ten seconds, that
+/// stays below GitHub's 5,000 calls an hour.
+const REREADS_PER_POLL: usize = 5;
+
+/// How much later than other quiet commits one is read again whose CI has passed, in milliseconds.
+const PASSED_LATER: i64 = 3_600_000;
+
+/// How often all open requests are listed, in case a poll has missed a change.
+const FULL_LISTING: Duration = Duration::from_secs(3600);
+
 /// Of how many idle polls one also reads the CI of a commit that has long been quiet.
 const POLLS_PER_SWEEP: u32 = 3;
 
@@ -38,6 +48,7 @@ pub(super) struct Reader {
     /// When a request last changed, or CI had no result yet.
     active_at: Option<i64>,
     swept_at: i64,
+    listed_at: i64,
 }
 
 /// What one poll needs.
@@ -95,12 +106,16 @@ impl Reader {
         heads.extend(poll.commits);
         self.sighting.ci.retain(|commit, _| heads.contains(commit));
         self.read_at.retain(|commit, _| heads.contains(commit));
-        heads.retain(|commit| self.is_due(poll, *commit));
-        heads.extend(self.sweep(poll));
-        for commit in heads {
-            // No post may rest on a status that could not be read again.
-            let earlier = self.sighting.ci.remove(&commit);
-            let read = self.read_ci(poll, commit, earlier);
+        let (mut known, mut due): (Vec<_>, Vec<_>) = heads
+            .into_iter()
+            .partition(|commit| self.read_at.contains_key(commit));
+        known.retain(|commit| self.is_due(poll, *commit));
+        known.sort_by_key(|commit| self.read_at.get(commit));
+        known.truncate(REREADS_PER_POLL);
+        due.extend(known);
+        due.extend(self.sweep(poll).filter(|commit| !due.contains(commit)));
+        for commit in due {
+            let read = self.read_ci(poll, commit);
             tolerate(read, &format!("the CI of {}", commit.short()), errors)?;
         }
         Ok(())
@@ -123,6 +138,11 @@ impl Reader {
             self.update_all(forge.merged_requests(poll.branch, RECENT_MERGES)?)?;
             self.update_all(forge.open_requests()?)?;
             self.session = Some((account.id, cursor));
+            self.listed_at = poll.now;
+        }
+        if time_between(self.listed_at, poll.now) >= FULL_LISTING {
+            self.list_again(forge)?;
+            self.listed_at = poll.now;
         }
         for number in poll.requests {
             if !self.sighting.requests.contains_key(number) {
@@ -130,6 +150,45 @@ impl Reader {
             }
         }
         Ok(())
+    }
+
+    /// Takes up what the polls have missed. No forge says how late its list of changes can be.
+    fn list_again(&mut self, forge: &dyn Forge) -> Result<()> {
+        let known = self.sighting.requests.iter();
+        let open = known.filter(|(_, sighted)| sighted.is_open());
+        let mut unlisted = BTreeSet::from_iter(open.map(|(number, _)| *number));
+        for request in forge.open_requests()? {
+            if !(unlisted.remove(&request.number) && self.knows(&request)) {
+                self.update(request)?;
+            }
+        }
+        unlisted
+            .into_iter()
+            .try_for_each(|number| self.read_request(forge, number))
+    }
+
+    /// Returns whether the sighting has a request as it is now.
+    fn knows(&self, now: &Request) -> bool {
+        let known = self.sighting.requests.get(&now.number);
+        known.is_some_and(|SightedRequest { request, .. }| {
+            request.state == now.state
+                && request.head == now.head
+                && request.target == now.target
+                && request.is_draft == now.is_draft
+        })
+    }
+
+    /// Reads a request and the CI of its head again. Returns whether both are as they were.
+    pub fn confirm(&mut self, poll: &Poll<'_>, number: u64, head: Oid) -> Result<bool> {
+        let request = poll.forge.request(number)?;
+        if !self.knows(&request) {
+            self.update(request)?;
+            return Ok(false);
+        }
+        let verdict = |reader: &Self| reader.sighting.ci.get(&head).map(|it| it.verdict.clone());
+        let before = verdict(self);
+        self.read_ci(poll, head)?;
+        Ok(verdict(self) == before)
     }
 
     /// Reads one request. A request that the forge has deleted counts as closed.
@@ -205,7 +264,7 @@ impl Reader {
         Ok(())
     }
 
-    /// Returns whether the CI of a commit is read at this poll.
+    /// Returns whether it is time to read the CI of a commit again.
     fn is_due(&self, poll: &Poll<'_>, commit: Oid) -> bool {
         let (Some(ci), Some(read_at)) = (self.sighting.ci.get(&commit), self.read_at.get(&commit))
         else {
@@ -224,22 +283,28 @@ impl Reader {
         time_between(*read_at, poll.now) >= pause
     }
 
-    /// Returns the commit that was read longest ago and has not passed, if it is time for one.
+    /// Returns the commit that was read longest ago, if it is time for one.
     fn sweep(&mut self, poll: &Poll<'_>) -> Option<Oid> {
         let pause = self.interval(poll.settings, poll.now) * POLLS_PER_SWEEP;
         if time_between(self.swept_at, poll.now) < pause {
             return None;
         }
         self.swept_at = poll.now;
-        let ci = &self.sighting.ci;
-        let has_passed = |commit| ci.get(commit).is_some_and(|it| it.has_passed());
-        let waiting = poll.commits.iter().filter(|commit| !has_passed(*commit));
-        waiting
-            .min_by_key(|commit| self.read_at.get(commit))
-            .copied()
+        poll.commits.iter().copied().min_by_key(|commit| {
+            let has_passed = self
+                .sighting
+                .ci
+                .get(commit)
+                .is_some_and(SightedCi::has_passed);
+            let delay = if has_passed { PASSED_LATER } else { 0 };
+            self.read_at.get(commit).map(|read_at| read_at + delay)
+        })
     }
 
-    fn read_ci(&mut self, poll: &Poll<'_>, commit: Oid, earlier: Option<SightedCi>) -> Result<()> {
+    fn read_ci(&mut self, poll: &Poll<'_>, commit: Oid) -> Result<()> {
+        // No post may rest on a status that could not be read again.
+        self.forget_ci(commit);
+        let earlier = self.sighting.ci.remove(&commit);
         let reports = Reports {
             runs: poll.forge.runs(&commit.to_string())?,
             statuses: poll.forge.statuses(&commit.to_string())?,

@@ -230,6 +230,8 @@ impl Requests {
             }
         };
         let reader = self.reader.clone();
+        // This visit may post a green status, which must be red again before a revocation.
+        self.reader.sighting.prepared.clear();
         let stop = self.stop.clone();
         let (sender, receiver) = channel();
         std::thread::spawn(move || {

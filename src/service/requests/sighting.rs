@@ -103,7 +103,8 @@ impl SightedRequest {
     }
 
     pub fn has_label(&self) -> bool {
-        self.request.labels.iter().any(|label| label == LABEL)
+        let mut labels = self.request.labels.iter();
+        labels.any(|label| label.eq_ignore_ascii_case(LABEL))
     }
 
     /// Returns the commit that the merge left on the branch. `None` if the request is not merged.

@@ -80,8 +80,20 @@ impl Visit {
         report
     }
 
+    fn poll(&self) -> Poll<'_> {
+        Poll {
+            forge: &*self.forge,
+            settings: &self.settings,
+            branch: self.branch.short(),
+            requests: &self.requests,
+            commits: &self.commits,
+            now: self.now,
+        }
+    }
+
     fn write(&self, report: &mut VisitReport, stop: &AtomicBool) {
-        let mut writes = Writes::new(&*self.forge, &mut report.reader, self.now);
+        let poll = self.poll();
+        let mut writes = Writes::new(&poll, &mut report.reader);
         for action in &self.actions {
             if stop.load(Ordering::Relaxed) || writes.must_wait(action) {
                 continue;
@@ -115,14 +127,7 @@ impl Visit {
 
     /// Reads the requests, and then fetches. Returns the refs that the forge has.
     fn read(&self, report: &mut VisitReport) -> ForgeResult<BTreeMap<String, Oid>> {
-        let poll = Poll {
-            forge: &*self.forge,
-            settings: &self.settings,
-            branch: self.branch.short(),
-            requests: &self.requests,
-            commits: &self.commits,
-            now: self.now,
-        };
+        let poll = self.poll();
         let own_branches = format!("refs/heads/{OWN_BRANCH}");
         let mut listed = BTreeMap::new();
         // A request that was merged just before the fetch would look open, and revised.

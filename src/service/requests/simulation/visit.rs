@@ -38,7 +38,6 @@ impl Visit {
         let api = Api::new(&mut world.site);
         let mut report = VisitReport::default();
         reader.forget_closed(&self.requests);
-        self.write(&api, reader, &mut report);
         let poll = Poll {
             forge: &api,
             settings: &world.settings,
@@ -47,6 +46,7 @@ impl Visit {
             commits: &self.commits,
             now: self.now,
         };
+        self.write(&api, Writes::new(&poll, reader), &mut report);
         for _ in 0..REREADS {
             if report.outage.is_none() {
                 report.outage = reader.poll(&poll, &mut Vec::new()).err();
@@ -73,8 +73,7 @@ impl Visit {
         report
     }
 
-    fn write(&self, api: &Api<'_>, reader: &mut Reader, report: &mut VisitReport) {
-        let mut writes = Writes::new(api, reader, self.now);
+    fn write(&self, api: &Api<'_>, mut writes: Writes<'_>, report: &mut VisitReport) {
         for action in &self.actions {
             if writes.must_wait(action) {
                 continue;
