@@ -4,6 +4,7 @@
 #![cfg(unix)]
 
 mod auditor;
+mod changes_on_the_forge;
 mod doctor;
 mod endurance;
 mod gaps;

@@ -96,7 +96,7 @@ fn each_way_to_merge_verifies_and_an_update_from_main_needs_no_review() {
         "backed",
     ];
     assert_eq!(auditor.second_results(), results);
-    assert_eq!(auditor.second_walk()["commits"][5]["on_checked_tree"], true);
+    assert_eq!(auditor.second_walk()["commits"][5]["checked_tree"], true);
     assert_eq!(runs(&hosted), reviewed);
     assert_eq!(hosted.forge().reviews(*number).unwrap().len(), 1);
 }

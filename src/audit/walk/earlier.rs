@@ -26,6 +26,7 @@ impl EarlierWalk {
 }
 
 /// Walks each period of a ref that has ended, oldest first. `value` is the ref's present value.
+/// If the ref is gone, for example after a rename, each walk starts where the voters saw it last.
 pub fn earlier_walks(
     tally: &Tally,
     objects: &Objects,
@@ -34,11 +35,31 @@ pub fn earlier_walks(
 ) -> Result<Vec<EarlierWalk>, RepoError> {
     let mut walks = Vec::new();
     for (period, end) in earlier_periods(tally, name).into_iter().rev() {
+        let value = match value {
+            Some(value) => Some(value),
+            None => last_seen(tally, objects, &period)?,
+        };
         let mut walk = walk(tally, objects, &period, value)?;
         walk.state.losses.rewrite = None;
         walks.push(EarlierWalk { walk, end });
     }
     Ok(walks)
+}
+
+/// Returns the commit that was seen last in a period, of those that are here.
+fn last_seen(tally: &Tally, objects: &Objects, period: &Period) -> Result<Option<Oid>, RepoError> {
+    let mut last = None;
+    for commit in tally.commits_of_tips(period) {
+        if tally.is_seen(period, commit) && objects.contains(commit)? {
+            // The earliest tip counts, because a faulty voter can name an old commit at any time.
+            let tips = tally.tips_at(period, commit).into_iter();
+            let age = tips
+                .map(|tip| tally.dag().ancestor_count(tip.place.entry))
+                .min();
+            last = last.max(Some((age, commit)));
+        }
+    }
+    Ok(last.map(|(_, commit)| commit))
 }
 
 /// Returns the periods that have ended, each with the commit at which it ends. The latest one comes

@@ -166,7 +166,12 @@ fn plan(session: &Session, remote: Option<&str>, request: &AcknowledgeGaps) -> R
         return Err(Error::new(Code::Usage, message).next(next));
     }
     let fetched = session.fetch_forge_branch(&period.name, remote)?;
-    let walk = walk_afresh(session, &period, fetched.found.value)?;
+    let mut value = fetched.found.value;
+    if value.is_none() && !is_starting_point {
+        // The branch may have been renamed. `verify` then reports the gaps of its last known value.
+        value = session.forge_value(&period.name)?.value;
+    }
+    let walk = walk_afresh(session, &period, value)?;
     let planner = Planner {
         session,
         walk: &walk,

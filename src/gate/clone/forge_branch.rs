@@ -57,7 +57,7 @@ pub(super) fn judge_move(
     }
     if matches!(is_amend(repo, moved), Ok(true)) {
         let help = "its commits cannot be amended; make a new one on a branch, and open a pull \
-                    request or run git quorum propose";
+                    request or run git quorum propose --wait";
         return Err(refuse(help).then("git switch -c NAME"));
     }
     let help = "keep the commit on a branch, and open a pull request or propose it; if the forge \

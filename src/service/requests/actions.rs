@@ -108,7 +108,11 @@ impl<'a> Writes<'a> {
                     sighted.refusal = Some(Refusal::Behind);
                 }
             }
-            MergeOutcome::Refused { message } => self.refuse(number, message),
+            MergeOutcome::Refused { message } => {
+                self.refuse(number, message);
+                // Somebody may have turned the method off.
+                self.reader.sighting.merge_methods = self.poll.forge.repository()?.merge_methods;
+            }
         }
         self.has_merged = false;
         Ok(())

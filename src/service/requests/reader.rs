@@ -7,13 +7,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use git_quorum_forge::ci::{self, Policy, Reports, Verdict};
-use git_quorum_forge::{Account, Answer, Cursor, Error, Forge, Request, RequestState, Result};
+use git_quorum_forge::{
+    Account, Answer, Cursor, Error, Forge, Kind, Request, RequestState, Result,
+};
 
 use super::reconciler::reviewed_change;
 use super::settings::{RequestSettings, STATUS};
 use super::sighting::{Conversation, DISPUTE, LABEL, SightedCi, SightedRequest, Sighting};
 use crate::backoff::time_between;
 use crate::id::Oid;
+use crate::quote;
 
 /// How many merged requests a panel looks at when it starts. One of them may lack its follow-up.
 const RECENT_MERGES: usize = 30;
@@ -100,7 +103,7 @@ impl Reader {
             }
         }
         for number in unread {
-            let read = self.read_conversation(poll, number);
+            let read = self.read_conversation(poll, number, errors);
             tolerate(read, &format!("pull request #{number}"), errors)?;
         }
         heads.extend(poll.commits);
@@ -233,7 +236,12 @@ impl Reader {
         Ok(())
     }
 
-    fn read_conversation(&mut self, poll: &Poll<'_>, number: u64) -> Result<()> {
+    fn read_conversation(
+        &mut self,
+        poll: &Poll<'_>,
+        number: u64,
+        errors: &mut Vec<String>,
+    ) -> Result<()> {
         let (Some((own, _)), Some(sighted)) =
             (&self.session, self.sighting.requests.get_mut(&number))
         else {
@@ -247,16 +255,24 @@ impl Reader {
         }
         for comment in poll.forge.comments(number)? {
             // Any writer can edit the comments of others.
-            if comment.body.trim_start().starts_with(DISPUTE)
-                && !comment.is_edited
-                && may_write(poll, &comment.author)?
-            {
-                conversation.disputes.push(comment);
+            if !comment.body.trim_start().starts_with(DISPUTE) || comment.is_edited {
+                continue;
+            }
+            match may_write(poll, &comment.author)? {
+                Answer::Yes => conversation.disputes.push(comment),
+                Answer::No => {}
+                Answer::Unknown => errors.push(format!(
+                    "A dispute on #{number} is ignored, because the forge does not tell whether {} \
+                     may write. Add {:?} to `writers` in the panel's settings, or make the token's \
+                     account an administrator.",
+                    quote::line(&comment.author.login),
+                    comment.author.id
+                )),
             }
         }
         if sighted.has_label()
             && let Some(labelling) = poll.forge.labelling(number, LABEL)?
-            && may_write(poll, &labelling.account)?
+            && may_label(poll, &labelling.account)?
         {
             conversation.labelling = Some(labelling);
         }
@@ -339,11 +355,26 @@ impl Reader {
     }
 }
 
-fn may_write(poll: &Poll<'_>, account: &Account) -> Result<bool> {
-    Ok(
-        poll.settings.writers.contains(&account.id)
-            || poll.forge.may_write(account)? == Answer::Yes,
-    )
+fn may_write(poll: &Poll<'_>, account: &Account) -> Result<Answer> {
+    if poll.settings.writers.contains(&account.id) {
+        return Ok(Answer::Yes);
+    }
+    let is_owner = account
+        .login
+        .eq_ignore_ascii_case(&poll.settings.forge.owner);
+    Ok(match poll.forge.may_write(account)? {
+        Answer::Unknown if is_owner => Answer::Yes,
+        answer => answer,
+    })
+}
+
+/// Gitea tells only administrators who may write, but lets only writers add a label.
+fn may_label(poll: &Poll<'_>, account: &Account) -> Result<bool> {
+    Ok(match may_write(poll, account)? {
+        Answer::Yes => true,
+        Answer::No => false,
+        Answer::Unknown => poll.settings.forge.kind == Kind::Gitea,
+    })
 }
 
 /// Returns whether an error will also stop every other call for now.

@@ -69,7 +69,7 @@ fn advance_without_request(planning: &mut Planning<'_>, id: EntryId) -> Result<(
         let request = NewRequest {
             title: text::title(&change.title, limits::TITLE_BYTES),
             body: format!(
-                "Proposed with `git quorum propose` as `{}`.\n\n{description}",
+                "Reviewed by git-quorum as `{}`.\n\n{description}",
                 id.short()
             ),
             branch: format!("{OWN_BRANCH}{id}"),

@@ -7,6 +7,9 @@ use crate::service::requests::settings::STATUS;
 use crate::service::requests::sighting::LABEL;
 use crate::wording::with_and;
 
+/// The words by which a green status shows a conflict.
+pub(super) const CONFLICTS: &str = "conflicts with";
+
 /// Where a head stands. If a request has several live proposals, the latest variant is shown.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Standing {
@@ -36,6 +39,8 @@ pub(super) enum Standing {
     NeedsRebase,
     Cleared {
         by: Vec<MemberName>,
+        /// Whether it conflicts with the branch. The forge may still merge it, such as across a rename.
+        has_conflict: bool,
     },
 }
 
@@ -89,7 +94,13 @@ impl Standing {
                 Failure,
                 format!("The author must rebase this branch onto {branch}."),
             ),
-            Self::Cleared { by } => (Success, format!("Cleared by {}.", with_and(by))),
+            Self::Cleared {
+                has_conflict: true, ..
+            } => (
+                Success,
+                format!("Cleared, but it {CONFLICTS} {branch}. The author must update it."),
+            ),
+            Self::Cleared { by, .. } => (Success, format!("Cleared by {}.", with_and(by))),
         };
         Status {
             context: STATUS.to_owned(),

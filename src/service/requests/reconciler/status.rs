@@ -6,7 +6,7 @@ use super::checks::{self, Ci};
 use super::live;
 use super::plan::{Action, Planning};
 use super::scene::{HeadFacts, Scene};
-use super::standing::Standing;
+use super::standing::{CONFLICTS, Standing};
 use crate::client::changes::notices::needs_person;
 use crate::consensus::{ProposalReport, State};
 use crate::id::Oid;
@@ -64,8 +64,11 @@ pub(super) fn of_cleared(
         .opinions
         .iter()
         .filter(|it| it.verdict == Verdict::Approve);
+    let merged = scene.history.merged_onto(report.id, scene.value);
     Standing::Cleared {
         by: approvals.map(|it| it.member.clone()).collect(),
+        // This only changes the text, so a failed merge must not hold the status back.
+        has_conflict: matches!(merged, Ok(None)),
     }
 }
 
@@ -92,8 +95,12 @@ pub(super) fn post_all(planning: &mut Planning<'_>) {
         let is_shown = ci.status.as_ref().is_some_and(|shown| {
             // GitHub takes 1000 statuses for a commit. A voter that keeps changing its review must
             // not use them up while the head is green.
-            shown.state == wanted.state
-                && (standing.is_green() || shown.description == wanted.description)
+            let says_the_same = if standing.is_green() {
+                shown.description.contains(CONFLICTS) == wanted.description.contains(CONFLICTS)
+            } else {
+                shown.description == wanted.description
+            };
+            shown.state == wanted.state && says_the_same
         });
         if !is_shown {
             actions.push(Action::SetStatus(*head, wanted));

@@ -145,6 +145,7 @@ impl Process {
         actions.retain(|action| self.attempts.pause_before(action, now).is_zero());
         promises::check_actions(world, &self.reader.sighting, &actions);
         self.visited_at = Some(now);
+        self.reader.sighting.prepared.clear();
         self.visit = Some(Visit {
             actions,
             intents: self.plan.intents.clone(),
