@@ -86,7 +86,8 @@ fn proposal_text(proposal: &ProposalView) -> Text {
         ),
         _ => texts::proposal::waits_for(proposal).unwrap_or("nobody is left to ask".to_owned()),
     };
-    let (title, author) = (&proposal.title, proposal.author());
+    let title = &proposal.title;
+    let author = proposal.author();
     let mut text = texts::proposal::heading(proposal);
     text.push_str(&format!(" {title}\n    by {author}; {waits_for}"));
     text.push_str(&texts::request::line(proposal));

@@ -98,7 +98,8 @@ fn rehearse(forge: &ForgeRemote, landed: &OwnBranch) -> ForgeResult<ForgeBranch>
 pub(crate) fn is_forge_ahead(session: &Session, settings: &MirrorSettings) -> Result<bool> {
     let repo = session.repo.with_deadline(Instant::now() + DEADLINE);
     let forge = ForgeRemote::new(&repo, settings)?;
-    let (landed, loaded) = (OwnBranch::read(session, settings)?, &session.loaded);
+    let landed = OwnBranch::read(session, settings)?;
+    let loaded = &session.loaded;
     let listed = forge.list(&landed.branch).unwrap_or_default();
     // A forge also merges while the panel is off. Its published lanes tell more than its branch.
     let lanes_suffice = settings.publish_ledger && loaded.tally.period(&landed.branch).is_some();

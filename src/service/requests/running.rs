@@ -21,7 +21,7 @@ use crate::charter::MemberName;
 use crate::client::runtime::jobs::Alarm;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Error, Result};
+use crate::client::{Error, Result};
 use crate::consensus::Period;
 use crate::id::{EntryId, Oid};
 use crate::service::mirror::{ForgeRemote, MirrorSettings, follow_forge, refs_to_publish};
@@ -49,8 +49,10 @@ pub(crate) struct Requests {
     outage: Backoff,
     /// Why the last visit failed.
     failures: Vec<String>,
-    /// The refs of the ledger that the forge has, and when a push was last tried.
-    published: (BTreeMap<String, Oid>, i64),
+    /// The refs of the ledger that the forge has.
+    published: BTreeMap<String, Oid>,
+    /// When a push of these refs was last tried.
+    pushed_at: i64,
     /// Whether the ledger has refs that the forge lacks.
     is_unpublished: bool,
     stop: Arc<AtomicBool>,
@@ -87,7 +89,8 @@ impl Requests {
             visited_at: None,
             outage: Backoff::default(),
             failures: Vec::new(),
-            published: (BTreeMap::new(), 0),
+            published: BTreeMap::new(),
+            pushed_at: 0,
             is_unpublished: false,
             stop: Arc::default(),
         }
@@ -118,7 +121,7 @@ impl Requests {
         if self.basis.as_ref() != Some(&basis) {
             reconciled = self.reconcile(session, period, &basis.1, step.now);
             self.is_unpublished =
-                self.mirror.publish_ledger && refs_to_publish(session)? != self.published.0;
+                self.mirror.publish_ledger && refs_to_publish(session)? != self.published;
             self.basis = reconciled.is_ok().then_some(basis);
         }
         // Another visit may fetch what the reconciler lacks.
@@ -162,7 +165,7 @@ impl Requests {
             pause = pause.min(self.attempts.pause_before(action, now));
         }
         if self.is_unpublished {
-            pause = pause.min(left(self.published.1, self.mirror.push_interval()));
+            pause = pause.min(left(self.pushed_at, self.mirror.push_interval()));
         }
         Some(pause.max(self.outage.left(now)))
     }
@@ -251,10 +254,9 @@ impl Requests {
         let mut actions = self.plan.actions.clone();
         actions.retain(|action| self.attempts.pause_before(action, now).is_zero());
         let mut ledger = None;
-        if self.is_unpublished && time_between(self.published.1, now) >= self.mirror.push_interval()
-        {
+        if self.is_unpublished && time_between(self.pushed_at, now) >= self.mirror.push_interval() {
             ledger = Some(refs_to_publish(session)?);
-            self.published.1 = now;
+            self.pushed_at = now;
         }
         let mut requests = self.plan.requests.clone();
         if self.basis.is_none() || self.reader.sighting.value.is_none() {
@@ -284,10 +286,7 @@ impl Requests {
         let first_pause = self.settings.active_interval();
         let Ok(report) = received else {
             self.outage.fail(now, first_pause, LONGEST_PAUSE);
-            return Err(Error::new(
-                Code::Internal,
-                "The visit to the forge crashed.",
-            ));
+            return Err(Error::internal("The visit to the forge crashed."));
         };
         self.basis = None;
         self.reader = report.reader;
@@ -296,7 +295,7 @@ impl Requests {
             self.attempts.record(action, failure, now, first_pause);
         }
         if let Some(refs) = report.published {
-            self.published.0 = refs;
+            self.published = refs;
         }
         if report.outage.is_some() || self.reader.sighting.value.is_none() {
             self.outage.fail(now, first_pause, LONGEST_PAUSE);

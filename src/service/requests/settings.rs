@@ -18,7 +18,7 @@ pub(crate) const STATUS: &str = "git-quorum";
 pub(crate) const CI_CHECK: &str = "ci";
 
 /// Seconds between two polls while nothing happens. With the reads of old CI, an idle hour then takes
-/// 100 calls of the API.
+/// about 100 calls of the API.
 const POLL_INTERVAL: u64 = 60;
 
 /// The longest pause between two polls while requests change, or wait for CI.

@@ -39,7 +39,8 @@ pub(in crate::client::changes) fn check_options(
 
 /// Returns the refusal of a change that is built on an open one.
 pub(in crate::client::changes) fn cannot_stack(period: &Period, lower: EntryId) -> Error {
-    let (name, lower) = (period.name.short(), lower.short());
+    let name = period.name.short();
+    let lower = lower.short();
     let message = format!(
         "Your commits are built on the open change {lower}. The forge merges pull requests into \
          {name}, so changes for it cannot be stacked."

@@ -33,7 +33,7 @@ pub(super) fn advance_all(planning: &mut Planning<'_>) {
         // A forge closes the requests from and for a branch that is deleted.
         let mut open = scene.sighting.requests.values().filter(|it| it.is_open());
         let is_used = open.any(|it| it.request.branch == branch || it.request.target == branch);
-        if scene.is_local_change(id) && !scene.is_unfinished(id) && !is_used {
+        if scene.is_local_change(id) && !scene.tally.is_unfinished(id) && !is_used {
             planning.plan.actions.push(Action::DeleteBranch(branch));
         }
     }

@@ -59,7 +59,7 @@ pub(super) fn reconcile(scene: &Scene<'_>) -> Plan {
 fn advance<'a>(planning: &mut Planning<'a>, sighted: &'a SightedRequest) -> Result<()> {
     let scene = planning.scene;
     let proposals = scene.proposals_of(sighted);
-    if proposals.iter().any(|id| scene.is_unfinished(*id)) {
+    if proposals.iter().any(|id| scene.tally.is_unfinished(*id)) {
         planning.plan.requests.insert(sighted.request.number);
     }
     let cause = if !scene.is_for_branch(sighted) {

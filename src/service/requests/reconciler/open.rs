@@ -30,7 +30,7 @@ pub(super) fn advance<'a>(
     for id in proposals
         .iter()
         .copied()
-        .filter(|id| scene.is_unfinished(*id))
+        .filter(|id| scene.tally.is_unfinished(*id))
     {
         match live::liveness(scene, (sighted, proposals), &facts, id) {
             Ok(Liveness::Live(base)) => {

@@ -18,7 +18,7 @@ use crate::service::requests::sighting::Intent;
 /// Notes that a proposal is no longer live, and withdraws it if it is the panel's.
 pub(super) fn end(planning: &mut Planning<'_>, id: EntryId, cause: Cause) {
     let scene = planning.scene;
-    if !scene.is_unfinished(id) {
+    if !scene.tally.is_unfinished(id) {
         return;
     }
     planning.ended.insert(id, cause);

@@ -85,10 +85,6 @@ impl Scene<'_> {
             .map(|it| it.id)
     }
 
-    pub(super) fn is_unfinished(&self, id: EntryId) -> bool {
-        self.tally.is_unfinished(id)
-    }
-
     pub(super) fn is_for_branch(&self, sighted: &SightedRequest) -> bool {
         sighted.request.target == self.period.name.short()
     }

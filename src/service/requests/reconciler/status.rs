@@ -30,7 +30,8 @@ pub(super) fn of_undecided(scene: &Scene<'_>, report: &ProposalReport, ci: &Ci) 
         objectors.extend(rejections.map(|it| it.member.clone()));
     }
     if let Ci::Failed { name, link } = ci {
-        let (name, link) = (name.clone(), link.clone());
+        let name = name.clone();
+        let link = link.clone();
         return Standing::CheckFailed { name, link };
     }
     if let Some(name) = checks::failed_check(report) {

@@ -1,4 +1,4 @@
-//! The walks of `ledger-spec/pull-requests.md`, section 15. Each expectation is written by hand,
+//! The walks of `ledger-spec/pull-requests.md`, sections 6 to 9. Each expectation is written by hand,
 //! and nothing here runs the program's walk.
 
 mod acknowledgements;
