@@ -8,6 +8,7 @@ use git_quorum::ledger::{LedgerRefs, Receipt, Verdict};
 use serde_json::Value;
 
 use crate::forge_lab::{ForgeLab, HONEST, LIAR, OWNER, files, revocation, tip};
+use crate::formats::Formats;
 use crate::lab::review;
 use crate::world::{Seat, World, assert_clean};
 
@@ -24,7 +25,8 @@ impl Scene {
     }
 
     pub fn of(forge: ForgeLab) -> Self {
-        let world = World::new();
+        // The builder writes its objects and refs by hand.
+        let world = World::in_formats(Formats::SHA1_FILES);
         let server = world.server("forge.git");
         Self {
             world,
