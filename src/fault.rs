@@ -11,7 +11,7 @@
 //! | `name=error` | the operation at this point fails as on a full disk |
 //! | `name@file` | the process writes its id to `file.here` and waits until `file` exists |
 //! | `trace@file` | the name of each point that is reached is appended to `file`, one a line |
-//! | `haste` | each [`deadline`] is a fifth as long, for a test that waits for one to pass |
+//! | `haste` | each `deadline` is a fifth as long, for a test that waits for one to pass |
 //!
 //! Git commands that the program starts do not get the variable, so it does not affect the hooks of
 //! a remote.

@@ -53,7 +53,7 @@ fn the_panel_follows_a_new_merge_method_and_names_a_conflict() {
         .api("PATCH", &hosted.project.path(""), only_rebase);
 
     let (number, _) = hosted.request("bot/code", "code", "another way\n");
-    hosted.wait_for_merge(number);
+    hosted.solo.wait(|| hosted.is_merged(number));
     hosted.wait_for_words(&rival, "conflicts with main. The author must update it.");
 }
 
@@ -75,4 +75,20 @@ fn a_token_that_may_only_write_obeys_labels_and_says_which_disputes_it_cannot_tr
     hosted.wait_for_status(&head, CheckState::Failure);
     project.comment(&hosted.ann, number, "/quorum dispute It really is.");
     hosted.wait_for_words(&head, "The owner must act");
+}
+
+#[test]
+#[ignore = "takes long, and needs gitea"]
+fn a_merge_that_leaves_its_request_open_gets_its_receipt_and_the_request_is_closed() {
+    let hosted = Hosted::new(&[]);
+    let (number, head) = hosted.request("bot/code", "code", "fine\n");
+    hosted.wait_for_status(&head, CheckState::Success);
+    hosted.solo.app.ok(&["stop"]);
+    hosted.project.unprotect("main");
+    let squashed = hosted.project.commit(&hosted.ann, "main", "code", "fine\n");
+    hosted.solo.start(&["--auto-merge=bot/*"]);
+
+    hosted.wait_until_verified();
+    hosted.solo.wait(|| !hosted.is_open(number));
+    assert_eq!(hosted.project.tip("main"), Some(squashed));
 }

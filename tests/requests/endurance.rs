@@ -33,7 +33,7 @@ fn assert_settled(hosted: &Hosted, requests: &[(u64, String, bool)]) {
     let good = requests.iter().filter(|(.., is_good)| *is_good).count();
     assert_eq!(auditor.second_results(), vec!["backed"; good]);
     for (number, head, is_good) in requests {
-        assert_eq!(hosted.is_merged(*number), *is_good, "#{number}");
+        assert_eq!(hosted.is_open(*number), !is_good, "#{number}");
         let reviews = hosted.forge().reviews(*number).unwrap().len();
         assert!(
             reviews <= 1 && (reviews == 1 || !is_good),

@@ -53,15 +53,20 @@ impl Hosted {
         texts.map(str::to_owned).collect()
     }
 
+    pub fn is_open(&self, number: u64) -> bool {
+        self.forge().request(number).unwrap().state == RequestState::Open
+    }
+
     pub fn is_merged(&self, number: u64) -> bool {
         let state = self.forge().request(number).unwrap().state;
         matches!(state, RequestState::Merged { .. })
     }
 
-    /// Waits until the panel has merged a request. Shows Gitea's view if it never does.
+    /// Waits until the panel has merged a request, or closed it because Gitea lost track of its
+    /// merge. Shows Gitea's view if neither happens.
     pub fn wait_for_merge(&self, number: u64) {
         let deadline = Instant::now() + Duration::from_secs(120);
-        while !self.is_merged(number) {
+        while self.is_open(number) {
             if Instant::now() > deadline {
                 let request = self.forge().request(number).unwrap();
                 let statuses = self.posted_statuses(&request.head);

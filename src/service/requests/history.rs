@@ -150,6 +150,10 @@ impl History for Branch<'_> {
                 .is_some_and(|it| it.is_open_gap())
     }
 
+    fn newest_gaps(&self, count: usize) -> Vec<Oid> {
+        self.walk.open_gaps().rev().take(count).collect()
+    }
+
     fn pauses_merges(&self) -> Result<bool> {
         let charter = self.session.loaded.tally.charter_in_force();
         for gap in self.walk.open_gaps() {

@@ -7,6 +7,7 @@
 mod cause;
 mod checks;
 mod intake;
+mod interrupted;
 mod live;
 mod local;
 mod merged;
@@ -67,6 +68,9 @@ fn advance<'a>(planning: &mut Planning<'a>, sighted: &'a SightedRequest) -> Resu
     } else if let Some(commit) = sighted.merge_commit() {
         return merged::advance(planning, sighted, &proposals, commit);
     } else if sighted.is_open() {
+        if interrupted::advance(planning, sighted, &proposals)? {
+            return Ok(());
+        }
         let standing = open::advance(planning, sighted, &proposals).unwrap_or_else(|error| {
             planning.fail(sighted, error);
             Standing::Unknown

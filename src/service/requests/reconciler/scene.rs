@@ -45,6 +45,9 @@ pub(in crate::service::requests) trait History {
     /// Returns whether a receipt ends at an open gap, and fails only because the tree differs.
     fn needs_follow_up(&self, receipt: &Receipt) -> bool;
 
+    /// Returns at most `count` open gaps, the newest first.
+    fn newest_gaps(&self, count: usize) -> Vec<Oid>;
+
     /// Returns whether the branch is rewritten, or an open gap touches an owner's requirement.
     fn pauses_merges(&self) -> Result<bool>;
 

@@ -165,6 +165,10 @@ impl History for Branch<'_> {
             && self.open_gaps().contains(&receipt.after)
     }
 
+    fn newest_gaps(&self, count: usize) -> Vec<Oid> {
+        self.open_gaps().into_iter().rev().take(count).collect()
+    }
+
     fn pauses_merges(&self) -> Result<bool> {
         Ok(self.open_gaps().into_iter().any(|gap| {
             let parent = self.git.commits[&gap].parents[0];
