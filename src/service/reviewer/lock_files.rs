@@ -100,10 +100,8 @@ fn before_version(word: &str) -> &str {
     for (start, _) in word.match_indices(|it: char| it.is_ascii_hexdigit()) {
         let (before, rest) = word.split_at(start);
         let after_digits = rest.trim_start_matches(|it: char| it.is_ascii_digit());
-        let after_dot = after_digits
-            .strip_prefix('.')
-            .filter(|_| after_digits != rest);
-        let is_version = after_dot.is_some_and(|it| it.starts_with(|c: char| c.is_ascii_digit()));
+        let is_version =
+            after_digits != rest && matches!(after_digits.as_bytes(), [b'.', b'0'..=b'9', ..]);
         let hex_digits = rest
             .bytes()
             .take(HASH_DIGITS)
