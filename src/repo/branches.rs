@@ -20,7 +20,7 @@ impl Repo {
         let objects = self.objects()?;
         let mut tree = objects.tree_of(parent)?;
         for (path, content) in files {
-            tree = objects.tree_with_file(tree, path, content)?;
+            tree = objects.tree_with_file(Some(tree), path, content)?;
         }
         let name = self.config("user.name")?;
         let output = self

@@ -79,10 +79,13 @@ impl Hosted {
         token
     }
 
-    /// Commits the line for agents to `main` on the forge, which must not be protected yet.
+    /// Commits the line for agents to `main` on the forge, which must not be protected yet. An
+    /// empty `.quorum/ledger` keeps `start` from naming the ledger.
     pub fn instruct_agents(&self) {
         let line = "Run `git quorum propose --wait`.\n";
         self.project.commit(&self.ann, "main", "AGENTS.md", line);
+        self.project
+            .commit(&self.ann, "main", ".quorum/ledger", "\n");
         self.solo.app.git(&["pull", "-q", "--ff-only"]);
     }
 

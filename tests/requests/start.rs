@@ -88,7 +88,7 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests(
     let own = hosted.project.tip("git-quorum-start").unwrap();
     assert_eq!(
         solo.app.git(&["diff", "--name-only", &tip, &own]),
-        "AGENTS.md"
+        ".quorum/ledger\nAGENTS.md"
     );
 
     let kept = solo.panel().join("forge/token");

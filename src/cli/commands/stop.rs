@@ -78,7 +78,7 @@ fn removed(view: &Stopped) -> String {
     if !view.edited.is_empty() {
         let files = with_and(&view.edited);
         lines.push(format!(
-            "The line for agents is removed from {files}. Commit that."
+            "What `start` had committed is removed from {files}. Commit that."
         ));
     }
     if view.ended {

@@ -321,7 +321,7 @@ pub fn step(next: &NextStep) -> Hint {
             format!("git -C {} status --ignored", shell_path(folder)),
         ),
         NextStep::JoinOrInit => Hint::both(
-            "`git quorum join --as NAME --key FILE` joins the remote's ledger; `git quorum init -h` says how to create one",
+            "`git quorum start` protects this repository; if a team has a ledger on the remote, join it",
             "git quorum join --as NAME --key FILE",
         ),
         NextStep::TellMembers(ledger) => Hint::both(
@@ -356,7 +356,7 @@ pub fn step(next: &NextStep) -> Hint {
             shell_word(name)
         )),
         NextStep::Found => Hint::both(
-            "if there is one elsewhere, name that remote: git quorum join --remote NAME; otherwise create one",
+            "if there is one elsewhere, name that remote: git quorum join --remote NAME; otherwise run `git quorum start`, or create one for a team",
             "git quorum init --as NAME --key FILE --protect main --member NAME=FILE.pub",
         ),
         NextStep::Observe => observe("git config --unset quorum.member".to_owned()),

@@ -8,6 +8,7 @@ pub(crate) mod identity;
 pub(crate) mod missing_refs;
 pub(crate) mod own_branch;
 pub(crate) mod participant;
+pub(crate) mod project;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;
 pub(crate) mod service;
@@ -618,7 +619,7 @@ fn only_ledger(repo: &Repo, asked: Option<&str>) -> Result<EntryId> {
                 "Nothing is protected here, because `git quorum start` has not succeeded yet.";
             Err(Error::new(Code::NoLedger, message).next(NextStep::OwnerStarts))
         }
-        ([], _) => Err(LoadError::NoLedger.into()),
+        ([], _) => Err(project::no_ledger(repo)),
         ([one], _) => Ok(*one),
         (several, Some(asked)) => find_id(asked, "ledger", several.iter().copied()),
         (several, None) => Err(LoadError::Several(several.to_vec()).into()),

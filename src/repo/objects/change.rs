@@ -39,6 +39,10 @@ impl TreeFile {
         matches!(self.mode, 0o100_644 | 0o100_664 | 0o100_755)
     }
 
+    pub(crate) fn is_directory(self) -> bool {
+        self.mode == tree::TREE
+    }
+
     pub(crate) fn is_link(self) -> bool {
         self.mode == 0o120_000
     }

@@ -21,22 +21,34 @@ impl Objects {
         Ok(found)
     }
 
-    /// Stores a tree with another content at a path, whose directories must exist. A file keeps its mode.
+    /// Stores a tree with another content at a path. A file keeps its mode, and missing directories
+    /// are created. `None` is the empty tree.
     pub(in crate::repo) fn tree_with_file(
         &self,
-        tree: Oid,
+        tree: Option<Oid>,
         path: &str,
         content: &[u8],
     ) -> Result<Oid, RepoError> {
-        let raw = self.raw_tree(tree)?;
-        let mut all = entries(tree, &raw)?;
+        let raw = self.raw_tree_if_any(tree)?;
+        let mut all = match tree {
+            Some(tree) => entries(tree, &raw)?,
+            None => Vec::new(),
+        };
         let (name, below) = path.split_once('/').unwrap_or((path, ""));
         let (name, mode) = (name.as_bytes(), 0o100_644);
         match all.iter_mut().find(|it| it.name == name) {
             Some(entry) if entry.is_tree() => {
-                entry.oid = self.tree_with_file(entry.oid, below, content)?;
+                entry.oid = self.tree_with_file(Some(entry.oid), below, content)?;
             }
             Some(entry) => entry.oid = self.write_blob(content)?,
+            None if !below.is_empty() => {
+                let oid = self.tree_with_file(None, below, content)?;
+                all.push(TreeEntry {
+                    name,
+                    mode: super::tree::TREE,
+                    oid,
+                });
+            }
             None => {
                 let oid = self.write_blob(content)?;
                 all.push(TreeEntry { name, mode, oid });

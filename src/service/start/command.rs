@@ -12,7 +12,7 @@ use super::charter::check_of;
 use super::connection::Connection;
 use super::document::Document;
 use super::forge_address::{note_on_mirror, note_on_remotes};
-use super::instructions::Instructed;
+use super::instructions::{Guidance, Instructed};
 use super::locate::Situation;
 use super::mode::hold_green_statuses;
 use super::patterns::matches;
@@ -20,7 +20,7 @@ use super::request::{Site, Start, usage};
 use super::request_mode::RequestMode;
 use super::running::{await_report, deploy_key, last_record, run_logins};
 use super::trial_log::last_lines;
-use super::{create, detect, offer, own_request, team, update};
+use super::{create, detect, naming, offer, own_request, team, update};
 use crate::charter::{MemberName, RefName};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
@@ -118,6 +118,9 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     let mut completed = request.clone();
     let mut hint = None;
     if situation == Situation::New {
+        if !request.again {
+            naming::refuse_rival(site, request)?;
+        }
         hint = offer::offer(site, &mut completed)?;
     }
     let request = &completed;
@@ -170,11 +173,24 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
             notes.extend(forge.warnings());
             if (was_untried || updated.changes_mode) && !panel.is_untried() {
                 notes.extend(forge.note_on_own_commits(site)?);
-                mode.own_request = own_request::open(site, forge, &mut notes)?;
+                mode.own_request = own_request::open(site, forge, ledger, &mut notes)?;
             }
         }
         (None, Some(forge)) if !was_untried => notes.extend(finish_leaving(forge, &branch)),
         _ => {}
+    }
+    let is_working = report.failure.is_none() && report.proof.holds();
+    let has_opened = pull_requests.is_some() && updated.changes_mode;
+    if is_working && site.has_owner() && !is_team && !was_untried && !has_opened {
+        let guidance = Guidance {
+            branch: &branch,
+            ledger,
+            has_requests: pull_requests.is_some(),
+        };
+        let opened = naming::catch_up(site, guidance, (forge, created), &mut notes);
+        if let Some(mode) = &mut pull_requests {
+            mode.own_request = opened;
+        }
     }
     for red in health.red_checks() {
         if !tried_now.checks.contains(&red.check)

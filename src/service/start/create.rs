@@ -10,7 +10,7 @@ use super::charter::{Wishes, check_of};
 use super::connection::Connection;
 use super::detect::{self, forge_remote};
 use super::document::{Document, changed_names};
-use super::instructions::{self, Instructed};
+use super::instructions::{self, Guidance, Instructed};
 use super::locate::DRAFT_KEY;
 use super::lost_entries::recover;
 use super::names::OWNER;
@@ -26,6 +26,7 @@ use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::error::path_setting;
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::runtime::events::EventKind;
+use crate::client::session::project::LEDGER_FILE;
 use crate::client::session::service::PANEL_KEY;
 use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
 use crate::client::setup::settings::remember;
@@ -72,12 +73,15 @@ pub(super) fn first(
     let plan = Plan::agree(site, (request.clone(), forge), branch, commit)?;
     site.require_owner("create the ledger")?;
     let (owner, init) = plan.charter(site, (site.repo, commit), commit)?;
-    let (first, instructed) = plan.first_commit(site, commit)?;
-    let bare = plan.repository(site.repo, first, Vec::new())?;
+    let bare = plan.repository(site.repo, commit, Vec::new())?;
     let clone = plan.own_clone(site)?;
-    bare.remember_state_root(first, &[&clone, site.repo])?;
     StateFile::UNTRIED.write(&plan.draft.0, &"No trial has passed yet.")?;
     let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
+    // The commit names the ledger, so it comes after the genesis.
+    let (first, instructed) = plan.first_commit(site, ledger, commit)?;
+    site.repo
+        .copy_into(&bare, &[format!("+{first}:{}", plan.branch)])?;
+    bare.remember_state_root(first, &[&clone, site.repo])?;
     if let Some(forge) = forge {
         forge.give_token_to(&plan.draft)?;
     }
@@ -87,9 +91,15 @@ pub(super) fn first(
 
 /// Gives an untried panel the branch as it is now. The owner may have fixed the tests meanwhile.
 pub(super) fn again_from_clone(site: &Site<'_>, panel: &PanelHome) -> Result<Instructed> {
-    let branch = protected_branch(site.session_of(panel)?.charter()?.1, &Start::default())?;
+    let session = site.session_of(panel)?;
+    let branch = protected_branch(session.charter()?.1, &Start::default())?;
     let (_, commit) = detect::branch(site.repo, Some(&branch))?;
-    let (first, instructed) = instructions::commit(site, &branch, commit)?;
+    let guidance = Guidance {
+        branch: &branch,
+        ledger: session.ledger(),
+        has_requests: false,
+    };
+    let (first, instructed) = instructions::commit(site, guidance, commit)?;
     let bare = site.open(&panel.repository())?;
     site.repo
         .copy_into(&bare, &[format!("+{first}:{branch}")])?;
@@ -252,7 +262,9 @@ impl<'a> Plan<'a> {
             let plan = Self::make(site, (request.clone(), forge), branch.clone(), None)?;
             let mut lines = plan.lines()?;
             let way = forge.map_or("commit", |_| "pull request");
-            lines.push(format!("One {way} adds a line for agents to AGENTS.md."));
+            lines.push(format!(
+                "One {way} adds a line for agents to AGENTS.md, and {LEDGER_FILE}."
+            ));
             let typed = person.ask(&lines, "Go on? e edits the tests. [y/N] ")?;
             if typed != "e" {
                 return require_yes(&typed).map(|()| plan);
@@ -327,12 +339,23 @@ impl<'a> Plan<'a> {
         Ok(lines.iter().map(|line| quote::line(line)).collect())
     }
 
-    /// Returns the commit at which the ledger begins. In direct mode, it adds the line for agents.
-    fn first_commit(&self, site: &Site<'_>, parent: Oid) -> Result<(Oid, Instructed)> {
+    /// Returns the commit at which the ledger begins. In direct mode, it adds the line for agents
+    /// and the ledger's name.
+    fn first_commit(
+        &self,
+        site: &Site<'_>,
+        ledger: EntryId,
+        parent: Oid,
+    ) -> Result<(Oid, Instructed)> {
         if self.forge.is_some() {
             return Ok((parent, Instructed::default()));
         }
-        let (first, mut instructed) = instructions::commit(site, self.branch.as_str(), parent)?;
+        let guidance = Guidance {
+            branch: self.branch.as_str(),
+            ledger,
+            has_requests: false,
+        };
+        let (first, mut instructed) = instructions::commit(site, guidance, parent)?;
         if site.person.is_none() && self.document.mirror().is_some() {
             let warning = self.unpushed.clone().map(Note::Install);
             instructed.notes.extend(warning);

@@ -1,4 +1,5 @@
-//! The line that tells coding agents how changes get in.
+//! What `start` commits to a project: the line that tells coding agents how changes get in, and the
+//! file that names the ledger.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -7,8 +8,9 @@ use std::path::{Path, PathBuf};
 use super::links::{Way, follow};
 use super::request::Site;
 use crate::charter::RefName;
+use crate::client::session::project::{LEDGER_FILE, Naming, ledger_file};
 use crate::client::{Error, Note, Result};
-use crate::id::Oid;
+use crate::id::{EntryId, Oid};
 use crate::quote;
 use crate::reader::read_bytes;
 use crate::repo::{ObjectKind, Objects};
@@ -19,8 +21,8 @@ const START: &str = "Never push or merge to `";
 /// What a text contains if it has the line, also in the owner's own words.
 const COMMAND: &str = "git quorum propose --wait";
 
-/// The subject of the commit that adds the line.
-pub(super) const SUBJECT: &str = "Tell coding agents how to propose a change";
+/// What only the line for pull-request mode contains.
+const OPEN_REQUEST: &str = "open a pull request";
 
 /// The file that agent programs read.
 const AGENTS: &str = "AGENTS.md";
@@ -37,6 +39,40 @@ const READ_BYTES: usize = 32 * 1024;
 /// The files that get the line.
 const FILES: [&str; 4] = [AGENTS, OVERRIDE, CLAUDE[0], CLAUDE[1]];
 
+/// What a protected branch should tell its clones.
+#[derive(Clone, Copy)]
+pub(super) struct Guidance<'a> {
+    /// The full name of the branch.
+    pub branch: &'a str,
+    pub ledger: EntryId,
+    /// Whether the branch is in pull-request mode.
+    pub has_requests: bool,
+}
+
+impl Guidance<'_> {
+    /// Returns whether a commit lacks the ledger's name, or has the line of the other mode. A line
+    /// that the owner has removed is not missing.
+    pub fn is_missing_in(&self, objects: &Objects, commit: Oid) -> Result<bool> {
+        for name in FILES {
+            if let Some((_, text)) = committed(objects, commit, name)?
+                && with_mode_of(&text, &self.line()).is_some()
+            {
+                return Ok(true);
+            }
+        }
+        Ok(Naming::of(objects, commit)?.is_outdated_for(self.ledger))
+    }
+
+    fn line(&self) -> String {
+        let branch = RefName::shorten(self.branch);
+        if self.has_requests {
+            line_for_requests(branch)
+        } else {
+            line(branch)
+        }
+    }
+}
+
 /// Where the line went.
 #[derive(Default)]
 pub(super) struct Instructed {
@@ -46,11 +82,31 @@ pub(super) struct Instructed {
     pub notes: Vec<Note>,
 }
 
+impl Instructed {
+    /// Returns the subject of the commit.
+    pub fn subject(&self) -> &'static str {
+        if self.files.is_empty() {
+            "Name the project's ledger"
+        } else {
+            "Tell coding agents how to propose a change"
+        }
+    }
+}
+
 fn line(branch: &str) -> String {
     format!(
         "{START}{branch}`: commit on a branch, run `{COMMAND} -m TITLE`, and do what \
          its output says until the change has landed."
     )
+}
+
+/// Colleagues need no git-quorum in pull-request mode. Only a clone of `start` has that remote.
+fn line_for_requests(branch: &str) -> String {
+    let first = format!(
+        "commit on a branch, push it, {OPEN_REQUEST}, and fix what its review finds. Only if the \
+         clone has a remote `quorum`, do this instead: commit on a branch"
+    );
+    line(branch).replacen("commit on a branch", &first, 1)
 }
 
 fn is_ours(line: &[u8]) -> bool {
@@ -83,10 +139,17 @@ fn committed(objects: &Objects, commit: Oid, name: &str) -> Result<Option<(Strin
     }
 }
 
-/// Stores a commit that adds the line to `parent`, as the owner's own `git commit` would. No ref
-/// moves. The ledger begins with that commit, because afterwards these files need her approval.
-pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid, Instructed)> {
-    let (line, objects) = (line(RefName::shorten(branch)), site.repo.objects()?);
+/// Stores a commit that adds the line and the ledger's name to `parent`, as the owner's own
+/// `git commit` would. No ref moves. Returns `parent` if that has both.
+///
+/// A new ledger begins with that commit, because afterwards these files need her approval.
+pub(super) fn commit(
+    site: &Site<'_>,
+    guidance: Guidance<'_>,
+    parent: Oid,
+) -> Result<(Oid, Instructed)> {
+    let line = guidance.line();
+    let objects = site.repo.objects()?;
     let mut trees = Vec::from_iter(site.repo.checked_out()?.into_values());
     trees.push(site.repo.work_dir().to_owned());
     let mut changed = BTreeMap::new();
@@ -97,7 +160,7 @@ pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid,
     }
     // Git overwrites an ignored file when it checks out a commit that has the same path.
     let is_there = |tree: &PathBuf| tree.join(AGENTS).symlink_metadata().is_ok();
-    let is_tracked = match site.repo.read(branch)? {
+    let is_tracked = match site.repo.read(guidance.branch)? {
         // Her branch can be ahead of the forge, with the commit of an earlier `start`.
         Some(own) => objects.entry_at(own, AGENTS.as_bytes())?.is_some(),
         None => false,
@@ -106,11 +169,20 @@ pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid,
     if !is_hers && objects.entry_at(parent, AGENTS.as_bytes())?.is_none() {
         changed.extend(with_line(AGENTS, b"", &line).map(|new| (AGENTS.to_owned(), new)));
     }
+    let mut instructed = Instructed {
+        files: changed.keys().cloned().collect(),
+        notes: Vec::new(),
+    };
+    if Naming::of(&objects, parent)?.is_outdated_for(guidance.ledger) {
+        changed.insert(LEDGER_FILE.to_owned(), ledger_file(guidance.ledger).into());
+    }
     let mut commit = parent;
     if !changed.is_empty() {
-        commit = site.repo.commit_files(parent, &changed, SUBJECT)?;
+        commit = site
+            .repo
+            .commit_files(parent, &changed, instructed.subject())?;
     }
-    let mut notes = Vec::new();
+    let notes = &mut instructed.notes;
     for problem in problems(site, &objects, commit)? {
         notes.push(Note::Install(format!(
             "{problem}. Add this line where your agents read it: {line}"
@@ -121,8 +193,7 @@ pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid,
                        requires signed commits refuses them.";
         notes.push(Note::Install(warning.to_owned()));
     }
-    let files = changed.into_keys().collect();
-    Ok((commit, Instructed { files, notes }))
+    Ok((commit, instructed))
 }
 
 /// Says which agents will not read the line, once the clone has a commit.
@@ -170,8 +241,11 @@ fn problems(site: &Site<'_>, objects: &Objects, commit: Oid) -> Result<Vec<Strin
 fn with_line(name: &str, old: &[u8], line: &str) -> Option<Vec<u8>> {
     let text = String::from_utf8_lossy(old);
     let is_no_text = old.contains(&0) || text.starts_with("version https://git-lfs");
-    if has_line(name, old) || is_no_text {
+    if is_no_text {
         return None;
+    }
+    if has_line(name, old) {
+        return with_mode_of(old, line);
     }
     let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
     if old.len() + line.len() + 3 * end.len() > READ_BYTES {
@@ -185,7 +259,21 @@ fn with_line(name: &str, old: &[u8], line: &str) -> Option<Vec<u8>> {
     Some([old, format!("{}{line}{end}", end.repeat(gap)).as_bytes()].concat())
 }
 
-/// Removes the line from a working tree. Returns the paths of the changed files.
+/// Returns a text with `line` in place of our line for the other mode. `None` if it has no such line.
+fn with_mode_of(old: &[u8], line: &str) -> Option<Vec<u8>> {
+    let mut lines = Vec::from_iter(old.split_inclusive(|byte| *byte == b'\n'));
+    let ours = lines.iter_mut().find(|it| is_ours(it))?;
+    let text = String::from_utf8_lossy(ours);
+    if text.contains(OPEN_REQUEST) == line.contains(OPEN_REQUEST) {
+        return None;
+    }
+    let end = if text.ends_with("\r\n") { "\r\n" } else { "\n" };
+    let new = format!("{line}{end}");
+    *ours = new.as_bytes();
+    Some(lines.concat())
+}
+
+/// Removes the line and the ledger's name from a working tree. Returns the paths of the changed files.
 pub(super) fn remove(work_tree: &Path) -> Result<Vec<String>> {
     let mut changed = Vec::new();
     let top = work_tree
@@ -209,7 +297,25 @@ pub(super) fn remove(work_tree: &Path) -> Result<Vec<String>> {
         written.map_err(|error| Error::file(&file, error))?;
         changed.push(path.display().to_string());
     }
+    if remove_name(&top)? {
+        changed.push(LEDGER_FILE.to_owned());
+    }
     Ok(changed)
+}
+
+/// Removes the file that names a ledger. Returns whether there was one.
+fn remove_name(top: &Path) -> Result<bool> {
+    let file = top.join(LEDGER_FILE);
+    // A link may lead out of the working tree.
+    if !file.is_file() || !file.canonicalize().is_ok_and(|real| real == file) {
+        return Ok(false);
+    }
+    let text = fs::read(&file).map_err(|error| Error::file(&file, error))?;
+    if Naming::parse(&text) == Naming::Declined {
+        return Ok(false);
+    }
+    fs::remove_file(&file).map_err(|error| Error::file(&file, error))?;
+    Ok(true)
 }
 
 fn without_line(old: &[u8]) -> Option<Vec<u8>> {
@@ -248,6 +354,21 @@ mod tests {
                 .starts_with(b"no end\n\nNever")
         );
         assert_eq!(with_line(AGENTS, b"\xff\xfea\0", &line), None);
+    }
+
+    #[test]
+    fn the_line_follows_the_mode_and_keeps_its_place() {
+        let direct = format!("# Rules\r\n{}\r\nMore.\r\n", line("main"));
+        let requests = with_line(AGENTS, direct.as_bytes(), &line_for_requests("main")).unwrap();
+        let expected = format!("# Rules\r\n{}\r\nMore.\r\n", line_for_requests("main"));
+        assert_eq!(requests, expected.as_bytes());
+        assert!(expected.contains(OPEN_REQUEST));
+        assert_eq!(
+            with_line(AGENTS, &requests, &line_for_requests("main")),
+            None
+        );
+        let back = with_line(AGENTS, &requests, &line("main")).unwrap();
+        assert_eq!(back, direct.as_bytes());
     }
 
     #[test]

@@ -28,6 +28,7 @@ mod locate;
 mod lost_entries;
 mod mode;
 mod names;
+mod naming;
 mod offer;
 mod own_clone;
 mod own_request;

@@ -1,4 +1,5 @@
-//! Opens the pull request that adds the line for agents. Nobody may push that commit to the branch.
+//! Opens the pull request that adds the line for agents and the ledger's name. Nobody may push that
+//! commit to the branch.
 
 use git_quorum_forge::NewRequest;
 use schemars::JsonSchema;
@@ -6,16 +7,16 @@ use serde::Serialize;
 
 use super::connection::Connection;
 use super::forge_access::forge_error;
-use super::instructions::{self, SUBJECT};
+use super::instructions::{self, Guidance};
 use super::request::Site;
 use crate::client::{Note, Result};
-use crate::id::Oid;
+use crate::id::{EntryId, Oid};
 
 /// The request's own branch.
 const BRANCH: &str = "git-quorum-start";
 
-const BODY: &str = "git-quorum reviews the changes of this repository. The new line tells coding \
-                    agents how to get a change in.";
+const BODY: &str = "git-quorum reviews the changes of this repository. These files tell coding \
+                    agents how to get a change in, and other clones which ledger the project has.";
 
 /// The pull request that `start` has opened.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -28,19 +29,26 @@ pub(crate) struct OwnRequest {
     pub files: Vec<String>,
 }
 
-/// Opens the request, unless the branch has the line. A failure is only a note, because the panel
-/// works without the line.
+/// Opens the request, unless the branch has both. A failure is only a note, because the panel
+/// works without them.
 pub(super) fn open(
     site: &Site<'_>,
     forge: &Connection,
+    ledger: EntryId,
     notes: &mut Vec<Note>,
 ) -> Result<Option<OwnRequest>> {
-    let (commit, instructed) = instructions::commit(site, forge.remote.branch.as_str(), forge.tip)?;
+    let guidance = Guidance {
+        branch: forge.remote.branch.as_str(),
+        ledger,
+        has_requests: true,
+    };
+    let (commit, instructed) = instructions::commit(site, guidance, forge.tip)?;
+    let title = instructed.subject();
     notes.extend(instructed.notes);
-    if instructed.files.is_empty() {
+    if commit == forge.tip {
         return Ok(None);
     }
-    match find_or_open(forge, commit) {
+    match find_or_open(site, forge, commit, title) {
         Ok(request) => Ok(Some(OwnRequest {
             number: request.number,
             url: request.url,
@@ -57,18 +65,38 @@ pub(super) fn open(
     }
 }
 
-fn find_or_open(forge: &Connection, commit: Oid) -> Result<git_quorum_forge::Request> {
+fn find_or_open(
+    site: &Site<'_>,
+    forge: &Connection,
+    commit: Oid,
+    title: &str,
+) -> Result<git_quorum_forge::Request> {
     let failed = |error| forge_error("open a pull request", &error);
     let mut open = forge.api.open_requests().map_err(failed)?.into_iter();
     if let Some(request) = open.find(|it| it.branch == BRANCH && !it.is_fork) {
+        // The request may name an earlier ledger.
+        if !has_same_files(site, &request.head, commit)? {
+            forge.remote.force_push(BRANCH, commit)?;
+        }
         return Ok(request);
     }
     forge.remote.force_push(BRANCH, commit)?;
     let request = NewRequest {
-        title: SUBJECT.to_owned(),
+        title: title.to_owned(),
         body: BODY.to_owned(),
         branch: BRANCH.to_owned(),
         target: forge.remote.branch.short().to_owned(),
     };
     forge.api.open_request(&request).map_err(failed)
+}
+
+/// Returns `false` also if this clone lacks `head`.
+fn has_same_files(site: &Site<'_>, head: &str, commit: Oid) -> Result<bool> {
+    let objects = site.repo.objects()?;
+    match head.parse() {
+        Ok(head) if objects.contains(head)? => {
+            Ok(objects.tree_of(head)? == objects.tree_of(commit)?)
+        }
+        _ => Ok(false),
+    }
 }

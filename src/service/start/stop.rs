@@ -32,7 +32,7 @@ pub(crate) struct Stopped {
     pub panels: Vec<String>,
     /// The directory of the removed panel, with its ledger, keys and logins.
     pub kept: Option<PathBuf>,
-    /// The files from which the line for agents was removed. That is not committed.
+    /// The files from which the line for agents or the ledger's id was removed. That is not committed.
     pub edited: Vec<String>,
 }
 

@@ -43,7 +43,7 @@ fn removal_undoes_start_and_keeps_the_ledger() {
     let removed = solo
         .app
         .ok(&["stop", "--remove", "--owner-key", &solo.owner_key]);
-    assert_eq!(removed["edited"], json!(["AGENTS.md"]));
+    assert_eq!(removed["edited"], json!(["AGENTS.md", ".quorum/ledger"]));
     let after = settings();
     let left = Vec::from_iter(after.lines().filter(|line| !before.contains(line)));
     assert!(

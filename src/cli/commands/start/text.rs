@@ -95,11 +95,13 @@ fn pull_requests(view: &Started, mode: &RequestMode) -> Vec<String> {
     });
     lines.extend(mode.effects());
     if let Some(request) = &mode.own_request {
+        let purpose = match request.files.as_slice() {
+            [] => "names the project's ledger".to_owned(),
+            files => format!("adds the agents' command to {}", with_and(files)),
+        };
         lines.push(format!(
-            "Pull request #{} adds the agents' command to {}: {}",
-            request.number,
-            with_and(&request.files),
-            request.url
+            "Pull request #{} {purpose}: {}",
+            request.number, request.url
         ));
         lines.push("It needs your approval before you merge it: git quorum next".to_owned());
     }

@@ -1,0 +1,125 @@
+//! The committed file in which a project names its ledger
+//! ([ADR 0025](../../../docs/internals/adr/0025-members-on-the-forge.md)).
+//!
+//! Whoever can push can change the file, so it is only a hint. No verdict depends on it.
+
+use super::usual_remote;
+use crate::client::{Code, Error, NextStep, Result};
+use crate::id::{EntryId, Oid};
+use crate::repo::{ObjectKind, Objects, Repo};
+use crate::store::LoadError;
+
+/// The directory of the file, and its path.
+const DIRECTORY: &str = ".quorum";
+pub(crate) const LEDGER_FILE: &str = ".quorum/ledger";
+
+/// A larger file names no ledger, and is not read.
+const FILE_BYTES: u64 = 4096;
+
+/// What a commit says about the project's ledger.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Naming {
+    /// The commit has no such file.
+    Absent,
+    /// The file has no id, or something else has its path. That is how an owner opts out.
+    Declined,
+    Ledger(EntryId),
+}
+
+impl Naming {
+    pub fn of(objects: &Objects, commit: Oid) -> Result<Self> {
+        let Some(directory) = objects.entry_at(commit, DIRECTORY.as_bytes())? else {
+            return Ok(Self::Absent);
+        };
+        match objects.entry_at(commit, LEDGER_FILE.as_bytes())? {
+            None if directory.is_directory() => Ok(Self::Absent),
+            Some(file) if file.is_regular() && objects.size_of(file.oid)? <= FILE_BYTES => {
+                Ok(Self::parse(&objects.expect(file.oid, ObjectKind::Blob)?))
+            }
+            _ => Ok(Self::Declined),
+        }
+    }
+
+    /// Takes the first line that is an id.
+    pub fn parse(bytes: &[u8]) -> Self {
+        let text = String::from_utf8_lossy(bytes);
+        let id = text.lines().find_map(|line| line.trim().parse().ok());
+        id.map_or(Self::Declined, Self::Ledger)
+    }
+
+    /// Returns whether the file must be written for this ledger.
+    pub fn is_outdated_for(self, ledger: EntryId) -> bool {
+        self != Self::Declined && self != Self::Ledger(ledger)
+    }
+}
+
+/// Returns the content of the file.
+pub(crate) fn ledger_file(ledger: EntryId) -> String {
+    format!(
+        "# The id of this project's git-quorum ledger. `git quorum start` writes this file.\n\
+         # It is only a hint: for an audit, get the id from a member.\n\
+         {ledger}\n"
+    )
+}
+
+/// Returns the ledger that the remote's default branch names, or else the checked-out commit.
+pub(crate) fn named_ledger(repo: &Repo) -> Result<Option<EntryId>> {
+    let default_branch = usual_remote(repo)?.map(|remote| format!("refs/remotes/{remote}/HEAD"));
+    for revision in default_branch.as_deref().into_iter().chain(["HEAD"]) {
+        if let Some(commit) = repo.resolve(revision)?
+            && let Naming::Ledger(ledger) = Naming::of(&repo.objects()?, commit)?
+        {
+            return Ok(Some(ledger));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the error for a repository without a ledger, with the step that suits its project.
+pub(super) fn no_ledger(repo: &Repo) -> Error {
+    // A hint that cannot be read must not hide the error.
+    if let Ok(Some(ledger)) = named_ledger(repo) {
+        let message = format!(
+            "A panel protects this project, but this clone is not connected to its ledger {}.",
+            ledger.short()
+        );
+        let next = format!("on the panel's machine: git quorum start\n{WAYS_IN}");
+        return Error::new(Code::NoLedger, message).next(NextStep::Do(next));
+    }
+    let error = Error::from(LoadError::NoLedger);
+    if matches!(repo.has_remotes(), Ok(false)) {
+        let next = "protect it: git quorum start; for a team with a server: git quorum init -h";
+        return error.next(NextStep::Do(next.to_owned()));
+    }
+    error
+}
+
+/// How somebody takes part whose machine does not run the panel.
+pub(crate) const WAYS_IN: &str = "\
+    if the project takes pull requests, push your branch and open one\n\
+    as a member on another machine: git quorum join --as NAME --key FILE";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_file_names_its_ledger_with_any_line_ending() {
+        let ledger = EntryId::new([7; 32]);
+        let text = ledger_file(ledger);
+        for text in [text.replace('\n', "\r\n"), text] {
+            assert_eq!(Naming::parse(text.as_bytes()), Naming::Ledger(ledger));
+        }
+    }
+
+    #[test]
+    fn only_a_missing_file_or_another_id_is_outdated() {
+        let ledger = EntryId::new([7; 32]);
+        assert!(Naming::Absent.is_outdated_for(ledger));
+        assert!(Naming::Ledger(EntryId::new([8; 32])).is_outdated_for(ledger));
+        assert!(!Naming::Ledger(ledger).is_outdated_for(ledger));
+        for text in [&b""[..], b"# none\n", b"0707\n", b"\xff\0"] {
+            assert!(!Naming::parse(text).is_outdated_for(ledger));
+        }
+    }
+}
