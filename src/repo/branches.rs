@@ -47,7 +47,7 @@ impl Repo {
         let file = self.worktree_git_dir().join("COMMIT_EDITMSG");
         std::fs::write(&file, message).map_err(RepoError::io(&file))?;
         let run = ["run", "--ignore-missing", "commit-msg", "--"];
-        let output = self.git("hook").args(run).arg(&file).shown().output()?;
+        let output = self.run_hooks(self.git("hook").args(run).arg(&file).shown())?;
         if !output.status.success() {
             return Ok(Err(output.message()));
         }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Instant;
 
 use tempfile::TempDir;
 
@@ -13,6 +12,7 @@ use super::process::environment::Environment;
 use super::process::git::{self, GitCommand, parse_oid};
 use super::process::watch::Watcher;
 use super::refs::lookup::{name_of_revision, refs_meant_by};
+use super::remotes::deadline::Deadline;
 use super::remotes::last_listing::PollMemory;
 use super::settings::cache::SettingsCache;
 use super::text::clean_text;
@@ -41,7 +41,7 @@ pub struct Repo {
     /// A remote whose refs are read from its files, with its name.
     pub(super) local_remote: Option<Arc<(String, Repo)>>,
     /// When network processes and waits end (`remotes/deadline.rs`). `None` without a deadline.
-    pub(super) deadline: Option<Instant>,
+    pub(super) deadline: Option<Deadline>,
     /// Whether the remote lists its refs at once if it works (`remotes/deadline.rs`).
     pub(super) expects_quick_listing: bool,
     /// The clones that provide submodules and files of Git LFS (`sources.rs`).

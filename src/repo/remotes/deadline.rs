@@ -1,10 +1,12 @@
 //! Limits how long a repository waits for a remote: by a deadline of the caller, and by the setting
 //! `quorum.syncTimeout`.
 
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::configured::remote_label;
 use crate::fault;
+use crate::repo::process::git::{GitCommand, Output};
 use crate::repo::process::time_limit::TimeLimit;
 use crate::repo::{BadSetting, GitError, Repo, RepoError};
 
@@ -16,7 +18,34 @@ const DEFAULT_SYNC_TIMEOUT: Duration = Duration::from_secs(120);
 /// The default for a listing of refs that is expected to be quick.
 const QUICK_LISTING_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// When network processes and waits end. All copies of a [`Repo`] share it.
+#[derive(Debug, Clone)]
+pub(in crate::repo) struct Deadline(Arc<Mutex<Instant>>);
+
+impl Deadline {
+    fn lock(&self) -> MutexGuard<'_, Instant> {
+        // A panic cannot leave an instant half written.
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
 impl Repo {
+    /// Runs the user's hooks, and moves the deadline by the time that they take. The deadline is for
+    /// the remote, which is not to blame for a slow hook.
+    pub(in crate::repo) fn run_hooks(&self, command: GitCommand) -> Result<Output, GitError> {
+        let started = Instant::now();
+        let output = command.output();
+        if let Some(deadline) = &self.deadline {
+            let mut end = deadline.lock();
+            *end = end.checked_add(started.elapsed()).unwrap_or(*end);
+        }
+        output
+    }
+
+    fn end(&self) -> Option<Instant> {
+        self.deadline.as_ref().map(|deadline| *deadline.lock())
+    }
+
     /// Returns the same repository, whose network processes and waits end at `deadline`. Replaces
     /// an earlier deadline.
     ///
@@ -24,7 +53,7 @@ impl Repo {
     #[must_use]
     pub(crate) fn with_deadline(&self, deadline: Instant) -> Repo {
         Repo {
-            deadline: Some(deadline),
+            deadline: Some(Deadline(Arc::new(Mutex::new(deadline)))),
             ..self.clone()
         }
     }
@@ -41,7 +70,7 @@ impl Repo {
 
     /// Returns `wait`, or the time until the deadline if that is shorter.
     pub(crate) fn capped_wait(&self, wait: Duration) -> Duration {
-        match self.deadline {
+        match self.end() {
             Some(deadline) => wait.min(deadline.saturating_duration_since(Instant::now())),
             None => wait,
         }
@@ -76,7 +105,7 @@ impl Repo {
         };
         Ok(TimeLimit {
             remote: remote_label(remote),
-            deadline: self.deadline,
+            deadline: self.end(),
             silence: (!silence.is_zero()).then_some(silence),
         })
     }

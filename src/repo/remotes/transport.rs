@@ -192,7 +192,7 @@ impl Repo {
             remote,
             checked_refspec(refspec)?,
         ];
-        let output = command.env("GIT_LFS_SKIP_PUSH", "1").args(words).output()?;
+        let output = self.run_hooks(command.env("GIT_LFS_SKIP_PUSH", "1").args(words))?;
         match output.status.code() {
             Some(0) => Ok(None),
             Some(1) => Ok(Some(hook_message(&output))),
