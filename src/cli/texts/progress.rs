@@ -22,7 +22,7 @@ const FINDINGS_SHOWN: usize = 10;
 /// How many findings that do not block are printed.
 const NOTES_SHOWN: usize = 5;
 
-/// How many uncommitted paths are named.
+/// How many uncommitted paths and newer commits are named.
 const PATHS_SHOWN: usize = 3;
 
 pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
@@ -39,6 +39,14 @@ pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
     if !paths.is_empty() {
         let paths = quote::first_few(paths.iter().map(quote::path), PATHS_SHOWN);
         lines.push(format!("not committed, and so not in it: {paths}").into());
+    }
+    if let Some(commits) = &awaited.newer_commits {
+        let ids = commits
+            .shown
+            .iter()
+            .map(|it| format!("{:.7}", it.to_string()));
+        let ids = quote::first_few(ids, PATHS_SHOWN);
+        lines.push(format!("committed while this waited, and so not in it: {ids}").into());
     }
     if let Some(why) = &awaited.not_moved {
         lines.push(format!("your branch has not moved: {}", quote::continued(why)).into());

@@ -56,6 +56,17 @@ impl Head {
         }
     }
 
+    /// Returns its commit as of now. `None` if the branch is gone, or `HEAD` is no longer detached.
+    pub fn present_tip(&self, repo: &Repo) -> Result<Option<Oid>> {
+        if !self.is_detached() {
+            return Ok(repo.read(&self.name)?);
+        }
+        match Self::read(repo, "HEAD")? {
+            Some(head) if head.name == self.name => Ok(Some(head.tip)),
+            _ => Ok(None),
+        }
+    }
+
     /// Records the change that was proposed from here, so that `propose --wait` goes on with it.
     pub fn remember(
         &self,

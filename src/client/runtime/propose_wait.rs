@@ -19,7 +19,7 @@ use crate::client::session::service::has_service;
 use crate::client::{
     Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN, WriteOptions, Writer,
 };
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::quote;
 use crate::repo::Repo;
 
@@ -51,6 +51,10 @@ pub(crate) struct Awaited {
     pub progress: Progress,
     /// The paths of the working tree that are in no commit, and so in no change.
     pub uncommitted: Bounded<String>,
+    /// The commits that the branch got while the command waited, the newest first. They are not in
+    /// the change. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub newer_commits: Option<Bounded<Oid>>,
     /// Why the branch has not moved to the landed commit. Absent if it has, or if it has newer commits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_moved: Option<String>,
@@ -104,10 +108,16 @@ pub(crate) fn propose_and_wait(
         repetitions += 1;
     };
     let session = Session::open(repo.clone(), context)?;
+    if let Some(head) = &head {
+        answer.view.newer_commits = newer_commits(&session, head)?;
+    }
     if is_checked_out && let Some(head) = &head {
         catch_up(&session, head, &mut answer.view)?;
     }
     if answer.view.progress.stage == Stage::Landed {
+        if answer.view.newer_commits.is_some() {
+            answer.next = Some(NextStep::ProposeAndWait);
+        }
         // The author's next branch begins there.
         answer = answer.notes(session.follow_landings()?);
         let tags = tags_left(&session, answer.view.id, head)?;
@@ -179,6 +189,7 @@ fn follow(
             id: progress.proposal.change_id,
             progress,
             uncommitted: Bounded::default(),
+            newer_commits: None,
             not_moved: None,
             outage: step.outage,
         };
@@ -189,6 +200,21 @@ fn follow(
         let notes = session.daily_notes(step.member.name.as_ref());
         Ok(ControlFlow::Break(answer.next(next).notes(notes)))
     })
+}
+
+/// Returns the commits that a branch has got since it was proposed, unless they have landed.
+fn newer_commits(session: &Session, proposed: &Head) -> Result<Option<Bounded<Oid>>> {
+    let tip = match proposed.present_tip(&session.repo)? {
+        Some(tip) if tip != proposed.tip => tip,
+        _ => return Ok(None),
+    };
+    let mut known = Vec::from_iter(session.protected_branches()?.into_values());
+    known.push(proposed.tip);
+    let commits = session.repo.commits_between(&known, tip)?;
+    if commits.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(Bounded::first(commits, SHOWN)))
 }
 
 /// Names the tags on the commits that a landing has replaced.
