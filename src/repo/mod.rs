@@ -46,7 +46,10 @@ pub use objects::compare::Printed;
 pub use objects::export::whole::Lacking;
 pub use objects::graph::CommitGraph;
 pub use objects::history::{CommitHead, Walked};
+pub(crate) use objects::links::{Destination, Links, Way};
+pub(crate) use objects::lock_files::lock_command;
 pub use objects::merge::{Ident, MergeOutcome, TrialMerge};
+pub(crate) use objects::submodule_pointers::SubmodulePointer;
 pub use objects::{Object, ObjectKind, Objects, blob_id, commit_id, keep_no_copies};
 pub use objects::{change, merge};
 pub use process::cause::{
@@ -77,6 +80,7 @@ pub use remotes::error::TransportError;
 pub(crate) use remotes::lfs::lfs_address;
 pub use remotes::push::RefPush;
 pub use remotes::push_report::{PushReport, PushStatus};
+pub(crate) use remotes::submodules::submodule_url;
 pub(crate) use remotes::transport::service_key;
 pub(crate) use remotes::unattended::Login;
 pub use repository::Repo;

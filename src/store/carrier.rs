@@ -13,7 +13,7 @@ use crate::charter::Charter;
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::repo::{Carried, Objects, RepoError};
+use crate::repo::{Carried, ChangedFile, Links, Objects, RepoError, lock_command};
 
 /// How a change fits on the value of a ref.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,12 +29,16 @@ pub struct Carrier<'a> {
     pub(super) tally: &'a Tally,
     pub(super) objects: &'a Objects,
     pub(super) charter: &'a Charter,
+    /// The decision on whose value the changes go.
+    base: EntryId,
     since: ChangedSince<'a>,
     merger: FileMerger<'a>,
     /// What each carried change did, in order.
     carried: Vec<ChangedPaths>,
     /// The bytes that their merges have cost.
     cost: usize,
+    /// Whether a merge that could break other clones counts as a conflict.
+    is_guarded: bool,
 }
 
 impl<'a> Carrier<'a> {
@@ -49,11 +53,34 @@ impl<'a> Carrier<'a> {
             tally,
             objects,
             charter,
+            base,
             since: ChangedSince::until(base, (tally, objects)),
             merger: FileMerger::new(objects),
             carried: Vec::new(),
             cost: 0,
+            is_guarded: false,
         }
+    }
+
+    /// Leaves to their authors the merges that could break other clones (`ledger-spec/duties.md`,
+    /// "Guards"). The rules permit these merges, so only the maker of a renewal or batch uses this.
+    pub(crate) fn guarded(mut self) -> Self {
+        self.is_guarded = true;
+        self
+    }
+
+    /// Carries changes in memory. Returns the paths for which a guarded carrier would refuse one.
+    pub(crate) fn unsafe_merges<'c>(
+        mut self,
+        changes: impl Iterator<Item = &'c RefProposal>,
+    ) -> Result<Vec<String>, RepoError> {
+        let mut paths = Vec::new();
+        for change in changes {
+            let plan = self.plan(change)?;
+            paths.extend(self.unsafe_paths(change, &plan)?);
+            self.apply(plan);
+        }
+        Ok(paths)
     }
 
     /// Limits what merges read. Beyond the budget, each file that needs a merge conflicts.
@@ -212,6 +239,60 @@ impl<'a> Carrier<'a> {
         };
         later.extend(&self.carried);
         plan.add_files(own, &later, Rules::Of(self.charter), &mut self.merger)?;
+        if self.is_guarded {
+            for path in self.unsafe_paths(change, &plan)? {
+                plan.add_conflict(path.into_bytes(), Vec::new());
+            }
+        }
         Ok(plan)
+    }
+
+    fn unsafe_paths(
+        &self,
+        change: &RefProposal,
+        plan: &FilePlan,
+    ) -> Result<Vec<String>, RepoError> {
+        let mut paths = self.merged_lock_files(change, plan)?;
+        paths.extend(self.links_escaping_by_merge(change, plan)?);
+        Ok(paths)
+    }
+
+    /// Returns the lock files to which a plan gives a content that neither side has.
+    fn merged_lock_files(
+        &self,
+        change: &RefProposal,
+        plan: &FilePlan,
+    ) -> Result<Vec<String>, RepoError> {
+        let mut paths = Vec::new();
+        for file in &plan.files {
+            if plan.merged.contains_key(&file.path)
+                && lock_command(&file.path).is_some()
+                && let Some(to) = change.to
+                && self.objects.entry_at(to, &file.path)? != file.new
+            {
+                paths.push(String::from_utf8_lossy(&file.path).into_owned());
+            }
+        }
+        Ok(paths)
+    }
+
+    /// Returns the links that leave the repository after a plan, and on neither side alone.
+    fn links_escaping_by_merge(
+        &self,
+        change: &RefProposal,
+        plan: &FilePlan,
+    ) -> Result<Vec<String>, RepoError> {
+        if !plan.files.iter().any(ChangedFile::concerns_link) {
+            return Ok(Vec::new());
+        }
+        let value = self.tally.ref_change(self.base).and_then(|it| it.to);
+        let mut before = Links::of(self.objects, value)?;
+        for carried in &self.carried {
+            before = before.after(self.objects, &carried.files)?;
+        }
+        let merged = before.after(self.objects, &plan.files)?;
+        let new_to_ref = merged.newly_escaping(&before);
+        let new_to_author = merged.newly_escaping(&Links::of(self.objects, change.to)?);
+        Ok(new_to_ref.intersection(&new_to_author).cloned().collect())
     }
 }

@@ -7,7 +7,7 @@ use crate::charter::{Charter, Workflow};
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::repo::{ChangedFile, Objects, RepoError, fold};
+use crate::repo::{ChangedFile, Objects, RepoError, fold, lock_command};
 
 /// The paths of the files that a change touches.
 #[derive(Debug, Clone, Default)]
@@ -46,9 +46,11 @@ impl ChangedPaths {
         self.without_edits_of(|path| workflow.merges_lines_of(path))
     }
 
-    /// The same, and respects the exceptions in the charter's policy.
+    /// The same, and respects the exceptions in the charter's policy. Lock files stay.
     pub(crate) fn without_edits_merged_under(self, charter: &Charter) -> Self {
-        self.without_edits_of(|path| charter.merging_of(path).is_some())
+        self.without_edits_of(|path| {
+            charter.merging_of(path).is_some() && lock_command(path).is_none()
+        })
     }
 
     fn without_edits_of(mut self, is_merged: impl Fn(&[u8]) -> bool) -> Self {

@@ -105,6 +105,10 @@ pub struct ProposeArgs {
     /// Accept that the ref was moved without a decision. Reviewers see that move.
     #[arg(long)]
     ratify: bool,
+    /// Propose a link that leaves the repository, or a submodule that other clones cannot fetch, for
+    /// the owner to allow.
+    #[arg(long)]
+    ask_owner: bool,
     /// Do not approve the proposal at once.
     #[arg(long)]
     no_approve: bool,
@@ -175,6 +179,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     let options = ProposeOptions {
         keep_commits: args.keep_commits,
         overrides: args.overrides && owner.is_none(),
+        asks_owner: args.ask_owner || owner.is_some(),
     };
     if args.wait {
         let repo = shell::open_repo()?;

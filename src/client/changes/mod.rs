@@ -18,6 +18,7 @@ pub(crate) mod finding_likeness;
 pub(crate) mod finding_state;
 pub mod findings;
 pub mod forge;
+pub(crate) mod guards;
 pub mod land;
 pub(crate) mod last_word;
 pub mod lost;

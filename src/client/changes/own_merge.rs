@@ -1,5 +1,6 @@
 //! The merge commits that `propose` makes for an author.
 
+use super::guards::lock_file_recipe;
 use crate::charter::RefName;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
@@ -44,7 +45,10 @@ impl Merger<'_> {
             seconds: self.seconds,
         };
         let message = format!("Merge: {}\n", self.title);
-        match session.repo.merge(ours, theirs, &message, &ident)? {
+        match session
+            .repo
+            .merge_except_lock_files(ours, theirs, &message, &ident)?
+        {
             MergeOutcome::Commit(merged) => Ok(merged),
             MergeOutcome::Conflict(paths) => Err(self.conflict(ours, theirs, &paths)?),
         }
@@ -70,7 +74,10 @@ impl Merger<'_> {
             Some(subject) => format!("\"{}\" on {name}", quote::line(&subject)),
             None => name.to_owned(),
         };
-        let message = format!("{own} conflicts in {listed} with {other}.");
+        let mut message = format!("{own} conflicts in {listed} with {other}.");
+        if let Some(recipe) = lock_file_recipe(paths) {
+            message = format!("{message} {recipe}");
+        }
         Ok(Error::new(Code::MergeConflict, message)
             .next(next)
             .details(serde_json::json!({"paths": paths})))

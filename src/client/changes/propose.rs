@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::branch::Branch;
 use super::draft::Wanted;
 use super::forge::clearance::{forge_state, is_final};
+use super::guards::refuse_hazard;
 use super::merged::shown_paths;
 use super::overruling::check_may_override;
 use super::proposal::{ProposalState, ProposalView};
@@ -24,7 +25,7 @@ use crate::client::error::{Error, Result};
 use crate::client::has_service;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement};
+use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement, Retry};
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
@@ -181,15 +182,45 @@ pub fn propose_with(
     if let (Prepared::Ready(ready), Some(replaced)) = (&prepared, &replaced) {
         check_differs(replaced, &ready.wanted)?;
     }
+    if has_service(&session.repo) && !options.asks_owner && !options.overrides {
+        check_guards(session, &prepared)?;
+    }
     let (id, existing, notes) = carry_out(writer, &order, prepared)?;
     if let Some(old) = unstacked.as_ref().filter(|old| old.id() != id) {
         close(writer, old.id(), Stage::Replaced(id))?;
     }
-    writer.finish(&[])?;
+    if let Err(error) = writer.finish(&[]) {
+        return Err(mention_signature(error, writer, id));
+    }
     propose_stacked(writer)?;
     let mut answer = Proposed::of_change(writer, id, existing)?;
     answer.view.replaces = replaced.map(|replaced| replaced.id).or(old);
     Ok(answer.notes(notes))
+}
+
+fn check_guards(session: &Session, prepared: &Prepared) -> Result<()> {
+    match prepared {
+        Prepared::Ready(ready) => match ready.wanted.to {
+            Some(to) => refuse_hazard(session, ready.wanted.from, to),
+            None => Ok(()),
+        },
+        Prepared::Waits { commit, lower } => refuse_hazard(session, Some(lower.commit), *commit),
+        Prepared::Open(_) => Ok(()),
+    }
+}
+
+/// Adds to the error of a push that a proposal is not lost. A signature cannot be taken back, so
+/// the member's next push takes it along, whatever that push is for.
+fn mention_signature(mut error: Error, writer: &Writer, id: EntryId) -> Error {
+    let may_pass = error.retry() != Retry::Never || error.code == Code::ServiceDown;
+    if may_pass && writer.appended().contains(&id) {
+        error.message += &format!(
+            "\nThe change {0} is signed, and the next sync sends it, from any branch. If it must \
+             not land, run `git quorum withdraw {0}` first.",
+            id.short()
+        );
+    }
+    error
 }
 
 /// In a clone of `start`, an author resolves a conflict on the branch that she has checked out.

@@ -50,4 +50,7 @@ pub struct ProposeOptions {
     pub keep_commits: bool,
     /// Whether the proposer approves with an override. Its reason is the description, or the title.
     pub overrides: bool,
+    /// Whether to propose a link that leaves the repository, or a submodule that other clones cannot
+    /// fetch. A panel then leaves the change to the owner. Only a clone of `start` refuses these.
+    pub asks_owner: bool,
 }

@@ -46,12 +46,7 @@ impl Session {
     /// Starts a renewal or batch on the decision `base`, under the charter in force.
     pub(crate) fn carrier(&self, base: EntryId) -> Result<Carrier<'_>, Error> {
         let (_, charter) = self.charter()?;
-        Ok(Carrier::new(
-            &self.loaded.tally,
-            self.loaded.objects(),
-            charter,
-            base,
-        ))
+        Ok(Carrier::new(&self.loaded.tally, self.loaded.objects(), charter, base).guarded())
     }
 
     /// Returns what keeps a proposal from being carried to the latest decision. `None` if tools

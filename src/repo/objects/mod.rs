@@ -18,6 +18,8 @@ pub(super) mod graph;
 pub(crate) mod history;
 mod history_bundle;
 mod known_digests;
+pub(super) mod links;
+pub(super) mod lock_files;
 pub mod merge;
 mod outline;
 mod packing;
@@ -26,6 +28,7 @@ mod paths;
 mod reach;
 mod rev_list;
 pub(crate) mod stacks;
+pub(super) mod submodule_pointers;
 mod tree;
 
 pub use database::{MAX_BYTES, Object, ObjectKind, Objects, blob_id, commit_id, keep_no_copies};

@@ -10,5 +10,6 @@ pub(super) mod lfs;
 mod poll;
 pub(super) mod push;
 pub(super) mod push_report;
+pub(super) mod submodules;
 pub(super) mod transport;
 pub(super) mod unattended;

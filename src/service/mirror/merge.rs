@@ -126,7 +126,10 @@ impl<'a> ForgeMerger<'a> {
             seconds: self.context.clock.entry_time(),
         };
         let message = format!("{title}\n");
-        let merge = match session.repo.merge(onto, forge, &message, &ident)? {
+        let merge = match session
+            .repo
+            .merge_except_lock_files(onto, forge, &message, &ident)?
+        {
             MergeOutcome::Commit(merge) => merge,
             MergeOutcome::Conflict(mut paths) => {
                 paths.truncate(SHOWN);

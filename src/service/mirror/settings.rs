@@ -67,7 +67,7 @@ impl MirrorSettings {
         self.ssh_key.iter().chain(&self.token_file)
     }
 
-    pub(super) fn login(&self) -> Login<'_> {
+    pub(in crate::service) fn login(&self) -> Login<'_> {
         match (&self.ssh_key, &self.token_file) {
             (Some(file), _) => Login::SshKey(file),
             (None, Some(file)) => Login::Token(file),

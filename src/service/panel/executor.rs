@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use super::guards::Guards;
 use super::jobs::{Jobs, Permit, Surroundings};
 use super::keys::CloneKeys;
 use super::members::Members;
@@ -57,6 +58,7 @@ pub(crate) struct Panel<'a> {
     moment: (Moment, usize),
     roster: Roster,
     survey: Survey,
+    guards: Guards,
     planner: Planner,
     memory: Memory,
     jobs: Jobs,
@@ -137,6 +139,7 @@ impl<'a> Panel<'a> {
             moment: (Moment::of(&session)?, 0),
             observer: CloneNode::of(session, context, &options, duties)?,
             survey: Survey::default(),
+            guards: Guards::new(settings.mirror.clone()),
             planner: Planner::new(roster.clone()),
             roster,
             memory: Memory::open(&settings.directory)?,
@@ -284,6 +287,7 @@ impl<'a> Panel<'a> {
         };
         let timers = [
             plan.wake_after,
+            self.guards.pause(self.context.clock.now()),
             self.members.pause(self.opened.elapsed()),
             until_visit,
         ];
@@ -345,9 +349,12 @@ impl<'a> Panel<'a> {
             live: &live,
             clock,
         };
-        let situation = self
+        let mut situation = self
             .survey
             .situation(&sources, self.opened.elapsed(), errors)?;
+        let wake = (&around.alarm, situation.now);
+        self.guards
+            .advance(session, &mut situation.changes, wake, errors);
         keep_lfs_files(session, &situation.changes, &mut self.copied);
 
         // No other panel starts a job between this plan and its permits.

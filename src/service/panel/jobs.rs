@@ -11,11 +11,12 @@ use super::runner::Shared;
 use super::survey::date;
 use super::testers::{TestRun, Testers};
 use crate::charter::MemberName;
+use crate::client::changes::check::CheckOutcome;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
 use crate::client::session::Session;
 use crate::client::{Clock, Error, Result};
-use crate::id::EntryId;
+use crate::id::{Digest, EntryId};
 use crate::service::requests::LiveProposal;
 use crate::service::reviewer::program::Program;
 use crate::service::reviewer::prompt::Assignment;
@@ -172,6 +173,16 @@ impl Jobs {
                 Ok((Box::new(task), description))
             }
             Work::Check(id) => {
+                if let Some(text) = session.why_merge_is_unsafe(id.proposal)? {
+                    let description = around.describe(&id.member, Some(id.proposal), None);
+                    let outcome = CheckOutcome {
+                        passed: false,
+                        log: Digest::of(text.as_bytes()),
+                        text,
+                    };
+                    let task = move |_: &AtomicBool| JobResult::Check(id, Ok(outcome));
+                    return Ok((Box::new(task), description));
+                }
                 let names = (&id.member, &id.check);
                 let run = match around.live.get(&id.proposal) {
                     Some(live) => {

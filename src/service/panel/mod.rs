@@ -11,6 +11,7 @@ mod check_directory;
 mod company;
 mod executor;
 mod forge_duties;
+mod guards;
 mod job_environment;
 mod jobs;
 mod keys;

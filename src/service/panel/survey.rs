@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::planner::{
-    MainBranch, OpenChange, Roster, SentBack, Situation, budget_holder, candidates_for_landing,
-    order_changes,
+    Guard, MainBranch, OpenChange, Roster, SentBack, Situation, budget_holder,
+    candidates_for_landing, order_changes,
 };
 use super::repetition;
 use crate::client::changes::proposal::ProposalView;
@@ -156,6 +156,7 @@ impl Survey {
         Ok(OpenChange {
             fingerprint,
             repeats,
+            guard: Guard::Unknown,
             id,
             version: view.id,
             author: view.proposer.clone(),

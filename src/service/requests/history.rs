@@ -213,6 +213,10 @@ impl History for Branch<'_> {
         Ok(receipt.map(|it| it.before))
     }
 
+    fn diverged_lock_files(&self, base: Oid, head: Oid) -> Result<Vec<String>> {
+        Ok(self.objects.diverged_lock_files([base, head, self.value])?)
+    }
+
     fn adds_packages(&self, proposal: EntryId) -> Result<bool> {
         self.answers.adds_packages.get(proposal, || {
             let change = self.change(proposal)?;

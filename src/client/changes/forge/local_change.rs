@@ -2,6 +2,7 @@
 
 use crate::client::changes::branch::Branch;
 use crate::client::changes::draft::{Wanted, bind};
+use crate::client::changes::guards::needs_lock_file_merge;
 use crate::client::changes::propose_request::Target;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
@@ -97,7 +98,11 @@ pub(in crate::client::changes) fn starting_commit(
         text: String::new(),
         because: Vec::new(),
     };
-    match merged_onto(objects, &bind(session, whole)?, value)? {
+    let change = bind(session, whole)?;
+    if needs_lock_file_merge(objects, &change, value)? {
+        return Ok(value);
+    }
+    match merged_onto(objects, &change, value)? {
         MergedOnto::Tree(tree) if tree != objects.tree_of(value)? => Ok(base),
         _ => Ok(value),
     }

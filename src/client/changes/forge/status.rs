@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use super::clearance::{forge_state, has_tips, objecting_owners, present_head, present_report};
 use super::request::{RequestStage, RequestView, is_web_address};
 use crate::charter::MemberName;
+use crate::client::changes::guards::needs_lock_file_merge;
 use crate::client::changes::no_result::could_not_check;
 use crate::client::changes::notices::{could_not_review, needs_person};
 use crate::client::changes::objection::failed_version;
@@ -176,13 +177,14 @@ impl Session {
         let Ok(Some(value)) = self.ref_value(change.name.as_str()) else {
             return false;
         };
+        let objects = self.loaded.objects();
         // Once the branch has the change, later commits may edit its lines.
         change.from != Some(value)
             && !tally.are_from_more_than_f(tally.receipts_for(id))
-            && matches!(
-                merged_onto(self.loaded.objects(), change, value),
+            && (matches!(
+                merged_onto(objects, change, value),
                 Ok(MergedOnto::Conflict(_))
-            )
+            ) || matches!(needs_lock_file_merge(objects, change, value), Ok(true)))
     }
 }
 

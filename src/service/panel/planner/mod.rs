@@ -33,7 +33,8 @@ use plan::Planning;
 pub(crate) use plan::ReviewId;
 pub(crate) use plan::{JobId, JobResult, NewJob, Plan, ReviewKind, Work, is_due, pause_after_step};
 pub(crate) use situation::{
-    MainBranch, OpenChange, Roster, SentBack, Situation, TestEnvironment, Tester, budget_holder,
+    Guard, MainBranch, OpenChange, Roster, SentBack, Situation, TestEnvironment, Tester,
+    budget_holder,
 };
 
 use crate::charter::MemberName;

@@ -5,6 +5,7 @@ use std::fmt;
 
 use crate::charter::MemberName;
 use crate::client::changes::findings::Finding;
+use crate::client::changes::guards::Hazard;
 use crate::id::EntryId;
 use crate::wording::with_commas;
 
@@ -17,6 +18,8 @@ pub(super) enum Referral {
     KindForPerson(&'static str),
     /// It does the same as this change, which the owner has rejected.
     RepeatsRejected(EntryId),
+    /// It would break other clones.
+    Hazard(Hazard),
     /// No program can read it, for this cause.
     Unreadable(String),
     /// It needs reviewers that have no result. Each comes with the cause.
@@ -61,6 +64,7 @@ impl fmt::Display for Referral {
                     old.short()
                 )
             }
+            Self::Hazard(hazard) => hazard.fmt(f),
             Self::Unreadable(cause) => f.write_str(cause),
             Self::NoQuorumWithout(absent) => write!(f, "no quorum without {}", with_commas(absent)),
             Self::NeedsApprovalOf(owners) => write!(f, "{} must approve it", with_commas(owners)),

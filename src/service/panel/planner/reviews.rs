@@ -9,8 +9,8 @@ use super::history::{History, is_rejected_by_owner};
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::{Referral, VERSIONS};
-use super::situation::{OpenChange, budget_holder};
-use crate::charter::MemberName;
+use super::situation::{Guard, OpenChange, budget_holder};
+use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::notices::Notice;
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::client::changes::successor::replaced_changes;
@@ -69,6 +69,12 @@ pub(super) fn advance<'a>(
         planning.leave_to_owner(first, change.id, Referral::RepeatsRejected(old));
         return;
     }
+    if change.guard != Guard::Clear && !is_allowed(planning, change) {
+        if let Guard::Held(hazard) = &change.guard {
+            planning.leave_to_owner(first, change.id, Referral::Hazard(hazard.clone()));
+        }
+        return;
+    }
     let Some(standing) = Standing::of(planning, attempts, change, reviewers) else {
         return;
     };
@@ -99,6 +105,21 @@ pub(super) fn advance<'a>(
     {
         planning.leave_to_owner(speaker, change.id, why);
     }
+}
+
+/// Returns whether a holder of `override` approves a change. In a ledger without one, any person but
+/// its author takes that place.
+fn is_allowed(planning: &Planning<'_>, change: &OpenChange) -> bool {
+    let charter = planning.situation.charter;
+    let has_holder = charter
+        .members()
+        .iter()
+        .any(|it| charter.may_override(&it.name));
+    charter.members().iter().any(|member| {
+        let is_other_person = member.kind == MemberKind::Human && member.name != change.author;
+        let may_allow = charter.may_override(&member.name) || (!has_holder && is_other_person);
+        may_allow && planning.tally.opinion(&member.name, change.id) == Some(Verdict::Approve)
+    })
 }
 
 /// Returns whether an owner has reviewed a change, or the ledger has passed her objection on to it.

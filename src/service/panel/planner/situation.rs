@@ -5,6 +5,7 @@ use std::num::NonZeroU8;
 use std::time::Duration;
 
 use crate::charter::{Charter, MemberName, RefName};
+use crate::client::changes::guards::Hazard;
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
@@ -116,12 +117,22 @@ pub(crate) struct OpenChange {
     pub fingerprint: Option<Digest>,
     /// A change with that fingerprint which the owner does not want.
     pub repeats: Option<EntryId>,
+    pub guard: Guard,
     /// Older open changes after whose landing it would conflict.
     pub conflicts: BTreeSet<EntryId>,
     /// The remembered verdicts on its content.
     pub verdicts: BTreeMap<MemberName, Reading>,
     /// How many runs of reviewers the changes of its author have had today.
     pub runs_of_author: u32,
+}
+
+/// Whether a change would break other clones.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Guard {
+    Clear,
+    /// That is not known yet, as while the address of a submodule has not answered.
+    Unknown,
+    Held(Hazard),
 }
 
 #[derive(Debug, Clone)]

@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::ledger::{Desk, Ledger, NoRemote, Power, SimWriter, commit};
 use super::programs::Programs;
 use crate::charter::MemberName;
+use crate::client::changes::guards::HazardKind;
 use crate::client::changes::pause::paused_reviewers;
 use crate::client::changes::status::{ProposalState, Status};
 use crate::client::changes::stopped::kind_for_person_in;
@@ -17,8 +18,8 @@ use crate::id::{Digest, Oid};
 use crate::ledger::Statement;
 use crate::service::panel::members::{Keys, Members};
 use crate::service::panel::planner::{
-    JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster, SentBack,
-    Situation, Work, candidates_for_landing, order_changes, pause_after_step,
+    Guard, JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster,
+    SentBack, Situation, Work, candidates_for_landing, order_changes, pause_after_step,
 };
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::reviewer::reading::Reading;
@@ -36,6 +37,12 @@ pub const MAIN: &str = "refs/heads/main";
 
 /// The planner is told that all changes of this file conflict. They land all the same.
 pub const CONTESTED: &str = "contested";
+
+/// The path of a link that leaves the repository.
+pub const ESCAPING: &str = "escaping";
+
+/// The path of a submodule whose address never answers.
+pub const UNANSWERED: &str = "unanswered";
 
 /// What outlasts the process.
 #[derive(Clone)]
@@ -310,6 +317,13 @@ impl Disk {
             paths: BTreeSet::from_iter(change.map(|it| it.text.clone())),
             fingerprint: None,
             repeats: None,
+            guard: match change {
+                Some(it) if it.text == ESCAPING => {
+                    Guard::Held(HazardKind::EscapingLink.at(ESCAPING))
+                }
+                Some(it) if it.text == UNANSWERED => Guard::Unknown,
+                _ => Guard::Clear,
+            },
             conflicts: BTreeSet::new(),
             verdicts,
             runs_of_author: self.runs.get(&proposal.author).copied().unwrap_or(0),

@@ -14,6 +14,7 @@ use crate::client::Result;
 use crate::client::changes::notices::needs_person;
 use crate::id::EntryId;
 use crate::ledger::Verdict;
+use crate::repo::lock_command;
 use crate::service::requests::sighting::{Refusal, SightedRequest};
 
 /// After how long the owner hears that the forge refuses a merge. A forge also refuses while it is
@@ -103,6 +104,20 @@ fn may_merge(planning: &mut Planning<'_>, candidate: &Candidate<'_>) -> Result<b
     if scene.history.merged_onto(id, scene.value)?.is_none() {
         let branch = scene.period.name.short();
         let why = format!("it conflicts with {branch}, so its author must update it");
+        planning.leave_to_owner(id, &why);
+        return Ok(false);
+    }
+    let head = candidate.sighted.head;
+    if let Some(path) = scene
+        .history
+        .diverged_lock_files(candidate.base, head)?
+        .first()
+    {
+        let branch = scene.period.name.short();
+        let command = lock_command(path.as_bytes()).unwrap_or_default();
+        let why = format!(
+            "{branch} has changed a lock file too, so its author must merge {branch} and run `{command}`"
+        );
         planning.leave_to_owner(id, &why);
         return Ok(false);
     }

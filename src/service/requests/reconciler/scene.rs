@@ -67,6 +67,9 @@ pub(in crate::service::requests) trait History {
 
     /// Returns whether a proposal adds packages to a lock file.
     fn adds_packages(&self, proposal: EntryId) -> Result<bool>;
+
+    /// Returns the lock files that both a head and the branch have changed since their merge base.
+    fn diverged_lock_files(&self, base: Oid, head: Oid) -> Result<Vec<String>>;
 }
 
 /// How the head of a request relates to the branch.

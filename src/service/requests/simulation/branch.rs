@@ -224,6 +224,14 @@ impl History for Branch<'_> {
         Ok(merges.find(|it| it.after == after).map(|it| it.before))
     }
 
+    fn diverged_lock_files(&self, base: Oid, head: Oid) -> Result<Vec<String>> {
+        let changes_it = |tip| self.git.changed_paths(base, tip).contains(LOCK_FILE);
+        if changes_it(head) && changes_it(self.value) {
+            return Ok(vec![LOCK_FILE.to_owned()]);
+        }
+        Ok(Vec::new())
+    }
+
     fn adds_packages(&self, proposal: EntryId) -> Result<bool> {
         let (from, to) = self.world.commits_of(proposal);
         Ok(self.git.changed_paths(from, to).contains(LOCK_FILE))

@@ -5,6 +5,7 @@ mod conflicts;
 mod directories;
 mod disputes;
 mod findings;
+mod guards;
 mod main_branch;
 mod recovery;
 mod reviewers;

@@ -39,6 +39,21 @@ fn new_packages_in_a_lock_file_need_the_owner_before_an_automatic_merge() {
 }
 
 #[test]
+fn the_panel_does_not_let_the_forge_merge_a_lock_file_by_lines() {
+    let mut world = world();
+    let number = open_automatic(&mut world, &format!("{LOCK_FILE}:1"));
+    world.expect_green(number);
+    world
+        .site
+        .push_directly(&format!("{LOCK_FILE}:9"), "pushed");
+    world.wait();
+    world.owner_reviews(number, Verdict::Approve);
+    world.wait();
+    world.assert_needs_owner(number, "cargo update");
+    assert!(world.site.is_open(number));
+}
+
+#[test]
 fn only_a_gap_in_the_owners_paths_pauses_merges_and_only_until_she_acknowledges_it() {
     let mut world = world();
     world.site.push_directly("readme:1", "pushed");

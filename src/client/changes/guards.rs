@@ -1,0 +1,198 @@
+//! What would break other clones if it landed, and how its author cures it
+//! (`ledger-spec/duties.md`, "Guards").
+
+use std::fmt;
+
+use crate::client::excerpt::start_of;
+use crate::client::session::Session;
+use crate::client::{Code, Error, NextStep, Result};
+use crate::id::{EntryId, Oid};
+use crate::ledger::RefProposal;
+use crate::quote;
+use crate::repo::{Objects, SubmodulePointer, lock_command};
+use crate::store::Carrier;
+
+/// How many characters of a path are named. A status shows only the start of a notice.
+const PATH_CHARS: usize = 60;
+
+/// A part of a change that lands only if the owner allows it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Hazard {
+    pub kind: HazardKind,
+    /// The link or the submodule.
+    pub path: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HazardKind {
+    EscapingLink,
+    /// `.gitmodules` has no address for the submodule.
+    NoAddress,
+    /// Only the change names the address of the submodule, so a panel does not contact it.
+    NewAddress,
+    Unpushed,
+    /// The address of the submodule gave no answer.
+    Unreachable,
+}
+
+impl HazardKind {
+    pub fn at(self, path: &str) -> Hazard {
+        Hazard {
+            kind: self,
+            path: path.to_owned(),
+        }
+    }
+}
+
+/// Says what is wrong, and how to cure it. Has no address, because a ledger may be published.
+impl fmt::Display for Hazard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let path = quote::path(start_of(&self.path, PATH_CHARS));
+        match self.kind {
+            HazardKind::EscapingLink => write!(
+                f,
+                "the link {path} leads out of the repository; remove it with `git rm --cached`, \
+                 or give it a relative target inside"
+            ),
+            HazardKind::NoAddress => write!(
+                f,
+                "{path} is a repository without an address in .gitmodules; remove it with \
+                 `git rm --cached`, or use `git submodule add`"
+            ),
+            HazardKind::NewAddress => write!(
+                f,
+                "the submodule {path} has a new address, so the panel cannot check that its \
+                 commit was pushed"
+            ),
+            HazardKind::Unpushed => write!(
+                f,
+                "the commit of the submodule {path} was never pushed, so no clone could fetch \
+                 it; run `git push` in the submodule"
+            ),
+            HazardKind::Unreachable => write!(
+                f,
+                "the panel cannot reach the submodule {path} to check that its commit was \
+                 pushed"
+            ),
+        }
+    }
+}
+
+/// What the objects of a change show.
+pub(crate) enum Inspection {
+    Hazard(Hazard),
+    /// It is safe if the commits of these submodules were pushed. Each has an address.
+    Submodules(Vec<SubmodulePointer>),
+}
+
+pub(crate) fn inspect(objects: &Objects, from: Option<Oid>, to: Oid) -> Result<Inspection> {
+    if let Some(path) = objects.escaping_links(from, to)?.first() {
+        return Ok(Inspection::Hazard(HazardKind::EscapingLink.at(path)));
+    }
+    let pointers = objects.changed_submodules(from, to)?;
+    Ok(match pointers.iter().find(|it| it.address.is_none()) {
+        Some(pointer) => Inspection::Hazard(HazardKind::NoAddress.at(&pointer.path)),
+        None => Inspection::Submodules(pointers),
+    })
+}
+
+/// Fails if the author's clone shows that a panel would leave a change to the owner, and that the
+/// author can cure it. Uses no network.
+pub(super) fn refuse_hazard(session: &Session, from: Option<Oid>, to: Oid) -> Result<()> {
+    match inspect(session.loaded.objects(), from, to)? {
+        Inspection::Hazard(hazard) => return Err(refusal(&hazard)),
+        Inspection::Submodules(pointers) => {
+            for pointer in pointers {
+                if session.repo.has_unpushed_in_submodule(pointer.commit)? {
+                    return Err(refusal(&HazardKind::Unpushed.at(&pointer.path)));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+fn refusal(hazard: &Hazard) -> Error {
+    let message = format!("Nothing was proposed, because {hazard}.");
+    let advice = "fix that, commit any edits, and run the same command again; if it is meant to be \
+                  so, add --ask-owner";
+    Error::new(Code::BadInput, message)
+        .next(NextStep::Do(advice.to_owned()))
+        .details(serde_json::json!({ "paths": [hazard.path] }))
+}
+
+/// Returns whether a forge would merge a lock file by lines to bring a change onto `value`.
+pub(super) fn needs_lock_file_merge(
+    objects: &Objects,
+    change: &RefProposal,
+    value: Oid,
+) -> Result<bool> {
+    let Some((from, to)) = change.from.zip(change.to) else {
+        return Ok(false);
+    };
+    Ok(!objects.diverged_lock_files([from, to, value])?.is_empty())
+}
+
+/// Says what to do about the lock files among the paths of a conflict. `None` if there are none.
+pub(crate) fn lock_file_recipe(paths: &[String]) -> Option<String> {
+    let mut steps = Vec::new();
+    for path in paths {
+        if let Some(command) = lock_command(path.as_bytes()) {
+            steps.push(format!("`{command}` for {}", quote::path(path)));
+        }
+    }
+    if steps.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "A merge by lines can break a lock file, even where Git reports no conflict. After the \
+         merge, run {}, and commit what that changes.",
+        quote::first_few(steps.into_iter(), 3)
+    ))
+}
+
+impl Session {
+    /// Says why a renewal or batch must not land, although the rules permit it. This program makes
+    /// no such proposal, but an older one does. `None` for any other proposal.
+    pub(crate) fn why_merge_is_unsafe(&self, id: EntryId) -> Result<Option<String>> {
+        let tally = &self.loaded.tally;
+        let Some(merge) = tally.ref_change(id) else {
+            return Ok(None);
+        };
+        let parts = merge.renews.iter().chain(&merge.carries);
+        let carrier = Carrier::new(tally, self.loaded.objects(), self.charter()?.1, merge.base);
+        let paths = carrier.unsafe_merges(parts.filter_map(|part| tally.ref_change(*part)))?;
+        let Some(first) = paths.first() else {
+            return Ok(None);
+        };
+        let cure = lock_file_recipe(&paths)
+            .unwrap_or_else(|| format!("Merged, {}.", HazardKind::EscapingLink.at(first)));
+        Ok(Some(format!(
+            "not run, because its author must merge {} into the change\n{cure}",
+            merge.name.short()
+        )))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_status_has_room_for_each_cure() {
+        use HazardKind::{EscapingLink, NewAddress, NoAddress, Unpushed, Unreachable};
+        for kind in [EscapingLink, NoAddress, NewAddress, Unpushed, Unreachable] {
+            let text = kind.at(&"x".repeat(500)).to_string();
+            assert!(text.chars().count() <= 200, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_recipe_names_the_tool_of_each_lock_file() {
+        let paths = ["readme", "Cargo.lock", "web/yarn.lock"].map(str::to_owned);
+        let recipe = lock_file_recipe(&paths).unwrap();
+        let steps = "`cargo update --workspace` for Cargo.lock, `yarn install` for web/yarn.lock";
+        assert!(recipe.contains(steps), "{recipe}");
+        assert_eq!(lock_file_recipe(&paths[..1]), None);
+    }
+}
