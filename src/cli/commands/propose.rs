@@ -79,6 +79,10 @@ pub struct ProposeArgs {
     /// With --wait: return after this many seconds [default: 90].
     #[arg(long, value_name = "S", requires = "wait")]
     timeout: Option<u64>,
+    /// With --wait: run the failed checks once more, if you think that a test is flaky. This works
+    /// once for a change, and the evidence shows it.
+    #[arg(long, requires = "wait")]
+    retry: bool,
     /// A description for reviewers, at most 16384 bytes [default with --replaces: the old one].
     #[arg(long, value_name = "TEXT", value_parser = parse_text)]
     description: Option<String>,
@@ -187,6 +191,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
             landings: panel_health::landings(&repo),
             request,
             options,
+            retries: args.retry,
             timeout: args.timeout.map_or(DEFAULT_TIMEOUT, Duration::from_secs),
         };
         return run_and_wait(&repo, &order, (&context, &write), owner);

@@ -1,5 +1,7 @@
 //! What `propose --wait` prints. Agents pay for each word, so a landing takes one line.
 
+use std::collections::BTreeMap;
+
 use super::health::work_on;
 use crate::charter::RefName;
 use crate::cli::panel_health::now;
@@ -9,6 +11,7 @@ use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::progress::{Complaint, Progress, Stage};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Blocker;
+use crate::client::changes::test_result::{TestResult, Tested};
 use crate::client::runtime::propose_wait::Awaited;
 use crate::consensus::ConditionKind;
 use crate::id::EntryId;
@@ -66,6 +69,9 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
     let id = view.change_id.short();
     for complaint in &progress.complaints {
         lines.extend(complaint_lines(complaint, view.change_id));
+    }
+    if progress.stage == Stage::FailedCheck {
+        lines.extend(failure_lines(progress, view.change_id));
     }
     if progress.stage == Stage::Landed {
         lines.push(landed(progress));
@@ -141,11 +147,52 @@ fn landed(progress: &Progress) -> String {
     }
     let conditions = view.conditions.iter();
     let checks = conditions.filter(|it| it.kind == ConditionKind::Check && it.satisfied);
-    let passed: Vec<_> = checks.filter_map(|it| it.name.as_ref()).collect();
-    if !passed.is_empty() {
-        parts.push(format!("{} passed", with_and(passed)));
+    let mut passed: BTreeMap<String, Vec<_>> = BTreeMap::new();
+    for name in checks.filter_map(|it| it.name.as_ref()) {
+        let result = progress.results.iter().find(|it| it.check == *name);
+        let words = result.map_or("passed".to_owned(), pass_words);
+        passed.entry(words).or_default().push(name);
+    }
+    for (words, names) in passed {
+        parts.push(format!("{} {words}", with_and(names)));
     }
     parts.join("; ")
+}
+
+/// Describes a pass in a word, unless it took a retry or is about other files than were proposed.
+fn pass_words(result: &TestResult) -> String {
+    let mut words = vec!["passed".to_owned()];
+    words.extend(result.circumstance().map(str::to_owned));
+    if let Tested::Merged | Tested::InBatch = result.tested {
+        words.push(format!("for {}", result.files()));
+    }
+    words.join(" ")
+}
+
+/// Says what each failure is about, and what the author can do beside fixing the change.
+fn failure_lines(progress: &Progress, id: EntryId) -> Vec<String> {
+    let mut lines = Vec::new();
+    let failures = Vec::from_iter(progress.results.iter().filter(|it| !it.passed));
+    for result in &failures {
+        lines.push(format!("{} {}", result.check, result.describe()));
+    }
+    if let Some(base) = progress.branch_lacks {
+        lines.push(format!(
+            "your branch lacks that commit, so it may pass there; to get the tested files: \
+             git merge --ff {}",
+            base.short()
+        ));
+    }
+    if progress.may_retry {
+        lines
+            .push("if a test is flaky, run it once more: git quorum propose --wait --retry".into());
+    } else if failures.iter().any(|it| it.retry.is_some()) {
+        lines.push(format!(
+            "no retry is left; if the failure is wrong: git quorum comment {} -m WHY",
+            id.short()
+        ));
+    }
+    lines
 }
 
 fn pending(view: &ProposalView) -> String {
@@ -157,6 +204,7 @@ fn pending(view: &ProposalView) -> String {
         Some(Blocker::Queue | Blocker::Batch) => {
             "it is approved, and waits for its turn".to_owned()
         }
+        Some(Blocker::FailedCheck) => "it waits for its retry".to_owned(),
         Some(Blocker::Landing) => "it is decided, and waits to land".to_owned(),
         Some(Blocker::Objection) if !view.rejections.is_empty() => {
             "a finding is disputed".to_owned()

@@ -47,6 +47,7 @@ pub(crate) mod ref_standing;
 pub(crate) mod renew;
 pub(crate) mod renewable;
 pub(crate) mod response;
+pub(crate) mod retry;
 pub mod review;
 pub(crate) mod rivals;
 pub mod show;
@@ -59,6 +60,7 @@ pub(crate) mod stacking;
 pub mod status;
 pub(crate) mod stopped;
 pub(crate) mod successor;
+pub(crate) mod test_result;
 pub(crate) mod withdrawn;
 
 // A released path.

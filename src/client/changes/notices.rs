@@ -22,6 +22,8 @@ pub(crate) enum Notice<'a> {
     Pause(&'a str),
     /// It runs again.
     Resume(&'a str),
+    /// The author asks for one more run of the failed checks.
+    Retry(&'a str),
 }
 
 impl<'a> Notice<'a> {
@@ -34,6 +36,7 @@ impl<'a> Notice<'a> {
             Self::HoldsApproval(rest) => ("holds its approval: ", rest),
             Self::Pause(rest) => ("pause reviewer: ", rest),
             Self::Resume(rest) => ("resume reviewer: ", rest),
+            Self::Retry(rest) => ("asks for one more run ", rest),
         }
     }
 
@@ -46,6 +49,7 @@ impl<'a> Notice<'a> {
             Self::HoldsApproval,
             Self::Pause,
             Self::Resume,
+            Self::Retry,
         ];
         kinds
             .into_iter()
@@ -72,7 +76,7 @@ pub(crate) fn is_disputed(tally: &Tally, change: EntryId, rejection: EntryId) ->
     !replies(tally, change, rejection).is_empty()
 }
 
-/// Returns the texts of these comments.
+/// Returns the texts of these comments. A request for a retry disputes nothing.
 pub(crate) fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec<&str> {
     let dag = tally.dag();
     let (Some(proposal), Some(rejection)) = (tally.proposal(change), dag.find(rejection)) else {
@@ -87,6 +91,7 @@ pub(crate) fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec
                 .is_some_and(|it| dag.reaches(rejection, it))
         })
         .map(|(_, comment)| comment.text.as_str())
+        .filter(|text| !matches!(Notice::parse(text), Some(Notice::Retry(_))))
         .collect()
 }
 

@@ -11,7 +11,7 @@ use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
 use crate::consensus::{CheckResult, ConditionKind, Objection, ProposalReport, State, Tally};
 use crate::id::EntryId;
-use crate::ledger::{Statement, Verdict};
+use crate::ledger::{CheckReport, Statement, Verdict};
 use crate::store::charter_in_force;
 
 /// A check that a proposal needs, and that failed.
@@ -59,6 +59,20 @@ pub(super) fn failures(report: &ProposalReport) -> Vec<&CheckResult> {
         }
     }
     found
+}
+
+/// Returns the statement behind the result of a check on a version.
+pub(crate) fn signed_report<'t>(
+    tally: &'t Tally,
+    version: EntryId,
+    result: &CheckResult,
+) -> Option<&'t CheckReport> {
+    let entry = tally.dag().entry(tally.dag().find(result.entry)?);
+    let mut statements = entry.statements.iter().rev();
+    statements.find_map(|statement| match statement {
+        Statement::Check(it) if it.proposal == version && it.name == result.check => Some(it),
+        _ => None,
+    })
 }
 
 /// Returns the version of a change on which a check has failed, and no other run is due. For a forge
@@ -146,19 +160,7 @@ impl Session {
 
     /// Returns the signed text of a report on a version.
     pub(super) fn failure_text(&self, id: EntryId, failure: &CheckResult) -> &str {
-        let dag = self.loaded.tally.dag();
-        let mut text = "";
-        if let Some(entry) = dag.find(failure.entry) {
-            for statement in &dag.entry(entry).statements {
-                if let Statement::Check(report) = statement
-                    && report.proposal == id
-                    && report.name == failure.check
-                {
-                    text = &report.text;
-                }
-            }
-        }
-        text
+        signed_report(&self.loaded.tally, id, failure).map_or("", |report| &report.text)
     }
 
     fn why_failed(&self, id: EntryId, failure: &CheckResult) -> String {

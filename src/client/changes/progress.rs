@@ -12,7 +12,9 @@ use super::forge::clearance::why_stale;
 use super::notices::is_disputed;
 use super::objection::{failed_version, failures};
 use super::proposal::{ProposalState, ProposalView};
+use super::retry::due_retries;
 use super::status::{Blocker, Duty};
+use super::test_result::{TestResult, test_results};
 use crate::audit::cherry_picks::tool_commits;
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
@@ -86,6 +88,15 @@ pub(crate) struct Progress {
     pub is_repeatable: bool,
     /// The rejections and the failed checks that stop it.
     pub complaints: Vec<Complaint>,
+    /// The latest result of each check, and what it is about.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub results: Vec<TestResult>,
+    /// The commit of the protected branch on which a check has failed, if the author's commit lacks
+    /// it. The check may then pass on the author's branch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub branch_lacks: Option<Oid>,
+    /// Whether `propose --wait --retry` runs the failed checks once more.
+    pub may_retry: bool,
     /// Why it needs the owner, or why a change for a pull request is stale. Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
@@ -125,6 +136,9 @@ impl Progress {
             stage,
             reason,
             complaints: Vec::new(),
+            results: test_results(&session.loaded.tally, deciding.id),
+            branch_lacks: None,
+            may_retry: false,
             commit: None,
             not_read_by: BTreeSet::new(),
             stood_in_for: BTreeSet::new(),
@@ -141,6 +155,10 @@ impl Progress {
                 progress.reason = Some(why_stale(&session.loaded.tally, deciding.id));
             }
             _ => progress.complaints = complaints(session, deciding)?,
+        }
+        if stage == Stage::FailedCheck && built_on.is_none() {
+            progress.branch_lacks = lacking_base(session, deciding, &progress.results)?;
+            progress.may_retry = deciding.state.is_open() && session.may_retry(deciding.id);
         }
         progress.notes = findings_of(&session.loaded.tally, session.charter()?.1, deciding.id);
         progress.notes.retain(TrackedFinding::is_open_note);
@@ -216,6 +234,7 @@ fn is_repeatable(session: &Session, view: &ProposalView) -> bool {
 fn stage_of(session: &Session, view: &ProposalView) -> Stage {
     match (view.state, view.status.blocker) {
         (ProposalState::Landed | ProposalState::Contained, _) => Stage::Landed,
+        (_, Some(Blocker::FailedCheck)) if awaits_retry(session, view) => Stage::Pending,
         (_, Some(Blocker::FailedCheck)) => Stage::FailedCheck,
         // The panel hears the dispute, or leaves it to the owner.
         _ if has_service(&session.repo) && is_objection_disputed(session, view) => Stage::Pending,
@@ -228,6 +247,31 @@ fn stage_of(session: &Session, view: &ProposalView) -> Stage {
         (_, Some(Blocker::Landing)) => Stage::Pending,
         _ => Stage::Ended,
     }
+}
+
+fn awaits_retry(session: &Session, view: &ProposalView) -> bool {
+    view.state.is_open()
+        && has_service(&session.repo)
+        && !due_retries(&session.loaded.tally, view.id).is_empty()
+}
+
+/// Returns the commit on which a check has failed, unless the author's own commit contains it.
+fn lacking_base(
+    session: &Session,
+    view: &ProposalView,
+    results: &[TestResult],
+) -> Result<Option<Oid>> {
+    let objects = session.loaded.objects();
+    let failure = results.iter().find(|it| !it.passed);
+    if let Some(base) = failure.and_then(|it| it.base)
+        && let Some(&own) = session.commits_of(view.id)?.first()
+        && objects.contains(own)?
+        && objects.contains(base)?
+        && !objects.is_ancestor(base, own)?
+    {
+        return Ok(Some(base));
+    }
+    Ok(None)
 }
 
 /// Returns why no program takes a change further. `None` if one does, or if it is the author's turn.

@@ -81,7 +81,10 @@ fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Resu
     let mut turns = 0;
     for group in waiting_groups(writer, slot)? {
         let workspace = writer.workspace();
-        if group.parts.len() > 1 && workspace.can_batch(&group.parts, slot)? {
+        let parts = writer
+            .test_queue
+            .next_batch(workspace.tally(), slot, &group.parts);
+        if parts.len() > 1 && workspace.can_batch(&parts, slot)? {
             let tally = workspace.tally();
             let own_turn = tally.turn_for_batch(slot, writer.member());
             let makers = tally.batch_makers(slot).len();
@@ -89,7 +92,7 @@ fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Resu
                 return Ok(Move::Wait(left));
             }
             if own_turn.is_some()
-                && let Some(batch) = writer.workspace().batch(&group.parts, slot)?
+                && let Some(batch) = writer.workspace().batch(&parts, slot)?
             {
                 return Ok(Move::Made(append_proposal(writer, batch, None)?));
             }

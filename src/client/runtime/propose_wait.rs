@@ -14,6 +14,8 @@ use crate::client::changes::branch_change::{Head, propose_branch};
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::progress::{Progress, Stage};
 use crate::client::changes::propose::{Propose, ProposeOptions, propose_with};
+use crate::client::changes::retry::ask_for_retry;
+use crate::client::changes::test_result::KnownEntries;
 use crate::client::session::Session;
 use crate::client::session::service::has_service;
 use crate::client::{
@@ -38,6 +40,8 @@ pub(crate) struct ProposeWait {
     pub request: Propose,
     pub options: ProposeOptions,
     pub timeout: Duration,
+    /// Whether to ask for one more run of the checks that have failed.
+    pub retries: bool,
     /// A directory whose time changes with each landing, if the remote is on this machine.
     pub landings: Option<PathBuf>,
 }
@@ -86,7 +90,7 @@ pub(crate) fn propose_and_wait(
         let left = || order.timeout.saturating_sub(started.elapsed());
         let deadline = Instant::now().checked_add(left().max(SHORTEST_PROPOSAL));
         let limited = deadline.map_or_else(|| repo.clone(), |end| repo.with_deadline(end));
-        let id = propose(&limited, (context, write), order, head.as_ref())?;
+        let (id, known) = propose(&limited, (context, write), order, head.as_ref())?;
         if let Some(owner) = owner.take() {
             owner.sign(id, order.request.text.as_deref())?;
         }
@@ -96,7 +100,8 @@ pub(crate) fn propose_and_wait(
             landings: order.landings.clone(),
             ..LoopOptions::default()
         };
-        let answer = follow(repo, (context, write), (id, waiting), &mut report)?;
+        let mut answer = follow(repo, (context, write), (id, waiting), &mut report)?;
+        known.mark(&mut answer.view.progress.results);
         let may_repeat = head.is_some() && order.request.replaces.is_none();
         if !answer.view.progress.is_repeatable
             || !may_repeat
@@ -126,22 +131,29 @@ pub(crate) fn propose_and_wait(
     Ok(answer)
 }
 
-/// Returns the id of the change. The key is free afterwards.
+/// Returns the id of the change, and what the ledger had before. The key is free afterwards.
 fn propose(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     order: &ProposeWait,
     head: Option<&Head>,
-) -> Result<EntryId> {
+) -> Result<(EntryId, KnownEntries)> {
     let mut writer = Writer::open(Session::open(repo.clone(), context)?, context, write)?;
     let (request, options) = (&order.request, &order.options);
-    let Some(head) = head else {
-        return Ok(propose_with(&mut writer, context, request, options)?
-            .view
-            .id);
+    let known = KnownEntries::of(&writer.session().loaded.tally);
+    let id = match head {
+        Some(head) => propose_branch(&mut writer, context, head, (request, options))
+            .map_err(|error| advise(repo, error))?,
+        None => {
+            propose_with(&mut writer, context, request, options)?
+                .view
+                .id
+        }
     };
-    propose_branch(&mut writer, context, head, (request, options))
-        .map_err(|error| advise(repo, error))
+    if order.retries {
+        ask_for_retry(&mut writer, id)?;
+    }
+    Ok((id, known))
 }
 
 /// Makes the advice after an error fit an author who stays on one branch and repeats one command.

@@ -12,6 +12,7 @@ pub(crate) mod project;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;
 pub(crate) mod service;
+pub(crate) mod test_queue;
 pub(crate) mod timer_file;
 pub(crate) mod watch_mark;
 pub(crate) mod workspace;

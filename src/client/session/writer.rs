@@ -13,6 +13,7 @@ use super::identity::{Identity, not_a_member};
 use super::remote::{
     GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused, with_withdrawal,
 };
+use super::test_queue::TestQueue;
 use super::workspace::{MemberClone, Workspace};
 use crate::charter::{Charter, Version};
 use crate::client::clock::Clock;
@@ -56,6 +57,8 @@ pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
     given_up: Vec<RefusedProposal>,
     /// The forge proposals for which the member may vote.
     confirmed: BTreeSet<EntryId>,
+    /// What the member's panel says about its tests.
+    pub(crate) test_queue: TestQueue,
 }
 
 impl Writer {
@@ -133,6 +136,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             judged: Vec::new(),
             given_up: Vec::new(),
             confirmed: BTreeSet::new(),
+            test_queue: TestQueue::default(),
         }
     }
 
@@ -626,16 +630,22 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     /// Returns whether the member leaves a slot to a renewal or batch that only waits for checks. Starts
     /// the timer that ends the wait. Each further renewal or batch gets a timer of its own.
     pub fn yield_to_checks(&mut self, slot: &Slot) -> Result<bool> {
+        if self.test_queue.busy.contains(slot) {
+            return Ok(true);
+        }
         let tally = self.workspace.tally();
-        let is_held = self.charter_in_force()?.1.version().checks_batches
-            && self
-                .carried_into(slot)
-                .iter()
-                .any(|id| tally.awaits_checks(*id));
-        Ok(is_held
-            && !self
-                .wait_in_queue(slot, TimerEvent::Queued, HOLD_TIMEOUTS)?
-                .is_zero())
+        let (_, charter) = self.charter_in_force()?;
+        let mut holders = self.carried_into(slot);
+        holders.retain(|id| tally.awaits_checks(*id) && !self.test_queue.deferred.contains(id));
+        if holders.is_empty() || !charter.version().checks_batches {
+            return Ok(false);
+        }
+        // The voters may know that the tests still run. If they do not, they end the hold.
+        if !charter.votes(self.member()) && !tally.renewers(slot).is_empty() {
+            return Ok(true);
+        }
+        let left = self.wait_in_queue(slot, TimerEvent::Queued, HOLD_TIMEOUTS)?;
+        Ok(!left.is_zero())
     }
 
     /// Whether it is the member's turn to make a batch in a slot. Each member before it gets one

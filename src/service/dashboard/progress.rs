@@ -7,6 +7,7 @@ use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::findings::SignedFinding;
 use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::test_result::{TestResult, Tested, test_results};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::Verdict;
 
@@ -25,6 +26,8 @@ pub(crate) struct Step {
     pub name: MemberName,
     pub kind: StepKind,
     pub state: StepState,
+    /// The latest result of a check. `None` for other steps too.
+    pub result: Option<TestResult>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,15 +55,26 @@ pub(crate) enum StepState {
 impl Reader {
     pub(super) fn progress(&self, view: ProposalView) -> Result<Progress> {
         let mut steps = self.reviews(&view)?;
+        let results = test_results(&self.session.loaded.tally, view.id);
         for condition in &view.conditions {
+            let result = results
+                .iter()
+                .find(|it| condition.name.as_ref() == Some(&it.check));
             let (kind, state) = match condition.kind {
-                ConditionKind::Check => (StepKind::Check, self.check_state(&view, condition)),
+                ConditionKind::Check => {
+                    (StepKind::Check, self.check_state(&view, condition, result))
+                }
                 _ => (StepKind::Requirement, requirement_state(&view, condition)),
             };
             // A requirement that is named after its only holder would repeat that member's step.
             let is_shown = |name| kind != StepKind::Check && steps.iter().any(|it| it.name == name);
             if let Some(name) = condition.name.clone().filter(|it| !is_shown(it.clone())) {
-                steps.push(Step { name, kind, state });
+                steps.push(Step {
+                    name,
+                    kind,
+                    state,
+                    result: result.cloned(),
+                });
             }
         }
         steps.sort_by_key(|step| step.kind);
@@ -98,6 +112,7 @@ impl Reader {
             name,
             kind,
             state,
+            result: None,
         })))
     }
 
@@ -116,14 +131,21 @@ impl Reader {
         }
     }
 
-    fn check_state(&self, view: &ProposalView, check: &ConditionReport) -> StepState {
+    fn check_state(
+        &self,
+        view: &ProposalView,
+        check: &ConditionReport,
+        result: Option<&TestResult>,
+    ) -> StepState {
         let is_it = |name: &MemberName| check.name.as_ref() == Some(name);
         let is_running = |name| self.running_check(view, name).is_some();
+        // The version that has failed need not be the latest one.
+        let has_failed = result.is_some_and(|it| !it.passed && it.tested != Tested::InBatch);
         if check.satisfied {
             StepState::Passed
         } else if check.name.as_ref().is_some_and(is_running) {
             StepState::Running
-        } else if view.failures.iter().any(|it| is_it(&it.check)) {
+        } else if has_failed || view.failures.iter().any(|it| is_it(&it.check)) {
             StepState::Failed
         } else if view.open_steps.checks.iter().any(|it| is_it(&it.name)) {
             StepState::Due

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use super::Reader;
 use crate::charter::MemberName;
 use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::test_result::test_results;
 use crate::client::evidence::decision_record::dossier;
 use crate::client::runtime::jobs::Logs;
 use crate::client::{Code, Error, NextStep, Result};
@@ -109,7 +110,9 @@ impl Reader {
         };
         let record = dossier(&session.loaded.tally, session.loaded.objects(), view.id)?;
         let report = record.checks.iter().rfind(|fact| fact.name == *check);
+        let mut results = test_results(&session.loaded.tally, view.id).into_iter();
         let versions = [
+            results.find(|it| it.check == *check).map(|it| it.version),
             view.batch,
             view.status.open_batch,
             Some(view.id),

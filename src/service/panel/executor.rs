@@ -275,6 +275,7 @@ impl<'a> Panel<'a> {
             observer: &mut self.observer,
         };
         let time = (self.context.clock.now(), self.opened.elapsed());
+        self.members.set_queue(&plan.queue);
         let failures = self.members.tick(&mut keys, plan.statements, time);
         self.publisher.publish(link, failures);
         errors.extend(self.directory.record(health).err());

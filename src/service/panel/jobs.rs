@@ -7,6 +7,7 @@ use std::sync::atomic::AtomicBool;
 
 use super::main_branch::run_on;
 use super::planner::{JobId, JobResult, Load, NewJob, Priority, ReviewKind, Work};
+use super::reruns::Candidate;
 use super::runner::Shared;
 use super::survey::date;
 use super::testers::{TestRun, Testers};
@@ -189,7 +190,11 @@ impl Jobs {
                         self.testers
                             .on_head(session, names, id.proposal, live.checked)?
                     }
-                    None => self.testers.on_proposal(session, names, id.proposal)?,
+                    None => {
+                        let candidate = Candidate::of(&session.loaded.tally, &id);
+                        self.testers
+                            .on_proposal(session, names, (id.proposal, candidate))?
+                    }
                 };
                 let text = describe_run(&id.check, run.name_and_log().1);
                 around.report(EventKind::Checking, &id.member, id.proposal, text);

@@ -10,6 +10,7 @@ use super::planner::is_due;
 use crate::charter::MemberName;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::runtime::tick::{Merges, Node, Ticker};
+use crate::client::session::test_queue::TestQueue;
 use crate::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
 use crate::consensus::{State, Tally};
 use crate::id::Digest;
@@ -70,6 +71,9 @@ struct MemberState {
     /// The planner returns the same statements until the ledger has them. These never get there.
     refused: BTreeSet<Digest>,
     forge: ForgeDuties,
+    queue: TestQueue,
+    /// Whether `queue` has changed since its last tick.
+    has_new_queue: bool,
 }
 
 impl Members {
@@ -89,6 +93,14 @@ impl Members {
     pub fn order(&mut self, mut orders: Orders, tally: &Tally) {
         for (name, state) in &mut self.0 {
             state.forge.take_from(&mut orders, tally, name);
+        }
+    }
+
+    /// Tells the members how the panel's tests stand.
+    pub fn set_queue(&mut self, queue: &TestQueue) {
+        for state in self.0.values_mut().filter(|it| it.queue != *queue) {
+            state.queue = queue.clone();
+            state.has_new_queue = true;
         }
     }
 
@@ -143,7 +155,9 @@ impl MemberState {
         !self.has_failed
             && (has_statements
                 || self.forge.are_due(tally, is_voter)
-                || (has_news && (uptime >= ticked + HEARTBEAT || has_work_for_voters(tally))))
+                || (is_voter && self.has_new_queue && has_free_slot(tally, &self.queue))
+                || (has_news
+                    && (uptime >= ticked + HEARTBEAT || has_work_for_voters(tally, &self.queue))))
     }
 
     fn tick(
@@ -158,6 +172,7 @@ impl MemberState {
             statements,
             refused: &mut self.refused,
             forge: &mut self.forge,
+            queue: &self.queue,
             writer: None,
         };
         let result = self.ticker.tick(&mut node, now);
@@ -165,6 +180,7 @@ impl MemberState {
             let has_failed = !result.as_ref().is_ok_and(|tick| tick.failure.is_none());
             keys.close(writer, has_failed);
         }
+        self.has_new_queue = false;
         self.last = Some((keys.tally().dag().entries().len(), uptime));
         match result {
             Ok(tick) => {
@@ -191,6 +207,7 @@ struct MemberNode<'a, K: Keys> {
     statements: Vec<Statement>,
     refused: &'a mut BTreeSet<Digest>,
     forge: &'a mut ForgeDuties,
+    queue: &'a TestQueue,
     /// `None` before the sync.
     writer: Option<WriterOf<K>>,
 }
@@ -200,7 +217,8 @@ impl<K: Keys> Node for MemberNode<'_, K> {
     type Remote = K::Remote;
 
     fn sync(&mut self, _: bool) -> Result<bool> {
-        self.writer = Some(self.keys.open(self.member)?);
+        let writer = self.writer.insert(self.keys.open(self.member)?);
+        writer.test_queue = self.queue.clone();
         Ok(true)
     }
 
@@ -257,12 +275,21 @@ impl<K: Keys> Node for MemberNode<'_, K> {
     }
 }
 
-/// Returns whether a proposal waits for votes, or a free slot for a batch.
-fn has_work_for_voters(tally: &Tally) -> bool {
+/// Returns whether a proposal waits for votes, or a free slot for a batch or a renewal.
+fn has_work_for_voters(tally: &Tally, queue: &TestQueue) -> bool {
     let mut unsettled = tally.unsettled();
-    unsettled.any(|it| tally.state(it.id) == Some(State::Approved))
-        || tally.next_ref_slots().any(|slot| {
-            let mut carried = tally.carried_into(&slot).into_iter();
-            !carried.any(|id| tally.awaits_checks(id)) && tally.waiting_for(&slot).len() > 1
-        })
+    unsettled.any(|it| tally.state(it.id) == Some(State::Approved)) || has_free_slot(tally, queue)
+}
+
+/// Returns whether a change that can still pass waits for a slot which nothing holds.
+fn has_free_slot(tally: &Tally, queue: &TestQueue) -> bool {
+    tally.next_ref_slots().any(|slot| {
+        let mut carried = tally.carried_into(&slot).into_iter();
+        !queue.busy.contains(&slot)
+            && !carried.any(|id| tally.awaits_checks(id) && !queue.deferred.contains(&id))
+            && tally
+                .waiting_for(&slot)
+                .iter()
+                .any(|id| tally.version_that_cannot_pass(*id).is_none())
+    })
 }

@@ -1,16 +1,21 @@
 //! When a failed test counts: which runs a job in a fixed directory makes, and what they prove.
 //!
 //! A failure counts only if it happened cold and alone. So neither the warm state nor another check
-//! can turn a change away.
+//! can turn a change away. A batch needs only one failed run, because its failure blames no change.
 //!
 //! Each function takes the runs of a job so far, and returns the next run or the result. `warm_run`
 //! and the simulator make the runs.
 
+use std::collections::BTreeSet;
+
 use super::company::Company;
+use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::check::CheckOutcome;
-use crate::client::runtime::jobs::{passed_again, unconfirmed_failure};
-use crate::id::Oid;
+use crate::client::changes::retry::SECOND_RUN;
+use crate::client::runtime::jobs::{CheckId, passed_again, unconfirmed_failure};
+use crate::consensus::Tally;
+use crate::id::{EntryId, Oid};
 use crate::repo::Warmth;
 
 /// What a job does next.
@@ -40,6 +45,57 @@ pub(super) struct Ended {
 pub(super) struct Base {
     pub commit: Oid,
     pub has_passed_lately: bool,
+}
+
+/// What a job on a proposal tests. That decides how many failed runs its failure takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Candidate {
+    /// One change, whose files have not been tested.
+    Change,
+    /// One change, whose files have failed before: as a batch, or before the author's retry.
+    FailedBefore,
+    /// Several changes. The halves that follow a failure test each of them again.
+    Batch,
+}
+
+impl Candidate {
+    pub fn of(tally: &Tally, run: &CheckId) -> Self {
+        if !tally.parts(run.proposal).is_empty() {
+            Self::Batch
+        } else if run.is_retry || repeats_failed_batch(tally, run.proposal, &run.check) {
+            Self::FailedBefore
+        } else {
+            Self::Change
+        }
+    }
+}
+
+/// Returns whether a version has the files of a batch on which a check has failed: all other parts
+/// have landed since, and nothing else has.
+fn repeats_failed_batch(tally: &Tally, version: EntryId, check: &MemberName) -> bool {
+    let first = tally.first_version(version);
+    tally.batches_with(first).any(|batch| {
+        let mut results = tally.check_results(batch).into_iter();
+        results.any(|it| it.check == *check && !it.passed)
+            && has_parts_of(tally, version, batch).unwrap_or(false)
+    })
+}
+
+/// Returns whether a version and the decisions since the base of a batch bring exactly its parts.
+/// `None` if the version does not build on that base.
+fn has_parts_of(tally: &Tally, version: EntryId, batch: EntryId) -> Option<bool> {
+    let mut missing = BTreeSet::from_iter(tally.parts(batch).iter().copied());
+    let start = tally.proposal(batch)?.slot.base;
+    let mut latest = version;
+    while latest != start {
+        for change in tally.parts_or_itself(tally.first_version(latest)) {
+            if !missing.remove(&change) {
+                return Some(false);
+            }
+        }
+        latest = tally.proposal(latest)?.slot.base;
+    }
+    Some(missing.is_empty())
 }
 
 /// The result of a job on a proposal.
@@ -83,32 +139,46 @@ impl Run {
     }
 }
 
-/// Tests a proposal. A failure counts if it happens twice, and the base passes.
+/// Tests a proposal. The failure of a change counts if it happens twice, and the base passes.
 ///
 /// The second run happens even if the first one was cold and alone, because a test may be flaky.
-pub(super) fn on_proposal(commit: Oid, base: Option<Base>, runs: &[Ended]) -> Next<ProposalResult> {
-    match runs {
-        [] => Next::Run(Run::warm(commit)),
-        [first] if first.outcome.passed => done(Ok(first.outcome.clone()), None),
-        [_] => Next::Run(Run::cold_and_alone(commit)),
-        [first, second] if second.outcome.passed => {
+pub(super) fn on_proposal(
+    (commit, candidate): (Oid, Candidate),
+    base: Option<Base>,
+    runs: &[Ended],
+) -> Next<ProposalResult> {
+    use Candidate::{Batch, Change, FailedBefore};
+    match (candidate, runs) {
+        (FailedBefore, []) => Next::Run(Run::cold_and_alone(commit)),
+        (_, []) => Next::Run(Run::warm(commit)),
+        (FailedBefore, [only]) if only.outcome.passed => {
+            let mut outcome = only.outcome.clone();
+            outcome.text = format!("{SECOND_RUN} The same files have failed before.");
+            done(Ok(outcome), None)
+        }
+        (_, [first]) if first.outcome.passed => done(Ok(first.outcome.clone()), None),
+        (Change, [_]) => Next::Run(Run::cold_and_alone(commit)),
+        (Change, [first, second]) if second.outcome.passed => {
             done(Ok(passed_again(first.outcome.clone())), None)
         }
-        [_, second, on_base @ ..] => {
-            let Some(base) = base else {
-                return done(Err(unconfirmed_failure(None)), None);
-            };
-            if on_base.is_empty() && base.has_passed_lately {
-                return done(Ok(second.outcome.clone()), None);
-            }
-            match on_landed(base.commit, on_base) {
-                Next::Run(run) => Next::Run(run),
-                Next::Done(outcome) if outcome.passed => {
-                    done(Ok(second.outcome.clone()), Some(true))
-                }
-                Next::Done(_) => done(Err(unconfirmed_failure(Some(base.commit))), Some(false)),
-            }
+        (Change, [_, failed, on_base @ ..]) | (FailedBefore | Batch, [failed, on_base @ ..]) => {
+            confirm(&failed.outcome, base, on_base)
         }
+    }
+}
+
+/// Makes sure that the base of a failed proposal passes.
+fn confirm(failure: &CheckOutcome, base: Option<Base>, runs: &[Ended]) -> Next<ProposalResult> {
+    let Some(base) = base else {
+        return done(Err(unconfirmed_failure(None)), None);
+    };
+    if runs.is_empty() && base.has_passed_lately {
+        return done(Ok(failure.clone()), None);
+    }
+    match on_landed(base.commit, runs) {
+        Next::Run(run) => Next::Run(run),
+        Next::Done(outcome) if outcome.passed => done(Ok(failure.clone()), Some(true)),
+        Next::Done(_) => done(Err(unconfirmed_failure(Some(base.commit))), Some(false)),
     }
 }
 
@@ -202,7 +272,9 @@ mod tests {
             vec![(warm, Fails), (alone, Passes)],
             vec![(warm, FailsColdAndAlone), (alone, Passes)],
         ] {
-            let result = play(&script, |runs| on_proposal(commit(1), None, runs));
+            let result = play(&script, |runs| {
+                on_proposal((commit(1), Candidate::Change), None, runs)
+            });
             let outcome = result.outcome.unwrap();
             assert_eq!((outcome.passed, outcome.log), (true, log_of(0)));
             assert_eq!(outcome.text.contains("second run"), script.len() == 2);
@@ -250,10 +322,34 @@ mod tests {
             ),
         ] {
             let script = [&fails_twice[..], &on_base].concat();
-            let result = play(&script, |runs| on_proposal(commit(1), base, runs));
+            let result = play(&script, |runs| {
+                on_proposal((commit(1), Candidate::Change), base, runs)
+            });
             let outcome = result.outcome.map(|it| (it.passed, it.log));
             assert_eq!(outcome.map_err(|it| it.code), expected, "{on_base:?}");
             assert_eq!(result.base_passed, base_passed, "{on_base:?}");
+        }
+    }
+
+    #[test]
+    fn one_run_is_enough_for_a_batch_and_for_files_that_have_failed_before() {
+        let base = Base {
+            commit: commit(0),
+            has_passed_lately: true,
+        };
+        for (candidate, run) in [
+            (Candidate::Batch, Run::warm(commit(1))),
+            (Candidate::FailedBefore, Run::cold_and_alone(commit(1))),
+        ] {
+            for ending in [Passes, Fails] {
+                let result = play(&[(run, ending)], |runs| {
+                    on_proposal((commit(1), candidate), Some(base), runs)
+                });
+                let outcome = result.outcome.unwrap();
+                assert_eq!(outcome.passed, ending == Passes);
+                let is_second = outcome.passed && candidate == Candidate::FailedBefore;
+                assert_eq!(outcome.text.starts_with(SECOND_RUN), is_second);
+            }
         }
     }
 

@@ -12,6 +12,7 @@ use super::cache::{CacheCopy, Caches};
 use super::check_directory::CheckDirectory;
 use super::company::{CHECKS, Company};
 use super::planner::{MainBranch, TestEnvironment, Tester};
+use super::reruns::Candidate;
 use super::settings::{Settings, TesterSettings};
 use super::survey::main_branch;
 use super::warm_run::{Directories, Tested, WarmRun};
@@ -138,7 +139,7 @@ impl Testers {
         &self,
         session: &Session,
         (tester, check): (&MemberName, &MemberName),
-        proposal: EntryId,
+        (proposal, candidate): (EntryId, Candidate),
     ) -> Result<TestRun> {
         let tally = &session.loaded.tally;
         if let Some(change) = tally.ref_change(proposal)
@@ -149,6 +150,7 @@ impl Testers {
                 Checkout::new(&session.repo, change.name.as_str(), (change.from, commit));
             let tested = Tested::Proposal {
                 before: change.from,
+                candidate,
             };
             return self.warm_run(
                 session,
@@ -180,12 +182,18 @@ impl Testers {
             .ref_change(proposal)
             .filter(|it| it.from != Some(base));
         let Some(change) = updated else {
-            return self.on_proposal(session, (tester, check), proposal);
+            return self.on_proposal(session, (tester, check), (proposal, Candidate::Change));
         };
         if self.has_fixed_directories(tester) {
             let before = Some(base);
             let checkout = Checkout::new(&session.repo, change.name.as_str(), (before, head));
-            let run = (checkout, Tested::Proposal { before });
+            let run = (
+                checkout,
+                Tested::Proposal {
+                    before,
+                    candidate: Candidate::Change,
+                },
+            );
             return self.warm_run(session, (tester, check), run, &proposal.short());
         }
         let (command, cache) =

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use super::check_directory::{CheckDirectory, Pass};
 use super::company::CHECKS;
-use super::reruns::{self, Base, Ended, Next, Run};
+use super::reruns::{self, Base, Candidate, Ended, Next, Run};
 use crate::charter::MemberName;
 use crate::client::changes::check::{CheckOutcome, note_on_lacking, refuse_lacking_in};
 use crate::client::runtime::jobs::{CheckCommand, RunLog};
@@ -26,7 +26,10 @@ pub(super) type Directories = Arc<[Mutex<CheckDirectory>]>;
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Tested {
     /// A proposal, and the value of its ref without it.
-    Proposal { before: Option<Oid> },
+    Proposal {
+        before: Option<Oid>,
+        candidate: Candidate,
+    },
     /// The main branch. Unless the job `must_run`, a known pass of the same tree is its result.
     Main { must_run: bool },
 }
@@ -89,7 +92,7 @@ impl WarmRun {
         };
         running.keep_if_landed();
         let mut outcome = match running.job.tested {
-            Tested::Proposal { before } => running.test_proposal(before)?,
+            Tested::Proposal { before, candidate } => running.test_proposal(before, candidate)?,
             Tested::Main { must_run } => running.test_main(must_run)?,
         };
         if !outcome.passed {
@@ -111,12 +114,12 @@ fn take_one(directories: &Directories) -> Result<MutexGuard<'_, CheckDirectory>>
 }
 
 impl Running<'_> {
-    fn test_proposal(&mut self, before: Option<Oid>) -> Result<CheckOutcome> {
+    fn test_proposal(&mut self, before: Option<Oid>, candidate: Candidate) -> Result<CheckOutcome> {
         let commit = self.job.checkout.commit;
         // A pass of the base may expire during the runs, so each step looks at it again.
         let result = self.follow(|running, runs| {
             let base = before.map(|it| running.base(it)).transpose()?;
-            Ok(reruns::on_proposal(commit, base, runs))
+            Ok(reruns::on_proposal((commit, candidate), base, runs))
         })?;
         if let (Some(base), Some(passed)) = (before, result.base_passed) {
             self.remember(base, passed)?;
@@ -218,7 +221,7 @@ impl Running<'_> {
         directory.last_pass = None;
         let scratch = &job.command.request.scratch;
         let (prepared, warmth) = directory.files.prepare(&checkout, asked, scratch)?;
-        if let Tested::Proposal { before } = job.tested
+        if let Tested::Proposal { before, .. } = job.tested
             && is_tested
         {
             refuse_lacking_in(&checkout.repo, (before, commit), &prepared.lacking)?;

@@ -1,7 +1,5 @@
 //! The prompt of a review. Instructions come from this program and from the base commit only.
 
-use std::collections::BTreeSet;
-
 use super::briefing;
 use super::export::{BASE_DIRECTORY, WORD_FILE, new_word};
 use super::material::Material;
@@ -15,6 +13,7 @@ use crate::client::changes::finding_state::{
     FindingState, TrackedFinding, dismissed_findings, findings_of,
 };
 use crate::client::changes::successor::replaced_changes;
+use crate::client::changes::test_result::test_results;
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::{Digest, EntryId, Oid};
@@ -182,10 +181,16 @@ impl Assignment {
             };
             background.push(format!("It contains the change {id}, which {fate}."));
         }
-        let results = session.loaded.tally.check_results(first).into_iter();
-        for check in BTreeSet::from_iter(results.filter(|it| it.passed).map(|it| it.check)) {
+        for result in test_results(&session.loaded.tally, first) {
+            let caution = if result.passed {
+                " That does not prove the change right."
+            } else {
+                ""
+            };
             background.push(format!(
-                "The check {check} passes, which does not prove it right."
+                "The check {} {}.{caution}",
+                result.check,
+                result.describe()
             ));
         }
         Ok(Self {

@@ -95,6 +95,7 @@ fn steps(change: &Change, place: &Place<'_>) -> Markup {
                         (tone.icon())
                         p { b { (step.name) } " " (words) }
                         p.meta {
+                            @if let Some(result) = &step.result { span { "Last result: " (result.describe()) } }
                             @for file in &change.transcripts {
                                 @if file.name == step.name && (file.kind == Kind::Log) == (step.kind == StepKind::Check) {
                                     a href=(place.links.transcript(id, &file.name, file.kind)) { (file.kind.as_str()) }

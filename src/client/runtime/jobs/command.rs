@@ -9,6 +9,7 @@ use super::extra_files::ExtraFiles;
 use crate::charter::MemberName;
 use crate::client::changes::by_hand::command_of;
 use crate::client::changes::check::{CheckOutcome, outcome_of};
+use crate::client::changes::retry::SECOND_RUN;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
@@ -125,10 +126,7 @@ pub(crate) fn unconfirmed_failure(before: Option<Oid>) -> Error {
 pub(crate) fn passed_again(first: CheckOutcome) -> CheckOutcome {
     CheckOutcome {
         passed: true,
-        text: format!(
-            "The second run succeeded. The first one did not: {}",
-            first.text
-        ),
+        text: format!("{SECOND_RUN} The first one did not: {}", first.text),
         log: first.log,
     }
 }

@@ -2,6 +2,7 @@
 //! the checks to start from [`Tally::due_checks`].
 
 use crate::charter::MemberName;
+use crate::client::changes::retry::due_retries;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 
@@ -13,6 +14,8 @@ pub(crate) struct CheckId {
     pub member: MemberName,
     /// The head of a pull request on which it runs. `None` in direct mode.
     pub head: Option<Oid>,
+    /// Whether it is the one more run that the author has asked for.
+    pub is_retry: bool,
     /// Another charter may name another command.
     charter: EntryId,
 }
@@ -25,6 +28,7 @@ impl CheckId {
             check: check.clone(),
             member: member.clone(),
             head: None,
+            is_retry: is_retry_due(tally, proposal, check, member),
             charter: tally.charter_in_force(),
         }
     }
@@ -32,6 +36,7 @@ impl CheckId {
     /// Returns whether the report of this run can still matter, if its proposal is open.
     pub fn is_wanted(&self, tally: &Tally) -> bool {
         let is_reported = match self.head {
+            _ if self.is_retry => !is_retry_due(tally, self.proposal, &self.check, &self.member),
             Some(head) => {
                 tally.last_reported_head(self.proposal, &self.check, &self.member) == Some(head)
             }
@@ -39,6 +44,11 @@ impl CheckId {
         };
         self.charter == tally.charter_in_force() && !is_reported
     }
+}
+
+fn is_retry_due(tally: &Tally, version: EntryId, check: &MemberName, tester: &MemberName) -> bool {
+    let mut due = due_retries(tally, version).into_iter();
+    due.any(|it| it.version == version && it.check == *check && it.tester == *tester)
 }
 
 /// Returns whether the ledger has a member's report, and asks for no other. A new charter ends a

@@ -5,14 +5,19 @@ use std::time::Duration;
 
 use super::load::Priority;
 use super::plan::{Planning, Work};
+use super::queue::Queue;
+use super::remembered::repeat_failures;
 use super::situation::OpenChange;
 use crate::backoff::Backoff;
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::no_result::no_result_notices;
+use crate::client::changes::retry::{due_retries, evidence_of_retry};
 use crate::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
-use crate::consensus::{ConditionKind, DueCheck, ProposalReport, State, Tally, head_evidence};
+use crate::consensus::{
+    ConditionKind, DueCheck, ProposalReport, Slot, State, Tally, head_evidence,
+};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Statement;
 use crate::service::state::MainCheck;
@@ -50,6 +55,9 @@ pub(super) struct Checks {
     runs: BTreeMap<CheckId, Run>,
     /// How long each check takes on the main branch at most.
     usual: BTreeMap<MemberName, Duration>,
+    /// The proposals whose last run had no result, also those that have lost their slot.
+    without_result: BTreeSet<EntryId>,
+    queue: Queue,
 }
 
 #[derive(Default)]
@@ -92,6 +100,11 @@ impl Checks {
         if result.is_err() {
             let (first, longest) = CHECK_BACKOFF;
             run.backoff.fail(planning.situation.now, first, longest);
+            self.without_result.insert(id.proposal);
+        } else {
+            let change = planning.tally.first_version(id.proposal);
+            self.without_result
+                .retain(|it| planning.tally.first_version(*it) != change);
         }
         (run.since, run.result) = (None, Some(result));
     }
@@ -99,11 +112,15 @@ impl Checks {
     /// Ends and forgets the runs whose reports cannot matter any more.
     pub fn end_unwanted(&mut self, planning: &mut Planning<'_>) {
         let (tally, changes) = (planning.tally, &planning.situation.changes);
+        self.without_result
+            .retain(|id| changes.iter().any(|it| it.id == tally.first_version(*id)));
         self.runs.retain(|id, run| {
             let first = tally.first_version(id.proposal);
             let is_early = changes.iter().any(|it| it.id == first) && !tally.is_reviewed(first);
             let is_open = match id.head {
                 Some(head) => head_to_check(planning, id.proposal) == Some(head),
+                None if id.is_retry => true,
+                None if is_spent_batch(tally, id.proposal) => false,
                 None => is_early || tally.state(id.proposal) == Some(State::Open),
             };
             let is_wanted = is_open && id.is_wanted(tally);
@@ -121,6 +138,9 @@ impl Checks {
                 Some(Ok(outcome)) => {
                     let mut report = check_report(id.proposal, &id.check, outcome);
                     report.evidence.extend(id.head.map(head_evidence));
+                    report
+                        .evidence
+                        .extend(evidence_of_retry(planning.tally, id.proposal));
                     planning.sign(&id.member, Statement::Check(report));
                 }
                 Some(Err(error)) => {
@@ -134,22 +154,41 @@ impl Checks {
         }
     }
 
+    /// Starts the runs that authors have asked for. There is one for a change, so they can go first.
+    pub fn test_again(&mut self, planning: &mut Planning<'_>) {
+        let (tally, situation) = (planning.tally, planning.situation);
+        for retry in situation
+            .changes
+            .iter()
+            .flat_map(|it| due_retries(tally, it.id))
+        {
+            let priority = match planning.roster.testers.get(&retry.tester) {
+                Some(_)
+                    if tally
+                        .report(retry.version)
+                        .is_some_and(|it| it.has_quorum()) =>
+                {
+                    Priority::Landing
+                }
+                Some(tester) if tester.runs_early => Priority::Early,
+                _ => continue,
+            };
+            let id = CheckId::new(tally, retry.version, &retry.check, &retry.tester);
+            match self.runs.get(&id) {
+                Some(run) if run.is_at_work() => {}
+                Some(run) if planning.waits_for(run.backoff.left(situation.now)) => {}
+                _ => self.start(planning, id, priority),
+            }
+        }
+    }
+
     /// Tests the approved version that comes first in each slot, and the head of each approved pull
     /// request.
     pub fn test_for_landing(&mut self, planning: &mut Planning<'_>) {
-        let (tally, safe) = (planning.tally, &planning.situation.safe_to_check);
-        for slot in tally.next_ref_slots() {
-            let mut rivals = tally.rivals(&slot).filter(|it| safe.contains(&it.id));
-            if rivals.any(|it| tally.state(it.id) == Some(State::Approved)) {
-                continue;
-            }
-            for report in tally.order_of_checks(&slot) {
-                if safe.contains(&report.id)
-                    && self.run_due(planning, &report, Priority::Landing) == Activity::AtWork
-                {
-                    break;
-                }
-            }
+        self.queue.update(planning);
+        planning.plan.queue.without_result = self.without_result.clone();
+        for slot in planning.tally.next_ref_slots() {
+            self.test_in_slot(planning, &slot);
         }
         for id in planning.situation.live.keys() {
             if let Some(report) = report_on_head(planning, *id)
@@ -161,9 +200,58 @@ impl Checks {
         }
     }
 
+    /// Tests one proposal of a slot, and tells the members whether they may bring in another one.
+    fn test_in_slot(&mut self, planning: &mut Planning<'_>, slot: &Slot) {
+        let (tally, safe) = (planning.tally, &planning.situation.safe_to_check);
+        let mut rivals = tally.rivals(slot).filter(|it| safe.contains(&it.id));
+        if rivals.any(|it| tally.state(it.id) == Some(State::Approved)) {
+            return;
+        }
+        let mut candidates = tally.order_of_checks(slot);
+        candidates.retain(|it| safe.contains(&it.id));
+        // Only one of them can land, so a run that has begun goes on alone.
+        candidates.sort_by_key(|it| !self.is_landing(tally, it.id));
+        for report in candidates {
+            let id = report.id;
+            // Authors renew a change that has failed too. Another run would be a retry without end.
+            let is_deferred = tally.version_that_cannot_pass(id).is_some()
+                || is_spent_batch(tally, id)
+                || (!self.is_landing(tally, id) && self.queue.yields(planning, slot, id));
+            if is_deferred {
+                planning.plan.queue.deferred.insert(id);
+                continue;
+            }
+            match self.run_due(planning, &report, Priority::Landing) {
+                Activity::None => {}
+                Activity::Resting => {
+                    planning.plan.queue.deferred.insert(id);
+                }
+                Activity::AtWork => {
+                    if tally.is_reviewed(id) {
+                        planning.plan.queue.busy.insert(slot.clone());
+                    }
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Returns whether a proposal has all approvals, and a check runs on it or has a result to sign.
+    fn is_landing(&self, tally: &Tally, proposal: EntryId) -> bool {
+        let mut runs = self.runs.iter();
+        runs.any(|(id, run)| id.proposal == proposal && run.is_at_work())
+            && tally.is_reviewed(proposal)
+    }
+
     /// Tests a change that lacks approvals on its own base, also if its branch has moved on.
     pub fn test_early(&mut self, planning: &mut Planning<'_>, change: &OpenChange) -> Tests {
         let tally = planning.tally;
+        if repeat_failures(planning, change.id) {
+            return Tests::Pending;
+        }
+        if self.queue.skips_early_test(change.id) {
+            return Tests::Later;
+        }
         let content = tally.ref_change(change.version);
         let has_files = content.is_some_and(|it| it.to.is_some() && !it.is_batch());
         let mut testers = planning.roster.testers.values();
@@ -268,6 +356,12 @@ impl Checks {
             }
         }
     }
+}
+
+/// Returns whether a batch has failed, or a part of it has lost its approvals.
+fn is_spent_batch(tally: &Tally, id: EntryId) -> bool {
+    !tally.parts(id).is_empty()
+        && (!tally.is_reviewed(id) || tally.version_that_cannot_pass(id).is_some())
 }
 
 /// Returns the commit on which the checks of a forge proposal run. `None` if none may run.

@@ -13,8 +13,10 @@ mod load;
 mod main_checks;
 mod order;
 mod plan;
+mod queue;
 mod referral;
 mod rejections;
+mod remembered;
 mod review_text;
 mod reviews;
 mod situation;
@@ -83,6 +85,7 @@ impl Planner {
         self.waits.forget_closed(situation);
         self.checks.end_unwanted(&mut planning);
         self.checks.report(&mut planning);
+        self.checks.test_again(&mut planning);
         self.checks.test_for_landing(&mut planning);
         for change in &situation.changes {
             let tests = self.checks.test_early(&mut planning, change);

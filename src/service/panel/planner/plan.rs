@@ -14,6 +14,7 @@ use crate::client::changes::notices::{Notice, needs_person};
 use crate::client::runtime::events::Event;
 use crate::client::runtime::jobs::CheckId;
 use crate::client::runtime::member_loop::SHORTEST;
+use crate::client::session::test_queue::TestQueue;
 use crate::client::{Error, Result};
 use crate::consensus::{Tally, head_of_report};
 use crate::id::{Digest, EntryId};
@@ -40,6 +41,8 @@ pub(crate) struct Plan {
     pub events: Vec<Event>,
     /// The changes that wait for another one, each with that change.
     pub waiting: BTreeMap<EntryId, EntryId>,
+    /// What the members need to know when they make batches and renewals.
+    pub queue: TestQueue,
     /// When to plan again, even if nothing happens. `None` if nothing waits for a time.
     pub wake_after: Option<Duration>,
 }

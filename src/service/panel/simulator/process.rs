@@ -84,6 +84,8 @@ pub struct Run {
     pub work: Work,
     pub priority: Priority,
     pub started: i64,
+    /// Whether it is a check on a proposal that passes, if it gets to its end.
+    pub passes: bool,
     /// When it ended, and how. `None` while it runs.
     pub end: Option<(i64, Ending)>,
 }
@@ -183,6 +185,7 @@ impl Process {
             machine.remember(JobId::Review(id), reading);
         }
         super::promises::check_statements(machine, &self.roster, &plan.statements);
+        self.members.set_queue(&plan.queue);
         let failures = self.members.tick(machine, plan.statements, (now, uptime));
         if machine.power.is_off() {
             return machine.power.write();
@@ -199,7 +202,10 @@ impl Process {
             machine.power.write()?;
             *machine.disk.runs.entry(author.clone()).or_default() += 1;
         }
-        let (takes, result) = machine.programs.run(&machine.disk.ledger.tally, &work);
+        let (takes, result) = machine
+            .programs
+            .run(&machine.disk.ledger.tally, &work, machine.now);
+        let passes = matches!(&result, JobResult::Check(_, Ok(outcome)) if outcome.passed);
         let running = Running {
             run: machine.runs.len(),
             ends: machine.now + millis(takes),
@@ -212,6 +218,7 @@ impl Process {
             work,
             priority,
             started: machine.now,
+            passes,
             end: None,
         });
         Ok(())

@@ -1,22 +1,26 @@
 //! Simulated reviewers and tests: how long a job takes, and how it ends.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::charter::MemberName;
 use crate::client::Error;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::finding_state::Mark;
-use crate::consensus::Tally;
+use crate::client::runtime::jobs::CheckId;
+use crate::consensus::{Subject, Tally};
 use crate::id::{Digest, EntryId};
 use crate::ledger::Verdict;
 use crate::service::panel::planner::{JobResult, ReviewKind, Work};
-use crate::service::panel::reruns::{self, Base, Ended, Next};
+use crate::service::panel::reruns::{self, Base, Candidate, Ended, Next};
 use crate::service::reviewer::no_result::{NoResult, Reaction};
 use crate::service::reviewer::reading::Reading;
 
 /// After how long a program that hangs is ended.
 pub const TIME_LIMIT: Duration = Duration::from_secs(900);
+
+/// For how long a fixed directory trusts a pass on the base, in milliseconds.
+const PASS_LASTS: i64 = 600_000;
 
 /// Numbers that a seed determines. Each is a hash, so similar seeds give unrelated numbers.
 pub struct Dice(Digest);
@@ -48,6 +52,8 @@ pub enum Quality {
     /// An honest reviewer rejects it.
     Buggy,
     FailsTests,
+    /// The tests fail on files that have two such changes.
+    Clashes,
     /// It touches the owner's paths.
     ForOwner,
     /// No program can read it.
@@ -88,6 +94,8 @@ pub enum Suite {
     Sound,
     /// Each run fails with this probability in percent.
     Flaky(u64),
+    /// The next run fails.
+    FailsOnce,
     /// It fails on every commit.
     Red,
     CannotStart,
@@ -102,6 +110,28 @@ pub struct Programs {
     pub slowness: Duration,
     /// By the digest of the change.
     pub qualities: BTreeMap<Digest, Quality>,
+    /// How long one run of the command takes. With `None`, a whole job takes 10 to 20 seconds.
+    pub run_time: Option<Duration>,
+    /// How often the command was started. One job can take several runs.
+    pub command_runs: u32,
+    /// Whether the command has failed on files that are fine.
+    pub has_failed_wrongly: bool,
+    /// When the command last passed on some files. `None` without a fixed directory.
+    pub passes: Option<BTreeMap<Files, i64>>,
+}
+
+/// The files of a commit, as the changes that it has.
+pub type Files = BTreeSet<EntryId>;
+
+/// Returns the files that a proposal gives its ref.
+pub fn files_of(tally: &Tally, proposal: EntryId) -> Files {
+    let mut files = Files::new();
+    let mut latest = proposal;
+    while let Some(change) = tally.ref_change(latest) {
+        files.extend(tally.parts_or_itself(tally.first_version(latest)));
+        latest = change.base;
+    }
+    files
 }
 
 impl Programs {
@@ -111,8 +141,16 @@ impl Programs {
         all.any(|it| self.qualities.get(&tally.ref_change(*it).unwrap().change) == Some(&quality))
     }
 
-    /// Returns how long a job takes, and its result.
-    pub fn run(&mut self, tally: &Tally, work: &Work) -> (Duration, JobResult) {
+    /// Returns whether a proposal makes sound tests fail.
+    pub fn is_broken(&self, tally: &Tally, id: EntryId) -> bool {
+        let files = files_of(tally, id).into_iter();
+        let clashing = files.filter(|it| self.has(tally, *it, Quality::Clashes));
+        self.has(tally, id, Quality::FailsTests)
+            || (self.has(tally, id, Quality::Clashes) && clashing.count() > 1)
+    }
+
+    /// Returns how long a job takes that starts `now`, and its result.
+    pub fn run(&mut self, tally: &Tally, work: &Work, now: i64) -> (Duration, JobResult) {
         let usual = Duration::from_millis(10_000 + self.dice.below(10_000));
         match work {
             Work::Review {
@@ -137,8 +175,10 @@ impl Programs {
                 (usual, work.failed(Error::internal("The setup fails.")))
             }
             Work::Check(id) => {
-                let result = self.check(tally, id.proposal);
-                let mut takes = usual + self.slowness;
+                let before = self.command_runs;
+                let result = self.check(tally, id, now);
+                let runs = self.command_runs - before;
+                let mut takes = self.run_time.map_or(usual + self.slowness, |it| it * runs);
                 if self.has(tally, id.proposal, Quality::SlowTests) {
                     takes += Duration::from_secs(600);
                 }
@@ -147,13 +187,21 @@ impl Programs {
             Work::Main { .. } if self.suite == Suite::CannotStart => {
                 (usual, work.failed(Error::internal("No such command.")))
             }
-            Work::Main { check, branch, .. } => {
-                let mut result = branch.result(check, self.passes(), String::new());
-                result.longest_run = Some(usual + self.slowness);
-                (
-                    usual + self.slowness,
-                    JobResult::Main(check.clone(), Ok(result)),
-                )
+            Work::Main {
+                check,
+                branch,
+                must_run,
+                ..
+            } => {
+                let slot = tally.next_slot(&Subject::Ref(branch.name.clone())).unwrap();
+                let files = files_of(tally, slot.base);
+                let is_known = !must_run && self.last_pass(&files).is_some();
+                let longest = self.run_time.unwrap_or(usual + self.slowness);
+                let passed = is_known || self.run_command(files, false, now);
+                let mut result = branch.result(check, passed, String::new());
+                result.longest_run = Some(longest);
+                let takes = if is_known { Duration::ZERO } else { longest };
+                (takes, JobResult::Main(check.clone(), Ok(result)))
             }
         }
     }
@@ -205,35 +253,58 @@ impl Programs {
         })
     }
 
-    fn passes(&mut self) -> bool {
-        match self.suite {
-            Suite::Sound => true,
-            Suite::Flaky(percent) => !self.dice.chance(percent),
-            Suite::Red | Suite::CannotStart => false,
-        }
+    fn last_pass(&self, files: &Files) -> Option<i64> {
+        self.passes.as_ref()?.get(files).copied()
     }
 
-    /// Makes the runs of a job in a fixed directory that knows no pass of the base.
-    fn check(&mut self, tally: &Tally, proposal: EntryId) -> Result<CheckOutcome, Error> {
+    /// Runs the command once, and returns whether it passes.
+    fn run_command(&mut self, files: Files, has_bug: bool, now: i64) -> bool {
+        self.command_runs += 1;
+        let passed = match self.suite {
+            _ if has_bug => false,
+            Suite::Sound => true,
+            Suite::Flaky(percent) => !self.dice.chance(percent),
+            Suite::FailsOnce => {
+                self.suite = Suite::Sound;
+                false
+            }
+            Suite::Red | Suite::CannotStart => false,
+        };
+        self.has_failed_wrongly |= !passed && !has_bug;
+        if let Some(passes) = &mut self.passes {
+            if passed {
+                passes.insert(files, now);
+            } else {
+                passes.remove(&files);
+            }
+        }
+        passed
+    }
+
+    /// Makes the runs of a job in a fixed directory.
+    fn check(&mut self, tally: &Tally, id: &CheckId, now: i64) -> Result<CheckOutcome, Error> {
         if self.suite == Suite::CannotStart {
             return Err(Error::internal("No such command."));
         }
-        let change = tally.ref_change(proposal).unwrap();
+        let change = tally.ref_change(id.proposal).unwrap();
         let tested = change.to.unwrap();
+        let last_pass = self.last_pass(&files_of(tally, change.base));
         let base = change.from.map(|commit| Base {
             commit,
-            has_passed_lately: false,
+            has_passed_lately: last_pass.is_some_and(|time| now - time < PASS_LASTS),
         });
-        let is_broken = self.has(tally, proposal, Quality::FailsTests);
+        let is_broken = self.is_broken(tally, id.proposal);
+        let candidate = Candidate::of(tally, id);
         let mut runs = Vec::new();
         loop {
-            let run = match reruns::on_proposal(tested, base, &runs) {
+            let run = match reruns::on_proposal((tested, candidate), base, &runs) {
                 Next::Run(run) => run,
                 Next::Done(result) => return result.outcome,
             };
-            let has_bug = is_broken && run.commit == tested;
+            let is_tested = run.commit == tested;
+            let files = files_of(tally, if is_tested { id.proposal } else { change.base });
             let outcome = CheckOutcome {
-                passed: !has_bug && self.passes(),
+                passed: self.run_command(files, is_broken && is_tested, now),
                 text: String::new(),
                 log: Digest::of(b""),
             };

@@ -8,6 +8,7 @@ use super::programs::Quality;
 use super::world::{Fate, OWNER, World};
 use crate::audit::provenance::NOT_READ_BY;
 use crate::charter::MemberName;
+use crate::client::changes::objection::signed_report;
 use crate::client::runtime::events::EventKind;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
@@ -99,6 +100,8 @@ pub fn check_safety(world: &World) {
     all.take_in(&world.clone);
     assert!(all.tally.faults().is_empty(), "a member is convicted");
     check_landings(world);
+    check_tested_files(world);
+    check_blame(world);
     check_load(world);
     for event in &world.machine.events {
         let is_refusal = event.reason.starts_with(NOT_SIGNED);
@@ -115,6 +118,7 @@ fn check_landings(world: &World) {
         }
         let is_broken = world.setup.has_check && programs.has(tally, *id, Quality::FailsTests);
         assert!(!is_broken, "a change landed whose tests fail");
+        assert_ne!(tally.opinion(&name(OWNER), *id), Some(Verdict::Reject));
         let is_approved = tally.opinion(&name(OWNER), *id) == Some(Verdict::Approve);
         assert!(is_approved || !programs.has(tally, *id, Quality::ForOwner));
         if !tally.overriders(tally.charter_in_force(), *id).is_empty() {
@@ -124,6 +128,55 @@ fn check_landings(world: &World) {
         let verdicts = Vec::from_iter(opinions.filter_map(|it| tally.opinion(&it, *id)));
         let quorum = world.machine.disk.ledger.charter().threshold().q;
         assert!(verdicts.len() >= quorum && !verdicts.contains(&Verdict::Reject));
+    }
+}
+
+/// Each decision is about exactly the commit on which a job has passed, or a member has said so by
+/// hand. A pass on a part, on another version or on another batch is not enough.
+fn check_tested_files(world: &World) {
+    let tally = world.tally();
+    for decided in tally
+        .proposals()
+        .map(|it| it.id)
+        .filter(|id| tally.is_decided(*id))
+    {
+        if !world.setup.has_check || tally.ref_change(decided).is_none() {
+            continue;
+        }
+        let mut results = tally.check_results(decided).into_iter();
+        if results.any(|it| it.passed && signed_report(tally, decided, &it).unwrap().log.is_none())
+        {
+            continue;
+        }
+        let has_passed = world.machine.runs.iter().any(|run| {
+            matches!(&run.work, Work::Check(id) if id.proposal == decided)
+                && matches!(run.end, Some((_, Ending::Result)))
+                && run.passes
+        });
+        assert!(has_passed, "{decided} has landed without a pass");
+        assert!(!world.machine.programs.is_broken(tally, decided));
+    }
+}
+
+/// With sound tests, a change fails only if it is broken by itself on top of what had landed. It
+/// gets one retry at most.
+fn check_blame(world: &World) {
+    let (tally, programs) = (world.tally(), &world.machine.programs);
+    for id in world
+        .changes
+        .iter()
+        .filter(|id| tally.proposal(**id).is_some())
+    {
+        if let Some(version) = tally.version_that_cannot_pass(*id) {
+            let is_fair = programs.has_failed_wrongly || programs.is_broken(tally, version);
+            assert!(is_fair, "{id} is blamed for another change");
+        }
+        let retries = world.machine.runs.iter().filter(|run| {
+            matches!(&run.work, Work::Check(it) if it.is_retry && tally.first_version(it.proposal) == *id)
+                && matches!(run.end, Some((_, Ending::Result)))
+        });
+        // A crash can lose a result before it is signed.
+        assert!(retries.count() <= 1 + world.restarts.len());
     }
 }
 

@@ -9,10 +9,11 @@ use super::programs::{Dice, Habit, Quality, Suite};
 use super::promises::{check_repetitions, check_safety};
 use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes, review};
 use crate::client::changes::notices::Notice;
+use crate::client::changes::retry::due_retries;
 use crate::consensus::State;
 use crate::ledger::{Statement, Verdict, Withdraw};
 
-const QUALITIES: [Quality; 10] = [
+const QUALITIES: [Quality; 12] = [
     Quality::Good,
     Quality::Good,
     Quality::Good,
@@ -20,6 +21,8 @@ const QUALITIES: [Quality; 10] = [
     Quality::Buggy,
     Quality::Buggy,
     Quality::FailsTests,
+    Quality::Clashes,
+    Quality::Clashes,
     Quality::ForOwner,
     Quality::Huge,
     Quality::SlowTests,
@@ -99,6 +102,10 @@ impl Schedule {
             let fate = world.fate(*id);
             let names_nobody = matches!(fate, Fate::Open | Fate::Unchecked);
             assert!(!names_nobody, "{} is {fate:?}", world.describe(*id));
+            assert!(
+                due_retries(world.tally(), *id).is_empty(),
+                "{id} awaits its retry"
+            );
         }
     }
 
@@ -112,9 +119,17 @@ impl Schedule {
         let author = world.tally().proposal(id).unwrap().author.to_string();
         let (fate, quality) = (world.fate(id), dice.pick(&QUALITIES));
         let is_over = matches!(fate, Fate::Landed | Fate::Withdrawn);
-        let version = world.tally().current_version(id);
-        let is_past_stopping = is_over || world.tally().state(version) == Some(State::Approved);
-        match dice.below(25) {
+        let carriers = Vec::from_iter(
+            world
+                .tally()
+                .versions(id)
+                .chain(world.tally().batches_with(id)),
+        );
+        let is_past_stopping = is_over
+            || carriers
+                .iter()
+                .any(|it| world.tally().state(*it) == Some(State::Approved));
+        match dice.below(31) {
             0..=2 if !is_past_stopping => format!("{id} is revised: {}", world.revise(id, quality)),
             3 | 20..=23 if fate == Fate::Rejected => {
                 world.comment(&author, id, "That is no bug.");
@@ -181,6 +196,26 @@ impl Schedule {
                     world.submit(&author, change, None)
                 )
             }
+            25 | 26 => {
+                let mut told = "a queue forms:".to_owned();
+                for _ in 0..3 + dice.below(4) {
+                    let quality =
+                        dice.pick(&[Quality::Good, Quality::Good, Quality::Good, quality]);
+                    told += &format!(
+                        " {quality:?} {}",
+                        world.propose(dice.pick(&AUTHORS), quality)
+                    );
+                }
+                told
+            }
+            27..=29 if fate == Fate::FailedCheck => {
+                world.ask_for_retry(&author, id);
+                format!("{id} is retried")
+            }
+            30 if !is_past_stopping => {
+                world.say(OWNER, vec![review(id, Verdict::Reject)]);
+                format!("the owner rejects {id}")
+            }
             _ => format!(
                 "{quality:?}: {}",
                 world.propose(dice.pick(&AUTHORS), quality)
@@ -200,6 +235,7 @@ fn each_change_lands_with_its_approvals_or_names_who_must_act() {
     let count = variable("PANEL_SCHEDULES").unwrap_or(60);
     let (mut fates, mut failed) = (BTreeMap::<String, usize>::new(), Vec::new());
     let (mut jobs, mut crashes) = (0, 0);
+    let mut batches = BTreeMap::<&str, usize>::new();
     for seed in first..first + count {
         let mut schedule = Schedule::new(seed);
         if catch_unwind(AssertUnwindSafe(|| schedule.play())).is_err() {
@@ -212,12 +248,31 @@ fn each_change_lands_with_its_approvals_or_names_who_must_act() {
             let fate = format!("{:?}", world.fate(*id));
             *fates.entry(fate.split('(').take(1).collect()).or_default() += 1;
         }
+        let tally = world.tally();
+        for batch in tally
+            .proposals()
+            .filter(|it| !tally.parts(it.id).is_empty())
+        {
+            let fate = if tally.is_decided(batch.id) {
+                "landed"
+            } else if tally.has_failed(batch.id) {
+                "failed"
+            } else {
+                "given up"
+            };
+            *batches.entry(fate).or_default() += 1;
+        }
         (jobs, crashes) = (
             jobs + world.machine.runs.len(),
             crashes + world.restarts.len(),
         );
     }
     eprintln!("{count} schedules, {jobs} jobs, {crashes} restarts or pauses: {fates:?}");
+    eprintln!("batches: {batches:?}");
     assert!(failed.is_empty(), "these seeds fail: {failed:?}");
     assert!(count < 60 || fates.len() == 5, "a fate never came up");
+    assert!(
+        count < 60 || batches.len() == 3,
+        "a fate of batches never came up"
+    );
 }

@@ -240,6 +240,10 @@ impl World {
                 suite: Suite::Sound,
                 slowness: Duration::ZERO,
                 qualities: BTreeMap::new(),
+                run_time: None,
+                command_runs: 0,
+                has_failed_wrongly: false,
+                passes: (setup.parallel > 0).then(BTreeMap::new),
             },
             is_connected: true,
             syncs: 0,
@@ -352,6 +356,10 @@ impl World {
     pub fn comment(&mut self, member: &str, proposal: EntryId, text: &str) {
         let text = text.to_owned();
         self.say(member, vec![Statement::Comment(Comment { proposal, text })]);
+    }
+
+    pub fn ask_for_retry(&mut self, member: &str, change: EntryId) {
+        self.say(member, vec![Notice::Retry("").on(change)]);
     }
 
     /// Returns a new change of the file `path`.

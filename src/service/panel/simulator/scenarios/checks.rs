@@ -81,6 +81,7 @@ fn unconfined_tests_run_after_the_approvals() {
 #[test]
 fn one_author_cannot_fill_the_panel_with_tests() {
     let mut world = usual_panel();
+    world.edit_charter(CharterEdit::ReviewAfter(vec![name(TESTS)]));
     let own = [(); 4].map(|()| world.propose("ann", Quality::Good));
     let other = world.propose("bob", Quality::Good);
     world.run_for(MOMENT);

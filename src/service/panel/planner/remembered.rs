@@ -1,0 +1,37 @@
+//! The result for files that an author proposes again after all their attempts have failed
+//! (`ledger-spec/steps.md`, "Retries").
+
+use super::plan::Planning;
+use crate::client::changes::objection::signed_report;
+use crate::client::changes::retry::{REMEMBERED, exhausted_copy};
+use crate::id::EntryId;
+use crate::ledger::{CheckReport, Statement};
+
+/// Has the testers repeat the failures of the same files on a change. Returns whether they do.
+pub(super) fn repeat_failures(planning: &mut Planning<'_>, change: EntryId) -> bool {
+    let tally = planning.tally;
+    let (Some(copy), Some(report)) = (exhausted_copy(tally, change), tally.report(change)) else {
+        return false;
+    };
+    let due = tally.due_checks(&report);
+    let mut repeats = false;
+    for result in tally.check_results(copy) {
+        let is_due = due
+            .iter()
+            .any(|it| it.name == result.check && it.holders.contains(&result.member));
+        if is_due
+            && !result.passed
+            && planning.roster.testers.contains_key(&result.member)
+            && let Some(failure) = signed_report(tally, copy, &result)
+        {
+            let repeated = CheckReport {
+                proposal: change,
+                evidence: vec![format!("{REMEMBERED}{copy}")],
+                ..failure.clone()
+            };
+            planning.sign(&result.member, Statement::Check(repeated));
+            repeats = true;
+        }
+    }
+    repeats
+}
