@@ -95,7 +95,8 @@ pub(crate) struct Progress {
     /// it. The check may then pass on the author's branch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub branch_lacks: Option<Oid>,
-    /// Whether `propose --wait --retry` runs the failed checks once more.
+    /// Whether `propose --wait --retry` runs the failed checks once more. Absent if it does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_retry: bool,
     /// Why it needs the owner, or why a change for a pull request is stale. Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -83,10 +83,12 @@ pub(crate) struct KnownEntries(BTreeMap<MemberName, u64>);
 
 impl KnownEntries {
     pub fn of(tally: &Tally) -> Self {
+        let dag = tally.dag();
         let mut lengths = BTreeMap::new();
-        for (_, entry) in tally.dag().entries() {
-            let length = lengths.entry(entry.member.clone()).or_insert(0);
-            *length = entry.seq.max(*length);
+        for member in dag.authors() {
+            let tips = dag.tips(member).into_iter();
+            let length = tips.map(|tip| dag.entry(tip).seq).max();
+            lengths.insert(member.clone(), length.unwrap_or(0));
         }
         Self(lengths)
     }
@@ -213,7 +215,7 @@ impl TestResult {
         }
         text += &format!(" for {}", self.files());
         if self.remembered {
-            text += " (an earlier result; nothing ran again)";
+            text += " (a remembered result, not a new run)";
         }
         text
     }

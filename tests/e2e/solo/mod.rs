@@ -7,6 +7,7 @@ mod health;
 mod job_environment;
 mod lazy_agent;
 mod life_cycle;
+mod queue;
 mod refusals;
 mod repair;
 mod restore;

@@ -40,7 +40,6 @@ fn the_trial_counts_and_a_change_costs_one_run_or_two_if_it_fails() {
     let broken = solo.app.propose("broken");
     assert_eq!(status_of_proposal(&solo), Some(6));
     assert_eq!(new_runs(&solo), "warm cold");
-    // Otherwise it is tested again when the branch has moved.
     solo.app.ok(&["withdraw", &broken]);
 
     solo.app.ok(&["stop"]);
