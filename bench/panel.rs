@@ -1,8 +1,9 @@
 //! Measures panels. The part `solo` is one person with `git quorum start`, and `growth` is the
 //! disk space that her panel takes.
 //!
-//! The part `fleet` is a fleet of authors behind one panel: three reviewers and two testers, whose jobs sleep.
-//! One change in ten has a fault that only one reviewer finds.
+//! The part `fleet` is a fleet of authors behind one panel: three reviewers and a tester, whose
+//! jobs sleep. It has the limits that `start` sets: eight jobs at once, and one run of the tests.
+//! Of twenty changes, one fails the tests, and one has a fault that only one reviewer finds.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -23,7 +24,9 @@ use crew::Crew;
 use timing::{Form, Task, compare, describe_machine};
 
 const REVIEWERS: [&str; 3] = ["rev-a", "rev-b", "rev-c"];
-const TESTERS: [&str; 2] = ["ci-1", "ci-2"];
+const TESTER: &str = "tests";
+
+const CHECK: &str = "sleep 5; ! ls | grep -q ^broken";
 
 /// The time between two changes, for 1,000 in an hour.
 const GAP: Duration = Duration::from_millis(3600);
@@ -85,12 +88,12 @@ fn measure_confinement(form: Form) {
 }
 
 fn measure_fleet(form: Form) {
-    let (authors, changes) = (form.pick(10, 100), form.pick(20, 167));
+    let (authors, changes) = (form.pick(10, 100), form.pick(20, 60));
     let authors: Vec<&str> = (0..authors)
         .map(|n| &*format!("author-{n}").leak())
         .collect();
     let crew = crew_with(&authors);
-    let mut serving = crew.start(REVIEWERS[0], &["serve", "../panel.toml", "--jobs", "16"]);
+    let mut serving = crew.start(REVIEWERS[0], &["serve", "../panel.toml"]);
     let mut output = serving.stdout.take().unwrap();
     let log = std::thread::spawn(move || {
         let mut log = String::new();
@@ -125,10 +128,13 @@ fn measure_fleet(form: Form) {
         landed("good"),
         changes - bad
     );
-    println!("  bad changes in main: {} of {bad}", landed("bad"));
+    println!(
+        "  bad changes in main: {} of {bad}",
+        landed("bad") + landed("broken")
+    );
     for (what, words) in [
         ("reviews", " begins: "),
-        ("runs of the tests", ": checking "),
+        ("jobs of the tests", ": checking "),
     ] {
         let count = log.matches(words).count();
         println!(
@@ -148,16 +154,14 @@ fn measure_fleet(form: Form) {
 
 fn crew_with(authors: &[&'static str]) -> Crew {
     let mut members = Vec::from_iter(REVIEWERS.map(|name| (name, "")));
-    members.extend(TESTERS.map(|name| (name, ",kind=ci,vote=no")));
+    members.push((TESTER, ",kind=ci,vote=no"));
     members.extend(authors.iter().map(|name| (*name, ",vote=no")));
-    let crew = Crew::new(&members, &["--check", "sleep 5"]);
+    let crew = Crew::new(&members, &["--check", CHECK]);
     let mut settings = format!("clone = '{}'\n", REVIEWERS[0]);
     for name in REVIEWERS {
         settings += &format!("[reviewers.{name}]\nkey = 'keys/{name}'\ncommand = 'sh review.sh'\n");
     }
-    for name in TESTERS {
-        settings += &format!("[testers.{name}]\nkey = 'keys/{name}'\n");
-    }
+    settings += &format!("[testers.{TESTER}]\nkey = 'keys/{TESTER}'\nparallel = 1\n");
     std::fs::write(crew.path("panel.toml"), settings).unwrap();
     std::fs::write(crew.path("review.sh"), REVIEWER).unwrap();
     crew
@@ -165,8 +169,9 @@ fn crew_with(authors: &[&'static str]) -> Crew {
 
 /// Proposes one change, and stays until it is decided or rejected. Returns the seconds of a good one.
 fn work(crew: &Crew, author: &str, number: usize) -> Option<f64> {
-    let (kind, text) = match number % 10 {
-        9 => ("bad", "fault for rev-b\n"),
+    let (kind, text) = match number % 20 {
+        9 => ("broken", "fine\n"),
+        19 => ("bad", "fault for rev-b\n"),
         _ => ("good", "fine\n"),
     };
     let file = format!("{kind}-{number}");
@@ -174,7 +179,7 @@ fn work(crew: &Crew, author: &str, number: usize) -> Option<f64> {
     let start = Instant::now();
     let proposed = crew.ask(author, &["propose", "--merge", "-m", &file]);
     let id = proposed["proposal"]["id"].as_str().expect("a proposal");
-    if kind == "bad" {
+    if kind != "good" {
         crew.try_quorum(author, &["next", "--wait", "--timeout", "600"]);
         crew.try_quorum(author, &["withdraw", id]);
         return None;
