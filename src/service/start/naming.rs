@@ -165,6 +165,7 @@ fn land_commit(
     let options = ProposeOptions {
         keep_commits: true,
         overrides: true,
+        ..ProposeOptions::default()
     };
     let mut writer = Writer::open(session, site.context, &owner.options())?;
     let change = propose_with(&mut writer, site.context, &request, &options)?
