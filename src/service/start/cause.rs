@@ -1,20 +1,28 @@
 //! Finds out why the trial of the tests has failed, with the rows of `causes.toml`.
 
+use std::fs::File;
 use std::path::Path;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::ecosystems::Project;
-use super::patterns::{matches, table, words};
+use super::patterns::{lines_of, matches, table, words};
+use super::trial_log::names_a_test;
 use crate::client::Result;
 use crate::quote;
 use crate::service::reviewer::isolation::Host;
 
-/// The files in which a project names the variables of its tests.
-const DOCUMENTS: &str = ".github/workflows/*|Makefile|README*|.env*";
+/// The directories of a clone into which package managers install programs.
+const INSTALLED: [&str; 3] = ["node_modules/.bin", ".venv/bin", "venv/bin"];
 
-/// The likely cause of a failed trial.
+/// The paths that `--read` cannot help with: every job reads the system, and has its own directories.
+const ALWAYS_READABLE: &str = "/usr/*|/bin/*|/lib*/*|/dev/*|/proc/*|*/git-quorum/*";
+
+/// Longer lines are data, and no messages.
+const LINE_BYTES: usize = 1000;
+
+/// The cause of a failed trial.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Cause {
     /// What the tests lack, in a sentence.
@@ -29,26 +37,33 @@ struct Table {
 }
 
 #[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
 struct Row {
     lines: String,
     subject: Subject,
-    names: Option<String>,
+    #[serde(default)]
+    confined: bool,
     why: String,
     cure: String,
 }
 
-/// What a row blames. *Named* means that a matching line has it. Files are uncommitted ones.
-#[derive(Deserialize)]
+/// What a row blames.
+#[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Subject {
     Nothing,
-    NamedFile,
-    ListedFile,
-    DirectoryOfPath,
-    NamedPath,
-    NamedVariable,
-    NamedVariableOfShell,
-    DocumentedVariableOfShell,
+    /// A program that is installed in the clone.
+    ProgramOfClone,
+    /// A file that the clone has and the commit lacks.
+    UncommittedFile,
+    /// A variable that the tests do not get.
+    Variable,
+    /// The same, if the owner's shell has it.
+    VariableOfShell,
+    /// Any absolute path.
+    Path,
+    /// A file or directory outside the clone that the owner can read.
+    ReadablePath,
 }
 
 /// A failed trial, and what the owner has that it had not.
@@ -63,6 +78,7 @@ pub(super) struct Failure<'a> {
 }
 
 impl Failure<'_> {
+    /// Returns `None` unless the output proves a cause.
     pub fn cause(&self) -> Result<Option<Cause>> {
         let Table { causes } = table(include_str!("causes.toml"))?;
         let Some((row, subject)) = causes.iter().find_map(|it| Some((it, self.subject(it)?)))
@@ -73,87 +89,129 @@ impl Failure<'_> {
         if let Some(tests) = self.project.tests()?
             && let Some(setup) = &tests.setup
         {
-            let (setup, check) = (quote::shell_word(setup), quote::shell_word(&tests.check));
-            options = format!("--setup {setup} --check {check}");
+            let setup = quote::shell_word(setup);
+            options = format!(
+                "--setup {setup} --check {}",
+                quote::shell_word(&tests.check)
+            );
         }
-        let fill = |text: &str| {
-            text.replace("{}", &quote::shell_word(&subject))
-                .replace("{file}", &quote::shell_path(&self.clone.join(&subject)))
-                .replace("{settings}", &quote::shell_path(self.settings.0))
-                .replace("{options}", &options)
-        };
-        let (why, cure) = (fill(&row.why), fill(&row.cure));
-        Ok(Some(Cause { why, cure }))
+        Ok(Some(Cause {
+            why: self.fill(&row.why, &subject, &options),
+            cure: self.fill(&row.cure, &subject, &options),
+        }))
+    }
+
+    fn fill(&self, text: &str, subject: &str, options: &str) -> String {
+        let unconfined = "As a last resort, `confine = false` under [testers.tests] in {settings} \
+                          lets proposed code read your keys and change all your files";
+        text.replace("{unconfined}", unconfined)
+            .replace("{}", &quote::shell_word(subject))
+            .replace("{file}", &quote::shell_path(&self.clone.join(subject)))
+            .replace("{settings}", &quote::shell_path(self.settings.0))
+            .replace("{options}", options)
     }
 
     /// Returns what a row blames. `None` if the row does not fit.
     fn subject(&self, row: &Row) -> Option<String> {
-        let lines = Vec::from_iter(self.lines.iter().filter(|it| matches(&row.lines, it)));
-        if lines.is_empty() {
+        if row.confined && !self.is_confined() {
             return None;
         }
-        let names = row.names.as_deref().unwrap_or("*");
-        // A line often begins with the program that complains, and ends with what it lacks.
-        let all = lines.iter().flat_map(|line| words(line, "._-/").rev());
-        let mut named = all.map(|word| word.trim_end_matches('.'));
-        let found = match row.subject {
-            Subject::Nothing => Some(""),
-            Subject::NamedFile => named
-                .flat_map(ends_of)
-                .filter(|it| self.lacks_file(names, it))
-                .find(|it| self.clone.join(it).is_file()),
-            Subject::ListedFile => names.split('|').find(|it| self.lacks_file(names, it)),
-            Subject::DirectoryOfPath => {
-                let directories = self.host.variable("PATH")?.to_str()?.split(':');
-                directories
-                    .filter_map(|it| Path::new(it).strip_prefix(self.clone).ok()?.to_str())
-                    .find(|it| self.lacks_file(names, it))
+        let any_subject = row.lines.replace("{}", "*");
+        for line in self.lines.iter().map(|it| it.trim()) {
+            if line.len() > LINE_BYTES || !matches(&any_subject, line) || names_a_test(line) {
+                continue;
             }
-            Subject::NamedPath => named.find(|it| it.starts_with('/') && matches(names, it)),
-            Subject::NamedVariable => named.find(|it| self.lacks_variable(names, it)),
-            Subject::NamedVariableOfShell => named
-                .filter(|it| self.lacks_variable(names, it))
-                .find(|it| self.host.variable(it).is_some()),
-            Subject::DocumentedVariableOfShell => {
-                let files = self
-                    .project
-                    .files
-                    .iter()
-                    .filter(|it| matches(DOCUMENTS, it));
-                let text = String::from_iter(files.map(|it| (self.project.read)(it)));
-                let own = self.host.environment.iter().filter_map(|it| it.0.to_str());
-                own.filter(|it| self.lacks_variable(names, it))
-                    .find(|it| text.contains(it))
+            for word in words(line, "._-/") {
+                if matches(&row.lines.replace("{}", word), line)
+                    && let Some(subject) = self.blame(row.subject, word)
+                {
+                    return Some(subject);
+                }
             }
-        };
-        found.map(str::to_owned)
+        }
+        None
     }
 
-    /// Returns whether the clone has a file that matches `names`, and the tests do not get it.
-    fn lacks_file(&self, names: &str, path: &str) -> bool {
-        matches(names, path) && !self.is_given(path) && self.is_uncommitted(path)
+    fn blame(&self, subject: Subject, word: &str) -> Option<String> {
+        match subject {
+            Subject::Nothing => Some(String::new()),
+            Subject::ProgramOfClone => self.program_of_clone(word),
+            Subject::UncommittedFile => {
+                let mut paths = ends_of(word.trim_start_matches("./"));
+                paths.find(|it| self.lacks_file(it)).map(str::to_owned)
+            }
+            Subject::Variable => self.lacks_variable(word).then(|| word.to_owned()),
+            Subject::VariableOfShell => {
+                let is_set = self.host.variable(word).is_some();
+                (is_set && self.lacks_variable(word)).then(|| word.to_owned())
+            }
+            Subject::Path => word.starts_with('/').then(|| word.to_owned()),
+            Subject::ReadablePath => self.readable_path(word),
+        }
     }
 
-    /// Returns whether a word looks like a variable that matches `names`, and the tests do not get it.
-    fn lacks_variable(&self, names: &str, word: &str) -> bool {
-        matches(names, word)
-            && !self.is_given(word)
-            && word
-                .chars()
-                .all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'))
+    /// Returns the path in the clone of a program that the owner's shell or package manager finds.
+    fn program_of_clone(&self, word: &str) -> Option<String> {
+        let mut paths = Vec::new();
+        if word.contains('/') {
+            let ends = ends_of(word).filter(|it| it.contains("bin/"));
+            paths.extend(ends.map(str::to_owned));
+        } else {
+            let search = self.host.variable("PATH").and_then(|it| it.to_str());
+            let directories = search.unwrap_or_default().split(':').map(Path::new);
+            let own = directories.filter_map(|it| it.strip_prefix(self.clone).ok()?.to_str());
+            paths.extend(own.chain(INSTALLED).map(|it| format!("{it}/{word}")));
+        }
+        paths.into_iter().find(|path| self.lacks_file(path))
     }
 
-    /// Returns whether the tests get this variable or file.
-    fn is_given(&self, name: &str) -> bool {
-        name == "HOME" || words(self.settings.1, "._-/").any(|word| word == name)
+    /// Returns the path that the tests must be allowed to read. A virtual environment of Python works
+    /// only as a whole.
+    fn readable_path(&self, word: &str) -> Option<String> {
+        let path = Path::new(word);
+        let is_given = path
+            .ancestors()
+            .filter_map(Path::to_str)
+            .any(|it| self.is_given(it));
+        let is_outside = path.is_absolute() && !path.starts_with(self.clone);
+        // Opening a pipe would wait, and reading does not help with a socket.
+        let is_ordinary = path.is_file() || path.is_dir();
+        if is_given || !is_outside || !is_ordinary || matches(ALWAYS_READABLE, word) {
+            return None;
+        }
+        File::open(path).ok()?;
+        let environment = path.ancestors().find(|it| it.join("pyvenv.cfg").is_file());
+        Some(environment.unwrap_or(path).display().to_string())
     }
 
-    fn is_uncommitted(&self, path: &str) -> bool {
+    /// Returns whether the clone has a file, and the tests do not get it.
+    fn lacks_file(&self, path: &str) -> bool {
         // A submodule is one entry of the commit.
         let mut above = Path::new(path).ancestors().filter_map(Path::to_str);
         !matches("/*|./*|*../*|.git/*", path)
-            && self.clone.join(path).exists()
+            && !self.is_given(path)
+            && self.clone.join(path).is_file()
             && !above.any(|it| self.project.files.contains(it))
+    }
+
+    /// Returns whether a word looks like a variable, and the tests do not get it.
+    fn lacks_variable(&self, word: &str) -> bool {
+        let mut characters = word.chars();
+        word.starts_with(|c: char| c.is_ascii_uppercase())
+            && characters.all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'))
+            && word != "HOME"
+            && !self.is_given(word)
+    }
+
+    /// Returns whether the settings name a variable or a file.
+    fn is_given(&self, name: &str) -> bool {
+        words(self.settings.1, "._-/").any(|word| word == name)
+    }
+
+    fn is_confined(&self) -> bool {
+        let settings = lines_of("panel.toml", self.settings.1);
+        let unconfined = "confine = false|testers.tests.confine = false";
+        !settings.iter().any(|line| matches(unconfined, line))
     }
 }
 
@@ -169,107 +227,126 @@ fn ends_of(path: &str) -> impl Iterator<Item = &str> {
 mod tests {
     use super::*;
 
-    /// Explains an output, in a clone with a committed README and these other files.
-    fn explained(files: &[&str], output: &str) -> String {
-        let clone = tempfile::tempdir().unwrap();
+    /// Explains an output, in a clone with a committed README and these other files. `OUT` stands for
+    /// the directory above the clone.
+    fn explained_with(settings: &str, files: &[&str], output: &str) -> String {
+        let top = tempfile::tempdir().unwrap();
+        let clone = top.path().join("clone");
         for file in files.iter().chain(&["README.md"]) {
-            let path = clone.path().join(file);
+            let path = clone.join(file);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-            std::fs::write(path, "SECRET_KEY=1").unwrap();
+            std::fs::write(path, "").unwrap();
         }
-        let path = format!("{}/env/bin:/usr/bin", clone.path().display());
+        let top = top.path().to_str().unwrap();
+        let path = format!("{}/env/bin:/usr/bin", clone.display());
         let variables = [("PATH", &*path), ("API_TOKEN", "1"), ("DB_URL", "1")];
         let failure = Failure {
-            lines: Vec::from_iter(output.lines().map(str::to_owned)),
+            lines: Vec::from_iter(output.lines().map(|it| it.replace("OUT", top))),
             project: &Project {
                 files: ["README.md".to_owned()].into(),
-                read: &|_| {
-                    if output == "refused" {
-                        "Set DB_URL."
-                    } else {
-                        ""
-                    }
-                    .to_owned()
-                },
+                read: &|_| "Set DB_URL.".to_owned(),
                 has_program: &|_| false,
             },
-            clone: clone.path(),
+            clone: &clone,
             host: &Host::with_variables(&variables),
-            settings: (Path::new("panel.toml"), "GIVEN_NAME = 'x'"),
+            settings: (Path::new("panel.toml"), &settings.replace("OUT", top)),
         };
-        let cause = failure
-            .cause()
-            .unwrap()
-            .map(|it| format!("{} {}", it.why, it.cure));
-        cause.unwrap_or_default()
+        let cause = failure.cause().unwrap();
+        let text = cause.map(|it| format!("{} {}", it.why, it.cure));
+        text.unwrap_or_default().replace(top, "OUT")
+    }
+
+    fn explained(files: &[&str], output: &str) -> String {
+        explained_with("GIVEN_NAME = 'x'", files, output)
     }
 
     #[test]
     fn each_kind_of_failure_gets_its_cure() {
-        for (files, output, cure) in [
+        let files = [
+            "conf/a.ini",
+            "env/bin/tox",
+            "node_modules/.bin/jest",
+            "../data",
+        ];
+        for (output, cure) in [
+            ("EOFError: EOF when reading a line", "--check COMMAND"),
+            ("The command took longer than 9 s.", "`timeout = SECONDS`"),
             (
-                &[][..],
-                "EOFError: EOF when reading a line",
-                "--check COMMAND",
-            ),
-            (
-                &[],
-                "The command took longer than 9 s.",
-                "`timeout = SECONDS`",
-            ),
-            (
-                &["conf/a.ini"],
                 "ENOENT: open '/job/conf/a.ini'",
-                "/conf/a.ini",
+                "--check-file OUT/clone/conf/a.ini",
             ),
-            (&[".env"], "KeyError: 'SECRET_KEY'", "--check-file"),
-            (&[".env"], "1 failed", "--check-file"),
-            (&[], "reason: self-signed certificate", "PIP_CERT"),
-            (&[], "No toolchain found for type jdk", "toolchains.xml"),
+            ("npm error reason: self-signed certificate", "PIP_CERT"),
+            ("No toolchain found for type jdk", "toolchains.xml"),
+            ("'m' requires a different Python", "in place of python3"),
+            ("KeyError: 'API_TOKEN'", "--env API_TOKEN"),
+            ("sh: 1: NEW_NAME: parameter not set", "--env NEW_NAME=VALUE"),
+            ("/bin/sh: 1: ./t: Permission denied", "not executable"),
             (
-                &[],
-                "'m' requires a different Python",
-                "in place of python3",
-            ),
-            (&[".env"], "KeyError: 'API_TOKEN'", "--env API_TOKEN"),
-            (
-                &[],
-                "sh: 1: NEW_NAME: parameter not set",
-                "--env NEW_NAME=VALUE",
-            ),
-            (&[], "refused", "--env DB_URL"),
-            (&[], "/bin/sh: 1: ./t: Permission denied", "not executable"),
-            (
-                &[],
-                "t: error while loading shared libraries: liba.so: cannot open shared object file: No such file",
+                "t: error while loading shared libraries: a.so",
                 "--env LD_LIBRARY_PATH",
             ),
+            ("/bin/cat: OUT/data: Permission denied", "--read OUT/data."),
             (
-                &[],
-                "/bin/cat: /usr: Permission denied",
-                "`read = [\"/usr\"]`",
+                "/bin/cat: OUT/data: No such file or directory",
+                "--read OUT/data.",
             ),
-            (&[], "mkdir '/tmp/a': Permission denied", "$TMPDIR"),
-            (
-                &["env/bin/python"],
-                "No module named a",
-                "env/bin is in your clone",
-            ),
-            (&["node_modules/a"], "sh: 1: jest: not found", "--setup"),
+            ("mkdir '/var/a': Permission denied", "may not write /var/a"),
+            ("sh: 1: tox: not found", "env/bin/tox is in your clone"),
+            ("sh: 1: jest: not found", "--setup"),
         ] {
-            let text = explained(files, output);
+            let text = explained(&files, output);
             assert!(text.contains(cure), "{output}: {text}");
         }
     }
 
     #[test]
-    fn an_ordinary_failure_gets_no_cause() {
-        for output in ["1 != 2", "README.md: not found", "GIVEN_NAME is not set"] {
-            assert_eq!(
-                explained(&[".venv/a"], &format!("{output}.")),
-                "",
-                "{output}"
-            );
+    fn an_unreadable_path_gets_the_narrowest_cure_first_and_the_cost_of_the_last() {
+        let files = ["../venv/pyvenv.cfg", "../venv/lib/a.py"];
+        let output = "PermissionError: [Errno 13] Permission denied: 'OUT/venv/lib/a.py'";
+        let text = explained(&files, output);
+        let (narrow, wide) = text.split_once("`confine = false`").unwrap();
+        assert!(
+            narrow.contains("git quorum start --read OUT/venv. "),
+            "{text}"
+        );
+        assert!(wide.contains("read your keys"), "{text}");
+        for settings in ["confine = false", "read = ['OUT/venv']"] {
+            assert_eq!(explained_with(settings, &files, output), "", "{settings}");
+        }
+    }
+
+    #[test]
+    fn a_failure_that_proves_nothing_gets_no_cause() {
+        for output in [
+            "1 != 2",
+            "connection refused",
+            "cat: README.md: No such file or directory",
+            "/bin/cat: /absent: No such file or directory",
+            "GIVEN_NAME is not set",
+            "KeyError: 'SOME_KEY'",
+            "sh: 1: absent: not found",
+            "expected an error about a self-signed certificate",
+            "Overwrite? [y/N]",
+        ] {
+            assert_eq!(explained(&[".venv/a", ".env"], output), "", "{output}");
+        }
+    }
+
+    #[test]
+    fn the_name_of_a_test_gives_no_cause() {
+        let name = "stops if API_TOKEN is not set";
+        assert_ne!(explained(&[], name), "");
+        for form in [
+            "(pass) {}",
+            "(fail) {}",
+            "  ✓ {} (3 ms)",
+            "ok 7 - {}",
+            "# Subtest: {}",
+            "--- PASS: {}",
+            "test {} ... ok",
+            "t.py::test[{}] PASSED [ 5%]",
+        ] {
+            assert_eq!(explained(&[], &form.replace("{}", name)), "", "{form}");
         }
     }
 }

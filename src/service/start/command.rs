@@ -1,7 +1,7 @@
 //! `start`: chooses between a new ledger, a successor, an update and a team's ledger.
 
 use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::attach::author_key;
 use super::cause::{Cause, Failure};
 use super::charter::check_of;
+use super::ci::Coverage;
 use super::connection::Connection;
 use super::document::Document;
 use super::forge_address::{note_on_mirror, note_on_remotes};
@@ -19,8 +20,8 @@ use super::patterns::matches;
 use super::request::{Site, Start, usage};
 use super::request_mode::RequestMode;
 use super::running::{await_report, deploy_key, last_record, run_logins};
-use super::trial_log::last_lines;
-use super::{create, detect, naming, offer, own_request, team, update};
+use super::trial_log::{first_error, last_lines};
+use super::{comparison, create, detect, naming, offer, own_request, team, update};
 use crate::charter::{MemberName, RefName};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
@@ -80,6 +81,11 @@ pub(crate) struct Started {
     pub output: Vec<String>,
     /// Why the tests fail, if their output shows it.
     pub cause: Option<Cause>,
+    /// The first line in the output of the failed tests that reports an error.
+    pub first_error: Option<String>,
+    /// The project's CI, and what the tests leave out of it. `None` in pull-request mode, and for
+    /// a team's ledger.
+    pub ci: Option<Coverage>,
     /// Why the service cannot run the panel.
     pub failure: Option<String>,
     /// What keeps the service running.
@@ -226,6 +232,16 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
                        To name them: git quorum start --check COMMAND";
         notes.push(Note::Install(warning.to_owned()));
     }
+    let mut ci = None;
+    if pull_requests.is_none() && !is_team {
+        ci = comparison::of_panel(site, (&panel, &branch), check_of(&charter), &document)?;
+    }
+    // A person has seen it in the plan of a new panel.
+    let was_shown = situation == Situation::New && site.person.is_some();
+    if !was_shown && (created || updated.changes_mode || !tried_now.checks.is_empty()) {
+        notes.extend(ci.iter().flat_map(Coverage::warnings).map(Note::Install));
+    }
+    let first_error = failed_log(&report.proof).and_then(first_error);
     let cause = find_cause(site, (&panel, &branch), &document, &report.proof)?;
     let output = last_output(site, &report.proof, &tried_now);
     if output.iter().any(|line| matches(NO_TESTS, line.trim())) {
@@ -260,6 +276,8 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         tried_now,
         output,
         cause,
+        first_error,
+        ci: ci.map(Coverage::bounded),
         // Reviewers that are no members yet cannot start.
         failure: if proposal.is_some() {
             None
@@ -359,6 +377,12 @@ fn lock(site: &Site<'_>) -> Result<File> {
         return Err(Error::new(Code::Locked, "Another `start` runs in this clone.").next(next));
     }
     Ok(directory)
+}
+
+/// Returns the log of the first check that has failed.
+fn failed_log(proof: &Proof) -> Option<&Path> {
+    let (check, _) = proof.checks.iter().find(|it| *it.1 != Trial::Passed)?;
+    proof.logs.get(check).map(PathBuf::as_path)
 }
 
 /// Explains the first check that has failed.

@@ -19,7 +19,7 @@ use super::request::{Site, Start, require_yes, usage};
 use super::request_mode::RequestMode;
 use super::running::{rule_text, save_settings};
 use super::update::protected_branch;
-use super::{own_clone, request_table};
+use super::{comparison, own_clone, request_table};
 use crate::charter::{RefName, RefPattern};
 use crate::client::charter::file::parse_pattern;
 use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
@@ -244,6 +244,9 @@ impl<'a> Plan<'a> {
         } else if request.check.is_some() || site.person.is_none() {
             let plan = Self::make(site, (request, forge), branch, None)?;
             plan.lines()?.iter().for_each(|line| site.tell(line));
+            for line in plan.left_out(site, commit)? {
+                site.tell(&line);
+            }
             return Ok(plan);
         }
         if !has_ci(forge) {
@@ -265,6 +268,7 @@ impl<'a> Plan<'a> {
             lines.push(format!(
                 "One {way} adds a line for agents to AGENTS.md, and {LEDGER_FILE}."
             ));
+            lines.extend(plan.left_out(site, commit)?);
             let typed = person.ask(&lines, "Go on? e edits the tests. [y/N] ")?;
             if typed != "e" {
                 return require_yes(&typed).map(|()| plan);
@@ -337,6 +341,20 @@ impl<'a> Plan<'a> {
             "A service of your user runs the reviewers. Each review uses your quota.".to_owned(),
         );
         Ok(lines.iter().map(|line| quote::line(line)).collect())
+    }
+
+    /// Tells a person what the tests leave out. In pull-request mode, the forge runs all of CI.
+    fn left_out(&self, site: &Site<'_>, commit: Oid) -> Result<Vec<String>> {
+        if self.forge.is_some() || site.person.is_none() {
+            return Ok(Vec::new());
+        }
+        let check = self.request.check.as_deref();
+        let coverage = comparison::of_settings(site, (site.repo, commit), check, &self.document)?;
+        let mut lines = Vec::new();
+        for message in coverage.warnings() {
+            lines.extend(quote::continued(&message).lines().map(str::to_owned));
+        }
+        Ok(lines)
     }
 
     /// Returns the commit at which the ledger begins. In direct mode, it adds the line for agents

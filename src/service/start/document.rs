@@ -135,9 +135,11 @@ impl Document {
             self.set_tester(site, request)?;
         } else if request.setup.is_some()
             || !request.check_files.is_empty()
+            || !request.readable.is_empty()
             || !request.env.is_empty()
         {
-            let message = "--setup, --check-file and --env prepare a check, and there is none.";
+            let message =
+                "--setup, --check-file, --read and --env prepare a check, and there is none.";
             return Err(usage(message, "name it too: --check COMMAND"));
         }
         if let Some(line) = &request.notify {
@@ -256,8 +258,24 @@ impl Document {
                 files.insert(&inside.to_string_lossy(), value(copy(site, file)?));
             }
         }
+        for path in &request.readable {
+            self.allow_reading(path)?;
+        }
         for text in &request.env {
             self.set_secret(site, text)?;
+        }
+        Ok(())
+    }
+
+    fn allow_reading(&mut self, path: &Path) -> Result<()> {
+        let real = path.canonicalize();
+        let real = path_setting(&real.map_err(|error| Error::file(path, error))?)?;
+        let tester = self.table(&["testers", TESTER])?;
+        let known = tester.entry("read").or_insert(value(Array::new()));
+        if let Some(paths) = known.as_array_mut()
+            && paths.iter().all(|it| it.as_str() != Some(&real))
+        {
+            paths.push(real);
         }
         Ok(())
     }
@@ -287,6 +305,20 @@ impl Document {
 
     fn tester(&self) -> Option<&Item> {
         self.0.get("testers")?.get(TESTER)
+    }
+
+    pub fn setup(&self) -> Option<String> {
+        self.tester()?.get("setup")?.as_str().map(str::to_owned)
+    }
+
+    /// Returns the names of the variables that the settings give to the tests.
+    pub fn variables_of_tests(&self) -> Vec<String> {
+        let own = ["secrets", "variables"].map(|name| self.tester()?.get(name));
+        let tables = own.into_iter().chain([self.0.get("environment")]).flatten();
+        let entries = tables
+            .filter_map(Item::as_table_like)
+            .flat_map(|it| it.iter());
+        entries.map(|(name, _)| name.to_owned()).collect()
     }
 
     /// Returns whether it lacks settings that a new panel gets, or names a clone that is gone.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
+use super::ci::{Ci, Proposal};
 use super::patterns::{lines_of, matches, table, words};
 use crate::charter::limits::COMMAND_BYTES;
 use crate::client::Result;
@@ -11,6 +12,10 @@ use crate::quote;
 
 /// How many directories below the top a project may lie.
 const DEPTH: usize = 5;
+
+/// The files that mark the directory in which a workspace of JavaScript is installed.
+const JS_ROOT: &str =
+    "package-lock.json|pnpm-lock.yaml|pnpm-workspace.yaml|yarn.lock|bun.lock|bun.lockb";
 
 /// The lines of the shell that prepare and run the tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,7 +33,6 @@ pub(super) struct Project<'a> {
 
 #[derive(Deserialize)]
 struct Rules {
-    ci: String,
     skipped: String,
     ecosystems: Vec<Ecosystem>,
     tasks: Vec<Task>,
@@ -74,17 +78,20 @@ struct Part {
 struct Directory<'a> {
     project: &'a Project<'a>,
     rules: &'a Rules,
+    ci: &'a Ci,
     path: &'a str,
 }
 
 impl Project<'_> {
-    /// Returns the tests of all languages and directories. `None` if it finds none, or more than
-    /// a charter can hold.
+    /// Returns the tests of all languages and directories, after the lint, type-check and build
+    /// scripts of CI. `None` if it finds none, or more tests than a charter can hold.
     pub fn tests(&self) -> Result<Option<Tests>> {
         let rules: Rules = table(include_str!("ecosystems.toml"))?;
+        let ci = Ci::read(self)?;
         let top = Directory {
             project: self,
             rules: &rules,
+            ci: &ci,
             path: "",
         };
         let found = top.ecosystems();
@@ -92,9 +99,9 @@ impl Project<'_> {
         let mut tasks = rules.tasks.iter();
         let task = tasks.find(|it| top.all(&it.when) && (at_top.is_empty() || top.all(&it.in_ci)));
         let (mut setups, mut checks) = (Vec::new(), Vec::new());
+        let run = String::from_iter(at_top.iter().map(|(_, it)| it.run.as_str()));
         if let Some(task) = task {
-            let run = String::from_iter(at_top.iter().map(|(_, it)| it.run.as_str()));
-            checks.push(top.command(&(run + &task.check)));
+            checks.push(top.command(&format!("{run}{}", task.check)));
         }
         for (directory, ecosystem) in &found {
             if !ecosystem.setup.is_empty() {
@@ -113,11 +120,62 @@ impl Project<'_> {
             }
             checks.push(directory.command(&format!("{}{}", ecosystem.run, ecosystem.check)));
         }
-        let setup = joined(&setups);
         // A part of the tests would be worse than none: it passes when the rest is broken.
-        let whole = joined(&checks).filter(|line| line.len() <= COMMAND_BYTES);
-        Ok(whole.map(|check| Tests { setup, check }))
+        if !fits(&checks) {
+            return Ok(None);
+        }
+        // The scripts come first. They fail sooner, and the output then ends with the tests.
+        let mut added = 0;
+        for proposal in &ci.proposals(self, Tests::of(&setups, &checks).as_ref()) {
+            let (setup, command) = top.script(proposal, &run);
+            checks.insert(added, command);
+            if !fits(&checks) {
+                checks.remove(added);
+                continue;
+            }
+            added += 1;
+            if let Some(setup) = setup
+                && !setups.contains(&setup)
+            {
+                setups.push(setup);
+            }
+        }
+        Ok(Tests::of(&setups, &checks))
     }
+
+    /// Returns the names of the files outside of examples, documents and vendored code.
+    pub fn own_file_names(&self) -> Result<BTreeSet<&str>> {
+        let rules: Rules = table(include_str!("ecosystems.toml"))?;
+        let mut directories = BTreeMap::new();
+        let mut names = BTreeSet::new();
+        for file in &self.files {
+            let (path, name) = file.rsplit_once('/').unwrap_or(("", file));
+            if !*directories.entry(path).or_insert_with(|| rules.skips(path)) {
+                names.insert(name);
+            }
+        }
+        Ok(names)
+    }
+}
+
+impl Rules {
+    fn skips(&self, directory: &str) -> bool {
+        directory.split('/').any(|it| matches(&self.skipped, it))
+    }
+}
+
+impl Tests {
+    fn of(setups: &[String], checks: &[String]) -> Option<Self> {
+        Some(Self {
+            setup: joined(setups),
+            check: joined(checks)?,
+        })
+    }
+}
+
+/// Returns whether a charter can hold the line that runs these commands.
+fn fits(commands: &[String]) -> bool {
+    joined(commands).is_none_or(|line| line.len() <= COMMAND_BYTES)
 }
 
 /// Returns one line that runs all commands. A `cd`, a `.` or an `||` affects only its own command.
@@ -141,7 +199,7 @@ impl<'a> Directory<'a> {
             let ends = file.match_indices('/').take(DEPTH);
             paths.extend(ends.filter_map(|(end, _)| file.get(..=end)));
         }
-        paths.retain(|path| !path.split('/').any(|it| matches(&self.rules.skipped, it)));
+        paths.retain(|path| !self.rules.skips(path));
         let mut found: Vec<(Self, &Ecosystem)> = Vec::new();
         for path in paths {
             let here = Self { path, ..self };
@@ -198,15 +256,18 @@ impl<'a> Directory<'a> {
     }
 
     fn lines(self, files: &str) -> Vec<String> {
-        let top = Self { path: "", ..self };
         if files == "<ci>" {
-            let mut lines = top.lines(&self.rules.ci);
+            let mut lines = Vec::from_iter(self.ci.lines());
+            for file in self.ci.unread_files() {
+                if self.project.files.contains(file) {
+                    lines.extend(lines_of(file, &(self.project.read)(file)));
+                }
+            }
             lines.retain(|line| !line.trim_start().starts_with('#'));
             return lines;
         }
         if files == "<jobs>" {
-            let text = top.lines("<ci>").join(" ");
-            return Vec::from_iter(text.split(" steps:").map(str::to_owned));
+            return self.ci.jobs();
         }
         let mut lines = Vec::new();
         for name in self.files(files) {
@@ -216,9 +277,30 @@ impl<'a> Directory<'a> {
         lines
     }
 
+    /// Returns the setup and the command of a script of CI. `run` activates the packages at the top.
+    fn script(self, proposal: &'a Proposal, run: &str) -> (Option<String>, String) {
+        let path = proposal.directory.as_str();
+        let here = Self { path, ..self };
+        if !proposal.is_of_package {
+            let run = if path.is_empty() { run } else { "" };
+            return (None, here.at_top(format!("{run}{}", proposal.command)));
+        }
+        let above = path
+            .rmatch_indices('/')
+            .filter_map(|(end, _)| path.get(..=end));
+        let mut above = above.chain([""]).map(|path| Self { path, ..self });
+        let root = above.find(|it| it.holds(JS_ROOT)).unwrap_or(here);
+        let line = format!("{} {}", root.expand("{js}"), proposal.command);
+        (Some(root.command("{js-setup}")), here.at_top(line))
+    }
+
     /// Returns the command of a template, for a shell at the top of the repository.
     fn command(self, template: &str) -> String {
-        let line = self.expand(template);
+        self.at_top(self.expand(template))
+    }
+
+    /// Returns a line of this directory for a shell at the top of the repository.
+    fn at_top(self, line: String) -> String {
         if self.path.is_empty() {
             return line;
         }

@@ -27,6 +27,8 @@ pub(crate) struct Start {
     pub check: Option<String>,
     pub setup: Option<String>,
     pub check_files: Vec<PathBuf>,
+    /// More paths that the confined tests may read.
+    pub readable: Vec<PathBuf>,
     /// Each is `NAME` or `NAME=VALUE`. The values may be secrets.
     pub env: Vec<String>,
     pub authors: Vec<MemberName>,

@@ -1,6 +1,7 @@
 //! One person's repository after `git quorum start`, with scripted reviewers and the real service.
 
 mod agent;
+mod ci;
 mod findings;
 mod habits;
 mod health;

@@ -1,17 +1,18 @@
 //! `git quorum start`: protects a repository for one person and her coding agents.
 
+mod ci_text;
 mod text;
 
 use std::path::PathBuf;
 
 use crate::cli::hints::Hint;
 use crate::cli::person::at_site;
-use crate::cli::reply::reply;
+use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::charter::workflow::parse_names;
 use crate::client::{Error, Outcome};
-use crate::service::start::{RequestOptions, Start, Started, start};
+use crate::service::start::{Coverage, RequestOptions, Start, Started, show_ci, start};
 
 const FORGE: &str = "The forge";
 const REQUESTS: &str = "Pull requests";
@@ -44,9 +45,15 @@ pub struct StartArgs {
     /// Give the tests a copy of a file that is not committed. Repeat for each.
     #[arg(long = "check-file", value_name = "FILE")]
     check_files: Vec<PathBuf>,
+    /// Let the confined tests read a file or directory outside the clone. Repeat for each.
+    #[arg(long = "read", value_name = "PATH")]
+    readable: Vec<PathBuf>,
     /// Give the tests a secret variable, with the value of this shell by default. Repeat for each.
     #[arg(long, value_name = "NAME[=VALUE]")]
     env: Vec<String>,
+    /// List the commands of the project's CI, and which of them the tests run. Changes nothing.
+    #[arg(long)]
+    show_ci: bool,
     /// Run the login of this reviewer again.
     #[arg(long = "login", value_name = "NAME")]
     logins: Vec<String>,
@@ -137,12 +144,16 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Started>();
+pub const DATA: Data = Data::either::<Started, Coverage>();
 
 pub fn run(args: StartArgs) -> CommandResult {
     let owner_key = args.owner_key.clone();
+    let only_shows_ci = args.show_ci;
     let request = args.into_request()?;
     at_site(owner_key.as_deref(), |site| {
+        if only_shows_ci {
+            return reply(show_ci(site, &request)?, ci_text::whole_list, never);
+        }
         let answer = start(site, &request)?;
         let has_failed = answer.outcome != Outcome::Yes;
         let hint = has_failed.then(|| Hint::words(text::hint(&answer.view)));
@@ -162,6 +173,7 @@ impl StartArgs {
             check: self.check,
             setup: self.setup,
             check_files: Vec::from_iter(self.check_files.iter().map(|it| directory.join(it))),
+            readable: Vec::from_iter(self.readable.iter().map(|it| directory.join(it))),
             env: self.env,
             authors: parse_names(&self.authors)?,
             protect: self.protect,

@@ -200,12 +200,21 @@ pub(super) fn failures(view: &Started) -> String {
         if let Trial::Failed { words } = trial {
             let words = quote::indented(words.trim_end());
             lines.push(format!("The check {name} fails on {}:{words}", view.branch));
+            if let Some(command) = &view.check
+                && view.tried.checks.len() == 1
+            {
+                lines.push(format!("Its command is: {}", quote::line(command)));
+            }
             if let Some(log) = view.tried.logs.get(name) {
                 lines.push(format!("Its whole output is in {}", quote::path(log)));
             }
         }
     }
-    lines.extend(view.cause.iter().map(|cause| cause.why.clone()));
+    match (&view.cause, &view.first_error) {
+        (Some(cause), _) => lines.push(cause.why.clone()),
+        (None, Some(error)) => lines.push(format!("Its first error is:{}", quote::indented(error))),
+        (None, None) => {}
+    }
     for (name, trial) in &view.tried.reviewers {
         if let Trial::Failed { words } | Trial::NeedsLogin { words } = trial {
             lines.push(format!(
@@ -238,7 +247,7 @@ pub(super) fn hint(view: &Started) -> String {
         cause.cure.clone()
     } else if view.tried.checks.values().any(|it| *it != Trial::Passed) {
         "tests run confined, on the committed files only. Correct them with `git quorum start` and \
-         --check, --setup, --check-file or --env, or fix the code"
+         --check, --setup, --check-file, --read or --env, or fix the code"
             .to_owned()
     } else if view.tried.reviewers.values().any(|it| *it != Trial::Passed) {
         format!(

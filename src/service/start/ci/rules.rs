@@ -1,0 +1,112 @@
+//! The table `rules.toml`, which explains each of these fields.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+use crate::service::start::patterns::{matches, words};
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Rules {
+    pub other_systems: String,
+    pub service_variables: String,
+    pub words: Words,
+    pub commands: Commands,
+    pub systems: BTreeMap<String, String>,
+    pub languages: BTreeMap<String, Language>,
+    pub formats: Vec<Format>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Words {
+    pub checks: String,
+    pub tests: String,
+    pub releases: String,
+    pub effects: String,
+    pub unsuitable: String,
+    pub conditions: String,
+    pub generators: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Commands {
+    pub preparation: Vec<String>,
+    pub builtins: String,
+    pub same: Vec<(String, String)>,
+    pub neutral: String,
+    pub stricter: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Language {
+    pub files: String,
+    pub programs: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Format {
+    pub system: System,
+    pub files: String,
+    pub scripts: Vec<String>,
+    #[serde(default)]
+    pub actions: Vec<String>,
+    pub variables: Vec<String>,
+    #[serde(default)]
+    pub releases: Vec<String>,
+    pub data: Vec<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum System {
+    /// GitHub Actions, which Gitea and Forgejo have too.
+    Actions,
+    Gitlab,
+    Circle,
+    Travis,
+    Woodpecker,
+    Azure,
+}
+
+/// Returns whether a word of a text matches. Only letters and digits form words.
+pub(super) fn has_word(text: &str, patterns: &str) -> bool {
+    words(text, "").any(|word| matches(patterns, word))
+}
+
+impl Words {
+    /// Returns whether a name or a command speaks of a release. `--release` only chooses how a
+    /// compiler optimizes.
+    pub fn mentions_release(&self, text: &str) -> bool {
+        has_word(&text.replace("--release", ""), &self.releases)
+    }
+
+    /// Returns whether a name is that of a release. "Test the release" may refuse a change.
+    pub fn is_release(&self, name: &str) -> bool {
+        self.mentions_release(name) && !has_word(name, &self.tests)
+    }
+}
+
+impl Commands {
+    /// Returns whether each part of a script only prepares others.
+    pub fn is_preparation(&self, script: &str) -> bool {
+        let parts = script.split(['\n', ';', '|', '&']).map(str::trim);
+        let mut commands = parts.filter(|it| !it.is_empty() && !it.starts_with('#'));
+        commands.all(|command| self.preparation.iter().any(|it| matches(it, command)))
+    }
+
+    /// Returns the words by which a command is compared with others. A malformed one has none.
+    pub fn words_of(&self, command: &str) -> Vec<String> {
+        let mut text = command.to_owned();
+        for (long, short) in &self.same {
+            text = text.replace(long, short);
+        }
+        let mut words = shlex::split(&text).unwrap_or_default();
+        words.retain(|word| !matches(&self.neutral, word));
+        words
+    }
+}
