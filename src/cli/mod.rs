@@ -148,6 +148,14 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
     if matches!(command, Command::Hook(_)) {
         return command.run();
     }
+    if let Command::Status(_)
+    | Command::Next(_)
+    | Command::Sync(_)
+    | Command::Propose(_)
+    | Command::Stop(_) = command
+    {
+        panel_health::finish_moves();
+    }
     let parsed = Cell::new(Some(command));
     let answer = despite_damage(|| match parsed.take() {
         Some(command) => command.run(),

@@ -6,10 +6,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::output::note_if_possible;
+use super::run_options::host;
 use super::{environment, shell};
 use crate::client::{Answer, Note, Participant, Result, Session, WriteOptions, pinned_ledger};
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
+use crate::service::start;
 
 /// A view, and the health of the clone's panel.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -71,4 +73,14 @@ pub fn catch_up(session: &mut Session, panel: Option<&PanelHealth>) -> Result<()
 /// Returns the time by the clock that times a panel's jobs, in seconds since 1970.
 pub fn now() -> u64 {
     (shell::context().clock.now() / 1000).unsigned_abs()
+}
+
+/// Removes the keys of exported panels that another machine has taken over. No service runs for
+/// such a panel, so the everyday commands do that.
+pub fn finish_moves() {
+    let finished = environment::home().and_then(|home| start::finish_moves(&home, &host(false)?));
+    if let Err(error) = finished {
+        // The command itself may need no data directory.
+        tracing::debug!("{error}");
+    }
 }

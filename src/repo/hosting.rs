@@ -113,6 +113,37 @@ impl Repo {
         branch: &str,
         refspecs: &[String],
     ) -> Result<Repo, RepoError> {
+        let bare = self.create_bare(path, branch)?;
+        self.copy_into(&bare, refspecs)?;
+        Ok(bare)
+    }
+
+    /// Writes all refs with their objects to a bundle.
+    pub(crate) fn bundle_all(&self, file: &Path) -> Result<(), RepoError> {
+        let command = self.git("bundle").args(["create", "--quiet"]);
+        command.arg(file).arg("--all").run()?;
+        Ok(())
+    }
+
+    /// Creates a bare repository with all refs of a bundle, in the object format of this one.
+    pub(crate) fn unbundle_to_bare(
+        &self,
+        path: &Path,
+        branch: &str,
+        bundle: &Path,
+    ) -> Result<Repo, RepoError> {
+        let bare = self.create_bare(path, branch)?;
+        fetch_options(bare.git("fetch"))
+            // The repository that was bundled has accepted these objects.
+            .config("fetch.fsckObjects", "false")
+            .arg("--")
+            .arg(bundle)
+            .arg("refs/*:refs/*")
+            .run()?;
+        Ok(bare)
+    }
+
+    fn create_bare(&self, path: &Path, branch: &str) -> Result<Repo, RepoError> {
         GitCommand::new(&self.env, &self.work_dir, "init")
             .args(["--quiet", "--bare", "--template="])
             .arg(format!("--object-format={}", self.object_format().name()))
@@ -124,7 +155,6 @@ impl Repo {
             .run()?;
         let bare = self.open_other(path)?;
         bare.set_own_settings(true)?;
-        self.copy_into(&bare, refspecs)?;
         Ok(bare)
     }
 

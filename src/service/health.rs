@@ -23,7 +23,9 @@ use crate::service::mirror::MirrorState;
 use crate::service::panel::Report;
 use crate::service::state::directory::{Recorded, is_served};
 use crate::service::state::memory::usage_by_change;
-use crate::service::state::{Health, Home, PanelHome, RunningJob, StateFile, Usage};
+use crate::service::state::{
+    Health, Home, Move, PanelHome, RunningJob, SignedSettings, StateFile, Usage,
+};
 
 /// After how long without a response the service counts as frozen.
 const FROZEN_AFTER: Duration = Duration::from_secs(3);
@@ -88,7 +90,9 @@ impl PanelHealth {
         };
         // `stop --remove` leaves the directory, but takes the marker and the clone's setting.
         let is_removed = panel.service().is_some() && !panel.is_in_use() && !has_service(repo);
-        if is_removed || !panel.0.exists() {
+        // The service reports a record of a move that cannot be read.
+        let is_elsewhere = matches!(Move::read(&panel), Ok(Some(it)) if !it.may_sign());
+        if is_removed || is_elsewhere || !panel.0.exists() {
             return Ok(None);
         }
         // `read` reports an address that cannot be read.
@@ -185,6 +189,10 @@ impl PanelState {
             return Ok(if runs { Self::Running } else { Self::NotServed });
         };
         let process = home.address()?.and_then(|address| address.process);
+        // The service opens no panel without signed settings, so `serve` runs this one by its file.
+        if runs && !home.is_served() && !SignedSettings::exists(&panel.settings()) {
+            return Ok(Self::Running);
+        }
         if !home.is_served() {
             return Ok(Self::ServiceDown);
         }

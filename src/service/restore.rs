@@ -18,7 +18,7 @@ use crate::ledger::{Dag, LaneRef};
 use crate::quote;
 use crate::repo::{Environment, Repo};
 use crate::service::mirror::{MirrorSettings, MirrorState, is_forge_ahead};
-use crate::service::state::{PanelHome, StateFile, for_repair};
+use crate::service::state::{Move, PanelHome, StateFile, for_repair};
 use crate::store::push_others;
 
 /// The remote of the panel's clone: the repository with the gate.
@@ -71,6 +71,9 @@ pub(crate) fn ensure_may_sign(
     git: &Environment,
 ) -> Result<()> {
     let panel = &PanelHome(directory.to_owned());
+    if let Some(record) = Move::read(panel)? {
+        record.ensure_may_sign()?;
+    }
     // On a team's server, the lanes outlast the panel.
     if !panel.repository().exists() {
         return Ok(());

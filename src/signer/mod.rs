@@ -43,6 +43,8 @@ const IN_TOTO: &[u8] = b"DSSEv1 28 application/vnd.in-toto+json ";
 const CHECKPOINT: &[u8] = b"DSSEv1 42 application/vnd.git-quorum.checkpoint+json ";
 /// The same for the settings of a panel.
 const SETTINGS: &[u8] = b"DSSEv1 40 application/vnd.git-quorum.settings+json ";
+/// The same for the claim of a panel's move.
+const MOVE: &[u8] = b"DSSEv1 36 application/vnd.git-quorum.move+json ";
 
 /// Signs entries, agreements, checkpoints and settings with one ed25519 key.
 ///
@@ -116,6 +118,11 @@ impl Signer {
     /// Signs the settings of a panel. Like a checkpoint, they are no part of a ledger.
     pub(crate) fn sign_settings(&self, pae: &[u8]) -> Result<[u8; 64], SignerError> {
         self.sign_payload(SETTINGS, pae)
+    }
+
+    /// Signs the claim with which a machine takes over a panel. It is no part of a ledger either.
+    pub(crate) fn sign_move(&self, pae: &[u8]) -> Result<[u8; 64], SignerError> {
+        self.sign_payload(MOVE, pae)
     }
 
     /// Signs a DSSE pre-authentication encoding, which must begin with `start`.

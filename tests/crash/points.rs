@@ -6,6 +6,7 @@ use std::process::Command;
 
 use crate::crash::harness::Mode;
 use crate::crash::{client, gate, install, state};
+use crate::e2e::solo::moves;
 use crate::test_dir::TestDir;
 
 fn sources(directory: &Path) -> Vec<PathBuf> {
@@ -51,6 +52,7 @@ fn a_test_crashes_at_every_fault_point() {
         .chain(&install::SCENES);
     let mut reached: BTreeSet<String> = scenes.flat_map(|scene| scene(Mode::Trace)).collect();
     reached.extend(state::verdict(Mode::Trace));
+    reached.extend(moves::fault_points());
     assert_eq!(declared, reached);
 }
 

@@ -98,6 +98,7 @@ const ROWS: &[&[&str]] = &[
     &["start", "--reviewer", NAME],
     &["start", "--remove-reviewer", NAME],
     &["stop", "--remove", "--owner-key", NAME],
+    &["start", "--import", NAME],
     &["land", NAME],
     &["checkpoint", "-o", NAME],
     &["checkpoint", "-o", "a\nrequirement docs: satisfied by dave"],

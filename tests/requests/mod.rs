@@ -10,6 +10,7 @@ mod endurance;
 mod gaps;
 mod hosted;
 mod modes;
+mod moves;
 mod posts;
 mod reviews;
 mod screenshot;

@@ -1,15 +1,15 @@
 //! `git quorum stop`: ends the service, or undoes `start`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::cli::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, environment};
+use crate::cli::{CommandResult, environment, shell};
 use crate::quote;
 use crate::service::daemon::Service;
-use crate::service::start::{Stopped, remove, stop};
+use crate::service::start::{Stopped, export, remove, stop};
 use crate::wording::with_and;
 
 /// End the service, or undo `start` in this repository
@@ -19,10 +19,14 @@ use crate::wording::with_and;
 #[derive(Debug, clap::Args)]
 pub struct StopArgs {
     /// Remove this repository's hooks, remote and panel, and keep its ledger. Asks the owner.
-    #[arg(long)]
+    #[arg(long, group = "as_owner")]
     remove: bool,
+    /// Write this repository's panel to a file, for `git quorum start --import` on another machine.
+    /// Asks the owner.
+    #[arg(long, value_name = "FILE", group = "as_owner")]
+    export: Option<PathBuf>,
     /// Show the owner's key, and ask nothing. For scripts and tests.
-    #[arg(long, value_name = "FILE", requires = "remove")]
+    #[arg(long, value_name = "FILE", requires = "as_owner")]
     owner_key: Option<PathBuf>,
 }
 
@@ -32,6 +36,10 @@ pub const EXAMPLES: Examples = &[
         "git quorum stop --remove",
         "Stop using git-quorum in this repository.",
     ),
+    (
+        "git quorum stop --export ~/app.panel",
+        "Begin to move the panel to a server.",
+    ),
 ];
 
 pub const DATA: Data = Data::of::<Stopped>();
@@ -40,6 +48,12 @@ pub fn run(args: StopArgs) -> CommandResult {
     if args.remove {
         return at_site(args.owner_key.as_deref(), |site| {
             reply(remove(site)?, removed, never)
+        });
+    }
+    if let Some(file) = &args.export {
+        let file = shell::absolute(file)?;
+        return at_site(args.owner_key.as_deref(), |site| {
+            reply(export(site, &file)?, |_: &Stopped| exported(&file), never)
         });
     }
     let service = Service {
@@ -59,6 +73,23 @@ fn stopped(view: &Stopped) -> String {
         text += &format!(" Nothing lands in {} until: git quorum start", names(view));
     }
     text
+}
+
+fn exported(file: &Path) -> String {
+    let name = quote::shell_path(Path::new(file.file_name().unwrap_or_default()));
+    [
+        format!(
+            "The panel is in {}, and signs nothing here any more. The file holds its keys, so keep \
+             it secret.",
+            quote::path(file)
+        ),
+        format!(
+            "Copy it to the new machine, and run in a clone there: git quorum start --import ~/{name}"
+        ),
+        "This clone works through the forge, where the panel will publish its ledger.".to_owned(),
+        "To keep the panel here after all: git quorum start --cancel-export".to_owned(),
+    ]
+    .join("\n")
 }
 
 fn removed(view: &Stopped) -> String {

@@ -125,10 +125,12 @@ pub fn command(text: &str) -> Markup {
 /// Shows a hint: its words, then its command.
 pub fn hint(hint: &Hint) -> Markup {
     let line = hint.command.as_deref().or(command_at_end(&hint.text));
-    let words = hint.text.replace(line.unwrap_or_default(), "");
+    // A command in the middle of a sentence stays there.
+    let words = hint.text.strip_suffix(line.unwrap_or_default());
+    let words = words.unwrap_or(&hint.text);
     html! {
         div.hint {
-            (prose(&words))
+            (prose(words))
             @if let Some(line) = line { (command(line)) }
         }
     }

@@ -7,6 +7,7 @@ pub(super) mod deadline;
 pub(super) mod error;
 pub(super) mod last_listing;
 pub(super) mod lfs;
+mod listener;
 mod poll;
 pub(super) mod push;
 pub(super) mod push_report;

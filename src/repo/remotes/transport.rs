@@ -23,6 +23,7 @@ impl Repo {
         remote: &str,
         patterns: &[&str],
     ) -> Result<BTreeMap<String, Oid>, TransportError> {
+        self.check_listener(remote)?;
         let command = self
             .git("ls-remote")
             .limited(self.listing_limit(remote)?)
@@ -54,6 +55,7 @@ impl Repo {
     /// Asks a remote for the full name of its default branch. Returns `None` if its HEAD leads to no
     /// branch.
     pub(crate) fn remote_head(&self, remote: &str) -> Result<Option<String>, TransportError> {
+        self.check_listener(remote)?;
         let command = self
             .git("ls-remote")
             .limited(self.listing_limit(remote)?)
@@ -78,6 +80,7 @@ impl Repo {
         for refspec in refspecs {
             checked_refspec(refspec)?;
         }
+        self.check_listener(remote)?;
         let command = fetch_options(self.git("fetch"))
             .limited(self.time_limit(remote)?)
             .watched(&self.watcher)
@@ -109,6 +112,7 @@ impl Repo {
         remote: &str,
         header: &str,
     ) -> Result<(), TransportError> {
+        self.check_listener(remote)?;
         let key = format!("http.{}.extraHeader", self.fetch_address(remote)?);
         let command = self.git("ls-remote").config(&key, header);
         let limited = command.limited(self.time_limit(remote)?);
@@ -150,6 +154,7 @@ impl Repo {
         options: &[String],
         refspecs: &[String],
     ) -> Result<PushReport, TransportError> {
+        self.check_listener(remote)?;
         if self.is_service(remote)? {
             command = command.config("push.gpgSign", "false").arg("--no-verify");
         }

@@ -2,16 +2,12 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read as _};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::path::Path;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
-use super::units::{self, LABEL, UNIT};
 use crate::client::excerpt::{REASON, start_of};
-use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
+use crate::client::file::{create_private_directory, directory_of};
 use crate::client::{Code, Error, NextStep, Note, Result};
 use crate::fault;
 use crate::http::{Token, is_silent};
@@ -24,27 +20,12 @@ use crate::service::state::lock;
 const START_TIME: Duration = Duration::from_secs(30);
 
 /// How long the service or its manager may take to respond to a request or a signal.
-fn response_time() -> Duration {
+pub(super) fn response_time() -> Duration {
     fault::deadline(Duration::from_secs(15))
 }
 
 /// How much of two programs is compared at a time.
 const BLOCK_BYTES: u64 = 128 * 1024;
-
-/// The variables that a service manager passes on. A detached service inherits more.
-const PASSED: [&str; 4] = ["PATH", "TMPDIR", "XDG_CONFIG_HOME", "XDG_DATA_HOME"];
-
-/// What keeps the service running.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum Manager {
-    /// A unit of `systemd --user`, which starts at each login.
-    Systemd,
-    /// An agent of launchd, which starts at each login.
-    Launchd,
-    /// Nothing: after a crash or a reboot, `start` must run again.
-    Detached,
-}
 
 /// The service of a user, as a command sees it.
 pub(crate) struct Service<'a> {
@@ -69,35 +50,45 @@ impl Service<'_> {
             !is_same_program(&self.host.program, &self.home.program()).unwrap_or(false);
         if is_outdated || port.is_some() {
             // `register` meets the same manager, and reports it if it hangs.
-            let _ = self.unregister();
+            let _ = self.halt();
             self.end_process()?;
         }
         if is_outdated {
             self.copy_program()?;
         }
-        let is_served = self.home.is_served();
-        if !is_served {
-            let token = address.as_ref().map(|it| it.token.clone());
-            if let Some(port) = port.or(address.map(|it| it.port)) {
-                self.home.set_address(&Address {
-                    port,
-                    token: token.map_or_else(Token::random, Ok)?,
-                    process: None,
-                })?;
-            }
+        if let Some(port) = port {
+            // Clones and bookmarks keep sending the old tokens to a port that anybody can take.
+            self.home.replace_tokens()?;
+            self.home.set_address(&Address {
+                port,
+                token: Token::random()?,
+                process: None,
+            })?;
         }
-        let is_managed = self.register(is_served).unwrap_or_else(|error| {
+        let is_managed = self.register().unwrap_or_else(|error| {
             notes.push(Note::Install(error.message));
             false
         });
-        if !is_served && !is_managed {
+        if !is_managed && !self.home.is_served() {
+            self.forget_process()?;
             self.launch_detached()?;
         }
         wait_for(START_TIME, || self.listening()).ok_or_else(|| self.not_started())
     }
 
+    /// Removes the id of a process that has ended, so that `listening` waits for the next one.
+    pub(super) fn forget_process(&self) -> Result<()> {
+        match self.home.address()? {
+            Some(address) if !self.home.is_served() => self.home.set_address(&Address {
+                process: None,
+                ..address
+            }),
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the address of the service. `None` until a running process has recorded it.
-    fn listening(&self) -> Option<Address> {
+    pub(super) fn listening(&self) -> Option<Address> {
         // `start` has read the file before, and reports a failure there.
         let address = self.home.address().ok()??;
         (address.process.is_some() && self.home.is_served()).then_some(address)
@@ -116,19 +107,6 @@ impl Service<'_> {
         let unregistered = self.unregister();
         self.end_process()?;
         unregistered.map(|()| was_served)
-    }
-
-    /// Takes the service from its manager. If that hangs, the file stays for the next attempt.
-    fn unregister(&self) -> Result<()> {
-        let Some((manager, file)) = self.manager_file().filter(|(_, file)| file.exists()) else {
-            return Ok(());
-        };
-        // A manager that does not know the service fails, which is harmless.
-        match manager {
-            Manager::Launchd => self.run("launchctl", &["bootout", &launchd_target()])?,
-            _ => self.run("systemctl", &["--user", "disable", "--now", UNIT])?,
-        };
-        remove_if_present(&file)
     }
 
     /// Asks the process to end, and kills it if it does not. That loses only its running jobs.
@@ -153,29 +131,6 @@ impl Service<'_> {
         Err(error.next(NextStep::Do(next.to_owned())))
     }
 
-    /// Returns whether systemd ends the service at the user's last logout. `false` if unknown.
-    pub fn ends_at_logout(&self) -> bool {
-        if self.manager() != Manager::Systemd {
-            return false;
-        }
-        let mut command = self.command("loginctl".as_ref());
-        command.args(["show-user", &user_id(), "--property=Linger", "--value"]);
-        let ended = command
-            .stdout(Stdio::piped())
-            .spawn()
-            .ok()
-            .and_then(ended_in_time);
-        ended.is_some_and(|it| it.wait_with_output().is_ok_and(|it| it.stdout == b"no\n"))
-    }
-
-    /// Returns what keeps the running service alive.
-    pub fn manager(&self) -> Manager {
-        match self.manager_file() {
-            Some((manager, file)) if file.exists() => manager,
-            _ => Manager::Detached,
-        }
-    }
-
     /// Replaces the copy in one step, because hooks may be running it.
     fn copy_program(&self) -> Result<()> {
         let copy = self.home.program();
@@ -183,29 +138,6 @@ impl Service<'_> {
         let new = copy.with_extension("new");
         let copied = fs::copy(&self.host.program, &new).and_then(|_| fs::rename(&new, &copy));
         copied.map_err(|error| Error::file(&copy, error))
-    }
-
-    /// Returns the service manager of this system, and where its file belongs.
-    fn manager_file(&self) -> Option<(Manager, PathBuf)> {
-        let user = Path::new(self.host.variable("HOME")?);
-        if cfg!(target_os = "macos") {
-            // launchd has one agent of this name. The home of a demo or test must not replace it.
-            if user
-                .canonicalize()
-                .ok()?
-                .starts_with(self.host.options.scratch.canonicalize().ok()?)
-            {
-                return None;
-            }
-            let file = user.join(format!("Library/LaunchAgents/{LABEL}.plist"));
-            return Some((Manager::Launchd, file));
-        }
-        let chosen = self.host.variable("XDG_CONFIG_HOME").map(PathBuf::from);
-        let settings = chosen.filter(|it| it.is_absolute());
-        let units = settings
-            .unwrap_or(user.join(".config"))
-            .join("systemd/user");
-        Some((Manager::Systemd, units.join(UNIT)))
     }
 
     fn launch_detached(&self) -> Result<()> {
@@ -224,66 +156,8 @@ impl Service<'_> {
         Ok(())
     }
 
-    /// Writes the file of the manager, and returns whether the manager has taken the service. A
-    /// service that `is_served` goes on, and only gets a lost or damaged file back.
-    fn register(&self, is_served: bool) -> Result<bool> {
-        let Some((manager, file)) = self.manager_file() else {
-            return Ok(false);
-        };
-        if is_served && fs::read_to_string(&file).is_ok_and(|text| units::is_whole(&text)) {
-            return Ok(true);
-        }
-        let is_taken = self.hand_over(manager, &file, is_served);
-        if !matches!(is_taken, Ok(true)) {
-            remove_if_present(&file)?;
-        }
-        is_taken
-    }
-
-    fn hand_over(&self, manager: Manager, file: &Path, is_served: bool) -> Result<bool> {
-        if manager == Manager::Systemd && !self.run("systemctl", &["--user", "show-environment"])? {
-            return Ok(false);
-        }
-        let value = |name| Some((name, self.host.variable(name)?.to_str()?.to_owned()));
-        let variables = Vec::from_iter(PASSED.into_iter().filter_map(value));
-        let program = self.home.program().display().to_string();
-        create_private_directory(directory_of(file))?;
-        if manager == Manager::Systemd {
-            replace(file, units::systemd(&program, &variables).as_bytes())?;
-            let now = if is_served { &[][..] } else { &["--now"] };
-            return Ok(self.run("systemctl", &["--user", "daemon-reload"])?
-                && self.run("systemctl", &[&["--user", "enable"], now, &[UNIT]].concat())?);
-        }
-        let log = self.home.log().display().to_string();
-        replace(file, units::launchd(&program, &variables, &log).as_bytes())?;
-        if is_served {
-            return Ok(true);
-        }
-        // An agent that has ended by itself is still loaded.
-        self.run("launchctl", &["bootout", &launchd_target()])?;
-        let (domain, file) = (format!("gui/{}", user_id()), file.display().to_string());
-        self.run("launchctl", &["bootstrap", &domain, &file])
-    }
-
-    /// Returns whether a command of the manager exists and succeeds. Fails if it hangs.
-    fn run(&self, program: &str, args: &[&str]) -> Result<bool> {
-        let Ok(child) = self.command(program.as_ref()).args(args).spawn() else {
-            return Ok(false);
-        };
-        let Some(mut ended) = ended_in_time(child) else {
-            let message = format!(
-                "`{program} {}` did not end within {} seconds. When that command works again, \
-                 repeat this one.",
-                args.join(" "),
-                response_time().as_secs()
-            );
-            return Err(Error::new(Code::Io, message));
-        };
-        Ok(ended.wait().is_ok_and(|status| status.success()))
-    }
-
     /// Returns a silent command without the variables that belong to one clone or one member.
-    fn command(&self, program: &Path) -> Command {
+    pub(super) fn command(&self, program: &Path) -> Command {
         let mut command = Command::new(program);
         command.env_clear();
         for (name, value) in &self.host.environment {
@@ -338,7 +212,7 @@ fn read_block(file: &mut File, block: &mut Vec<u8>) -> io::Result<()> {
     Ok(())
 }
 
-fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
+pub(super) fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
     let started = Instant::now();
     while started.elapsed() < limit {
         if let Some(found) = look() {
@@ -347,24 +221,6 @@ fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T
         std::thread::sleep(Duration::from_millis(20));
     }
     None
-}
-
-/// Returns a process when it has ended. Kills it and returns `None` if that takes too long.
-fn ended_in_time(mut child: Child) -> Option<Child> {
-    if wait_for(response_time(), || child.try_wait().transpose()).is_some() {
-        return Some(child);
-    }
-    // This fails only if the process has just ended.
-    let _ = child.kill();
-    None
-}
-
-fn launchd_target() -> String {
-    format!("gui/{}/{LABEL}", user_id())
-}
-
-fn user_id() -> String {
-    rustix::process::getuid().as_raw().to_string()
 }
 
 /// Returns whether the signal was sent.

@@ -2,10 +2,14 @@
 //! repositories and the dashboard on loopback.
 
 mod git_server;
+mod login;
 mod manager;
+mod registration;
 mod run;
 mod supervisor;
 mod units;
 
-pub(crate) use manager::{Manager, Service};
+pub(crate) use login::linger_command;
+pub(crate) use manager::Service;
+pub(crate) use registration::Manager;
 pub(crate) use run::run_service;

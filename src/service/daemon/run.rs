@@ -99,9 +99,18 @@ fn listen(home: &Home) -> Result<(Server, Address)> {
             Err(error) if error.kind() == ErrorKind::AddrInUse => continue,
             Err(error) => return Err(cannot_listen(error)),
         };
+        let token = match last {
+            Some(last) if [0, server.port()].contains(&last.port) => last.token,
+            Some(_) => {
+                // Whoever has taken the last port gets the tokens that clones and browsers send.
+                home.replace_tokens()?;
+                Token::random()?
+            }
+            None => Token::random()?,
+        };
         let address = Address {
             port: server.port(),
-            token: last.map_or_else(Token::random, |address| Ok(address.token))?,
+            token,
             process: Some(std::process::id()),
         };
         home.set_address(&address)?;

@@ -23,6 +23,7 @@ pub(super) fn systemd(program: &str, variables: &[(&str, String)]) -> String {
         "# Written by `git quorum start`.\n\
          [Unit]\nDescription=git-quorum: reviews, tests and lands changes\n\n\
          [Service]\nExecStart=/bin/sh -c 'exec \"$$0\" serve' {program}\n{environment}\
+         SyslogIdentifier=git-quorum\n\
          Restart=on-failure\nRestartSec=2\n\
          # A test that runs out of memory must not end the service.\nOOMPolicy=continue\n\n\
          [Install]\nWantedBy=default.target\n"

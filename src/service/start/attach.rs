@@ -300,6 +300,33 @@ fn forget_address(repo: &Repo) -> Result<()> {
     Ok(())
 }
 
+/// Makes a clone whose panel has moved away work through the forge. Its members stay the same.
+pub(super) fn attach_to_forge(site: &Site<'_>, branch: &str) -> Result<()> {
+    let repo = site.repo;
+    let Some(forge) = forge_remote(repo)? else {
+        let next = "add it, and repeat the command: git remote add origin URL";
+        return Err(usage("This clone has no remote for the forge.", next));
+    };
+    uninstall(repo, Uninstall::Clone)?;
+    forget_address(repo)?;
+    repo.set_config(REMOTE_KEY, &forge)?;
+    if repo.remote_exists(REMOTE)? {
+        repo.remove_remote(REMOTE)?;
+    }
+    if tracked_remote(repo, branch)?.is_none() {
+        track(repo, branch, &forge)?;
+    }
+    let hooks = Install::Clone {
+        program: site.home.program(),
+        remote: Some(forge),
+    };
+    if let Err(error) = install(repo, &hooks) {
+        site.tell(&format!("The clone has no hooks. {}", error.message));
+    }
+    // Last, because it shows that an interrupted run has not finished.
+    Ok(repo.unset_config(PANEL_KEY)?)
+}
+
 /// Removes the hooks, the remote and the settings. The ledger and the author's key stay.
 pub(super) fn detach(repo: &Repo, branch: &str) -> Result<()> {
     uninstall(repo, Uninstall::Clone)?;

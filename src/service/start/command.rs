@@ -16,17 +16,18 @@ use super::forge_address::{note_on_mirror, note_on_remotes};
 use super::instructions::{Guidance, Instructed};
 use super::locate::Situation;
 use super::mode::hold_green_statuses;
+use super::moved_settings::lacks_owner_key;
 use super::patterns::matches;
 use super::request::{Site, Start, usage};
 use super::request_mode::RequestMode;
 use super::running::{await_report, deploy_key, last_record, run_logins};
 use super::trial_log::{first_error, last_lines};
-use super::{comparison, create, detect, naming, offer, own_request, team, update};
+use super::{comparison, create, detect, import, naming, offer, own_request, team, update};
 use crate::charter::{MemberName, RefName};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
 use crate::quote;
-use crate::service::daemon::Manager;
+use crate::service::daemon::{Manager, linger_command};
 use crate::service::mirror::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
 use crate::service::panel::{Proof, Report, Trial, TriedNow, ssh_agent};
 use crate::service::requests::STATUS;
@@ -92,6 +93,10 @@ pub(crate) struct Started {
     pub service: Manager,
     /// Whether systemd ends the service at the user's last logout.
     pub ends_at_logout: bool,
+    /// The command with which systemd runs the service without a login. `None` if it does already,
+    /// or if there is no systemd.
+    #[serde(skip)]
+    pub linger_command: Option<String>,
     /// The settings file of the panel.
     pub settings: PathBuf,
     /// The address of the dashboard.
@@ -120,6 +125,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         site.tell("The service does not respond, so it is started again.");
         site.service().end_process()?;
     }
+    let has_arrived = import::prepare(site, request)?;
     let situation = Situation::of(site)?;
     let mut completed = request.clone();
     let mut hint = None;
@@ -142,7 +148,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         team::update(site, request, ledger)?
     } else {
         (
-            update::update(site, (request, forge), ledger, created)?,
+            update::update(site, (request, forge), ledger, created || has_arrived)?,
             None,
         )
     };
@@ -187,7 +193,8 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     }
     let is_working = report.failure.is_none() && report.proof.holds();
     let has_opened = pull_requests.is_some() && updated.changes_mode;
-    if is_working && site.has_owner() && !is_team && !was_untried && !has_opened {
+    let can_sign = site.has_owner() && !lacks_owner_key(site, &panel)?;
+    if is_working && can_sign && !is_team && !was_untried && !has_opened {
         let guidance = Guidance {
             branch: &branch,
             ledger,
@@ -256,6 +263,8 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     if panel.is_untried() {
         instructed = Instructed::default();
     }
+    let service = site.service().manager();
+    let lacks_lingering = site.service().lacks_lingering();
     let view = Started {
         ledger,
         created: created || was_untried,
@@ -284,8 +293,9 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         } else {
             report.failure
         },
-        service: site.service().manager(),
-        ends_at_logout: site.service().ends_at_logout(),
+        service,
+        ends_at_logout: service == Manager::Systemd && lacks_lingering,
+        linger_command: lacks_lingering.then(|| linger_command(site.host)),
         settings: panel.settings(),
         dashboard: site
             .home
@@ -369,7 +379,7 @@ fn finish_leaving(forge: &Connection, branch: &str) -> Vec<Note> {
 }
 
 /// Keeps two runs in one clone from creating two ledgers.
-fn lock(site: &Site<'_>) -> Result<File> {
+pub(super) fn lock(site: &Site<'_>) -> Result<File> {
     let path = site.repo.git_dir();
     let directory = File::open(path).map_err(|error| Error::file(path, error))?;
     if matches!(directory.try_lock(), Err(std::fs::TryLockError::WouldBlock)) {

@@ -58,6 +58,11 @@ pub(super) fn managers(site: &Site<'_>) -> Vec<(&'static str, String)> {
     variables
 }
 
+/// Returns whether `start` takes a variable from the shell, unlike one that the owner has added.
+pub(super) fn is_recorded(name: &str) -> bool {
+    TOOLS.contains(&name) || NETWORK.contains(&name) || MANAGERS.iter().any(|it| it.0 == name)
+}
+
 pub(super) fn is_proxy(name: &str) -> bool {
     NETWORK.contains(&name) && name.to_ascii_lowercase().ends_with("_proxy")
 }

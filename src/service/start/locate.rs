@@ -10,7 +10,7 @@ use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Code, Error, NextStep, Result, parse_name};
 use crate::id::EntryId;
 use crate::repo::Repo;
-use crate::service::state::{Home, PanelHome, SignedSettings};
+use crate::service::state::{Home, Move, PanelHome, SignedSettings};
 use crate::service::takeover::latest;
 
 /// The setting that names the directory of an unfinished first run.
@@ -44,7 +44,8 @@ impl Situation {
         };
         let session = Session::open(site.repo.clone(), site.context)?;
         let has_owner = session.charter()?.1.may_override(&parse_name(OWNER)?);
-        if has_owner && (named.is_some() || session.member()?.is_none()) {
+        let has_left = Move::read(&site.home.panel(ledger))?.is_some();
+        if has_owner && (has_left || named.is_some() || session.member()?.is_none()) {
             return Ok(Self::Lost(ledger));
         }
         Ok(Self::Team(ledger))

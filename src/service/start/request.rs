@@ -43,6 +43,9 @@ pub(crate) struct Start {
     pub unconfined: bool,
     pub logins: Vec<MemberName>,
     pub again: bool,
+    /// The file of a panel that moves to this machine.
+    pub import: Option<PathBuf>,
+    pub cancel_export: bool,
     pub port: Option<u16>,
     /// Where relative paths in commands start.
     pub directory: PathBuf,

@@ -84,7 +84,7 @@ pub(super) fn last_record(panel: &PanelHome) -> Result<Recorded> {
     Ok(StateFile::HEALTH.read(&panel.0)?.unwrap_or_default())
 }
 
-fn has_failure(panel: &PanelHome) -> Result<bool> {
+pub(super) fn has_failure(panel: &PanelHome) -> Result<bool> {
     let health = last_record(panel)?.health;
     Ok(Report::read(&panel.0)?.is_some_and(|it| !it.is_complete())
         || health.red_checks().next().is_some()

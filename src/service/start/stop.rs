@@ -34,6 +34,9 @@ pub(crate) struct Stopped {
     pub kept: Option<PathBuf>,
     /// The files from which the line for agents or the ledger's id was removed. That is not committed.
     pub edited: Vec<String>,
+    /// The file that holds the exported panel. Absent without `--export`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exported: Option<PathBuf>,
 }
 
 /// Ends the service of this user. Nothing lands until the next `start`.
@@ -49,7 +52,7 @@ pub(crate) fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {
     }))
 }
 
-fn names(service: &Service<'_>) -> Result<Vec<String>> {
+pub(super) fn names(service: &Service<'_>) -> Result<Vec<String>> {
     Ok(service.home.panels()?.iter().map(|it| it.name()).collect())
 }
 

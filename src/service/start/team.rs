@@ -8,6 +8,7 @@ use super::own_clone;
 use super::request::{RequestOptions, Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
 use super::update::{Updated, protected_branch, put_in_use, read_document};
+use crate::charter::MemberName;
 use crate::client::charter::propose::{ProposeCharter, propose_charter};
 use crate::client::file::create_private_directory;
 use crate::client::session::Session;
@@ -51,6 +52,7 @@ pub(super) fn update(
     let signed = for_repair(SignedSettings::read(&panel.settings()))?;
     let signed = signed.as_ref().map(SignedSettings::text);
     let mut document = read_document(&panel, signed)?;
+    check_runs_here(request, &document.reviewers()?)?;
     let mut request = request.clone();
     if request.reviewers.is_empty() && signed.is_none() {
         detect::add_reviewers(site, &mut request)?;
@@ -111,4 +113,25 @@ pub(super) fn update(
         changes_mode: false,
     };
     Ok((updated, proposal))
+}
+
+/// Fails if an option is about a reviewer of another panel, which these settings cannot reach.
+fn check_runs_here(request: &Start, reviewers: &[MemberName]) -> Result<()> {
+    let mut removed = request.removed_reviewers.iter();
+    if let Some(name) = removed.find(|name| !reviewers.contains(name)) {
+        let message = format!("No reviewer {name} runs on this machine.");
+        let next = format!(
+            "take it out of the settings of its panel, and propose its removal: \
+             git quorum charter remove-member {name}"
+        );
+        return Err(usage(message, &next));
+    }
+    if let Some(name) = request.logins.first()
+        && reviewers.is_empty()
+        && request.reviewers.is_empty()
+    {
+        let message = format!("No reviewer {name} runs on this machine.");
+        return Err(usage(message, "log it in on the machine of its panel"));
+    }
+    Ok(())
 }

@@ -9,6 +9,8 @@ use super::document::{Document, difference};
 use super::forge_token::TOKEN_FILE;
 use super::lost_entries::recover;
 use super::mode::{ModeChange, check_same_mode};
+use super::moved_settings::lacks_owner_key;
+use super::names::OWNER;
 use super::owner::Owner;
 use super::rename::Rename;
 use super::request::{Site, Start, usage};
@@ -21,7 +23,7 @@ use crate::client::error::path_setting;
 use crate::client::file::remove_if_present;
 use crate::client::session::Session;
 use crate::client::setup::install::{Install, install};
-use crate::client::{Code, Error, Note, Result};
+use crate::client::{Code, Error, Note, Result, parse_name};
 use crate::id::EntryId;
 use crate::quote;
 use crate::reader::read_text;
@@ -50,7 +52,7 @@ pub(super) fn read_document(panel: &PanelHome, signed: Option<&str>) -> Result<D
 }
 
 /// Brings settings, charter, gate, service and clone up to date. `is_new` says that the owner has
-/// just created the ledger.
+/// just created the ledger, or that the panel has just arrived on this machine.
 pub(super) fn update(
     site: &Site<'_>,
     (request, forge): (&Start, Option<&Connection>),
@@ -86,12 +88,13 @@ pub(super) fn update(
     if rename.is_some() {
         document.set_mirror_branch(RefName::shorten(&branch))?;
     }
+    let lacks_owner_key = lacks_owner_key(site, &panel)?;
     let is_edited = Some(&*document.text()) != signed;
     if is_edited {
         site.require_owner("change the panel")?;
         document.record_environment(site)?;
         document.check(site, &panel)?;
-    } else if site.has_owner() {
+    } else if site.has_owner() && !lacks_owner_key {
         renew_after_failure(site, &panel, &mut document)?;
     }
     let old_branch = rename.as_ref().map_or(&*branch, |it| it.old.as_str());
@@ -105,15 +108,21 @@ pub(super) fn update(
         None => notes.extend(check_same_mode(&charter, &document, is_edited)?),
     }
     // Links may have changed since her last run. Nobody else can sign that.
-    let landed = if site.has_owner() && !is_new {
+    let landed = if site.has_owner() && !is_new && !lacks_owner_key {
         session.ref_value(&branch)?
     } else {
         None
     };
+    // Nobody proposes in the clone on a server, so it needs no author, which the owner would sign.
+    let new_authors = if lacks_owner_key && request.authors.is_empty() {
+        Vec::new()
+    } else {
+        authors(site.repo, Some(&charter), &request.authors)?
+    };
     let wishes = Wishes {
         panel: &panel,
         document: &document,
-        authors: authors(site.repo, Some(&charter), &request.authors)?,
+        authors: new_authors,
         check,
         updates_ci: is_edited || forge.is_some(),
         commit: landed.map(|commit| (&session.repo, commit)),
@@ -257,8 +266,11 @@ pub(super) fn connect(
     install(&site.open(&panel.repository())?, &gate)?;
     panel.ensure_token()?;
     put_in_use(site, &panel, branch)?;
-    let author = authors(site.repo, Some(charter), &[])?.into_iter().next();
-    let (author, _) = author.ok_or_else(|| Error::internal("The clone has no author."))?;
+    let author = match authors(site.repo, Some(charter), &[])?.into_iter().next() {
+        Some((name, _)) if charter.member(&name).is_some() => name,
+        // The clone on a server shows what needs the owner, and has no key to sign with.
+        _ => parse_name(OWNER)?,
+    };
     let link = Link {
         ledger,
         address,

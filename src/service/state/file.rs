@@ -74,6 +74,9 @@ files! {
         NeedsStart("the panel does not run until the owner signs its settings again");
     /// The ledger that `start --again` has put in a panel's place.
     SUCCESSOR "successor" 1 Text NeedsOwner("this ledger counts as not replaced");
+    /// How far a panel has moved from or to this machine.
+    MOVE "move.json" 1 Json
+        NeedsOwner("this copy of the panel may sign, although another machine may do so too");
     /// The socket of the ssh-agent with which a panel logs in.
     SSH_AGENT "ssh-agent" 1 Text Rebuilt;
     REQUEST "request" 1 Text Rebuilt;

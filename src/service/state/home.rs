@@ -11,6 +11,9 @@ use crate::http::{Token, origin};
 use crate::id::EntryId;
 use crate::repo::list_directory;
 
+/// The directory that holds the panels of a user.
+const PANELS: &str = "panels";
+
 /// The data directory of a user.
 #[derive(Debug, Clone)]
 pub(crate) struct Home(pub PathBuf);
@@ -90,6 +93,17 @@ impl Home {
         }
     }
 
+    /// Gives each panel that has a token a new one. Its clones get that from `start`.
+    pub fn replace_tokens(&self) -> Result<()> {
+        for ledger in self.ledgers()? {
+            let panel = self.panel(ledger);
+            if StateFile::TOKEN.path(&panel.0).exists() {
+                StateFile::TOKEN.write(&panel.0, &Token::random()?)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns whether a process of the service exists.
     pub fn is_served(&self) -> bool {
         // Whoever cannot read the lock cannot use the service either.
@@ -97,7 +111,7 @@ impl Home {
     }
 
     pub fn panel(&self, ledger: EntryId) -> PanelHome {
-        PanelHome(self.0.join("panels").join(ledger.to_string()))
+        PanelHome(self.0.join(PANELS).join(ledger.to_string()))
     }
 
     /// Returns the directory in which a panel is built before its ledger has an id.
@@ -105,14 +119,21 @@ impl Home {
         PanelHome(self.0.join("drafts").join(name))
     }
 
+    /// Lists the ledgers that have a directory here, also if their panel is not in use.
+    pub fn ledgers(&self) -> Result<Vec<EntryId>> {
+        let entries = list_directory(&self.0.join(PANELS))?;
+        let names = entries.iter().map(|entry| entry.file_name());
+        Ok(Vec::from_iter(
+            names.filter_map(|name| name.to_str()?.parse().ok()),
+        ))
+    }
+
     /// Lists the panels that are in use, by the id of their ledger.
     pub fn panels(&self) -> Result<Vec<InUse>> {
         let mut panels = Vec::new();
-        for entry in list_directory(&self.0.join("panels"))? {
-            let home = PanelHome(entry.path());
-            if let Ok(ledger) = entry.file_name().to_string_lossy().parse()
-                && let Some(label) = home.label().transpose()
-            {
+        for ledger in self.ledgers()? {
+            let home = self.panel(ledger);
+            if let Some(label) = home.label().transpose() {
                 panels.push(InUse {
                     ledger,
                     home,
@@ -138,10 +159,13 @@ impl InUse {
 impl PanelHome {
     /// Returns the data directory that holds this panel. `None` if `serve` runs it by its file.
     pub fn service(&self) -> Option<Home> {
-        if !self.is_in_use() && !SignedSettings::exists(&self.settings()) {
+        let parent = self.0.parent()?;
+        // A panel that was moved by hand has no signed settings, and may have kept its marker.
+        let has_marker = self.is_in_use() && parent.ends_with(PANELS);
+        if !has_marker && !SignedSettings::exists(&self.settings()) {
             return None;
         }
-        Some(Home(self.0.parent()?.parent()?.to_owned()))
+        Some(Home(parent.parent()?.to_owned()))
     }
 
     pub fn settings(&self) -> PathBuf {

@@ -7,6 +7,8 @@ pub(crate) mod health;
 pub(crate) mod home;
 pub(crate) mod lock;
 pub(crate) mod memory;
+mod moves;
+pub(crate) mod portable;
 pub(crate) mod signed;
 mod upkeep;
 
@@ -14,4 +16,5 @@ pub(crate) use file::{StateFile, for_repair};
 pub(crate) use health::{Health, MainCheck, ReviewerHealth, ReviewerState, RunningJob, Usage};
 pub(crate) use home::{Address, Home, Label, PanelHome};
 pub(crate) use memory::Record;
+pub(crate) use moves::{Move, MoveStage};
 pub(crate) use signed::SignedSettings;

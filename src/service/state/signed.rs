@@ -8,10 +8,12 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::StateFile;
+use super::{StateFile, portable};
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
+use crate::charter::{Charter, Member};
 use crate::client::file::{digest_and_size, directory_of, json_line};
 use crate::client::session::Session;
+use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::consensus::dsse_encoding;
 use crate::id::{Digest, EntryId};
@@ -27,6 +29,9 @@ struct Payload {
     text: String,
     /// The digests of the copied scripts and files that the text names.
     files: BTreeMap<PathBuf, Digest>,
+    /// What the owner has signed, if a moved panel has adapted that to its machine.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    original: Option<Envelope>,
 }
 
 /// A signed copy whose signature is not checked yet.
@@ -47,6 +52,38 @@ impl TryFrom<Envelope> for SignedSettings {
     }
 }
 
+impl Payload {
+    fn new(ledger: EntryId, text: &str, paths: Vec<PathBuf>) -> Result<Self> {
+        let mut files = BTreeMap::new();
+        for path in paths {
+            let (digest, _) = digest_and_size(&path)?;
+            files.insert(path, digest);
+        }
+        Ok(Self {
+            ledger,
+            text: text.to_owned(),
+            files,
+            original: None,
+        })
+    }
+
+    fn sign(&self, file: &Path, signer: &Signer) -> Result<()> {
+        let body = json_line(self)?;
+        let signature = signer.sign_settings(&dsse_encoding(PAYLOAD_TYPE, &body))?;
+        let signatures = vec![EnvelopeSignature::new(&signer.public(), &signature)];
+        let envelope = Envelope::new(PAYLOAD_TYPE, &body, signatures);
+        StateFile::SIGNED_SETTINGS.write(directory_of(file), &envelope)
+    }
+
+    /// Returns whether two payloads differ only in what depends on the machine.
+    fn is_adapted_from(&self, original: &Self) -> bool {
+        let own = portable::form(&self.text, &self.files);
+        own.is_some()
+            && own == portable::form(&original.text, &original.files)
+            && self.ledger == original.ledger
+    }
+}
+
 impl SignedSettings {
     /// Signs `text` as the content of the settings file `file`, with the present content of `files`.
     pub fn write(
@@ -55,20 +92,21 @@ impl SignedSettings {
         files: Vec<PathBuf>,
         signer: &Signer,
     ) -> Result<()> {
-        let mut payload = Payload {
-            ledger,
-            text: text.to_owned(),
-            files: BTreeMap::new(),
-        };
-        for path in files {
-            let (digest, _) = digest_and_size(&path)?;
-            payload.files.insert(path, digest);
-        }
-        let body = json_line(&payload)?;
-        let signature = signer.sign_settings(&dsse_encoding(PAYLOAD_TYPE, &body))?;
-        let signatures = vec![EnvelopeSignature::new(&signer.public(), &signature)];
-        let envelope = Envelope::new(PAYLOAD_TYPE, &body, signatures);
-        StateFile::SIGNED_SETTINGS.write(directory_of(file), &envelope)
+        Payload::new(ledger, text, files)?.sign(file, signer)
+    }
+
+    /// Signs `text` as these settings on another machine. `signer` is the member `forge`.
+    pub fn write_adapted(
+        &self,
+        file: &Path,
+        text: &str,
+        files: Vec<PathBuf>,
+        signer: &Signer,
+    ) -> Result<()> {
+        let mut payload = Payload::new(self.payload.ledger, text, files)?;
+        let original = self.payload.original.as_ref().unwrap_or(&self.envelope);
+        payload.original = Some(original.clone());
+        payload.sign(file, signer)
     }
 
     /// Reads the copy of a settings file. Returns `None` if it is missing.
@@ -94,12 +132,16 @@ impl SignedSettings {
     /// ledger whose home is elsewhere has no owner here, and any member may sign.
     pub fn check(&self, session: &Session, has_owner: bool) -> Result<()> {
         let (_, charter) = session.charter()?;
-        let data = dsse_encoding(PAYLOAD_TYPE, &self.envelope.text().unwrap_or_default());
-        let is_signed = charter.members().iter().any(|member| {
-            let mut signatures = self.envelope.signatures.iter();
-            (!has_owner || charter.may_override(&member.name))
-                && signatures.any(|signature| signature.is_by(&member.key, &data))
-        });
+        let is_signed = match self.payload.original.clone().map(Self::try_from) {
+            None => self.is_by_owner(charter, has_owner),
+            Some(Ok(original)) => {
+                let mut members = charter.members().iter();
+                members.any(|it| it.name.as_str() == FORGE_MEMBER && self.is_by(it))
+                    && original.is_by_owner(charter, has_owner)
+                    && self.payload.is_adapted_from(&original.payload)
+            }
+            Some(Err(_)) => false,
+        };
         if !is_signed || self.payload.ledger != session.ledger() {
             return Err(unsigned("The owner has not signed the panel's settings"));
         }
@@ -110,6 +152,17 @@ impl SignedSettings {
             }
         }
         Ok(())
+    }
+
+    fn is_by_owner(&self, charter: &Charter, has_owner: bool) -> bool {
+        let mut members = charter.members().iter();
+        members.any(|it| (!has_owner || charter.may_override(&it.name)) && self.is_by(it))
+    }
+
+    fn is_by(&self, member: &Member) -> bool {
+        let data = dsse_encoding(PAYLOAD_TYPE, &self.envelope.text().unwrap_or_default());
+        let mut signatures = self.envelope.signatures.iter();
+        signatures.any(|signature| signature.is_by(&member.key, &data))
     }
 }
 

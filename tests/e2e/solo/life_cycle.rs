@@ -8,10 +8,17 @@ use serde_json::json;
 use super::{PANEL, Solo};
 use crate::rng::cases;
 
-/// Stands in for `systemctl`, and records its calls.
+/// Stands in for `systemctl`, and records its calls. It has no manager beside a file `no-bus`.
 #[cfg(target_os = "linux")]
-const SYSTEMCTL: &str = "echo \"$*\" >>\"$HOME/calls\"\n\
-    [ \"$2 $3\" != 'enable --now' ] || \"$HOME/.local/share/git-quorum/bin/git-quorum\" serve &";
+const SYSTEMCTL: &str = r#"
+[ ! -e "$HOME/no-bus" ] || exit 1
+echo "$*" >>"$HOME/calls"
+case $2 in
+show-environment) echo "HOME=$HOME" ;;
+show) cat "$HOME/main-pid" ;;
+start) "$HOME/.local/share/git-quorum/bin/git-quorum" serve & echo $! >"$HOME/main-pid" ;;
+esac
+"#;
 
 #[cfg(target_os = "linux")]
 const UNIT: &str = "home/.config/systemd/user/git-quorum.service";
@@ -25,8 +32,12 @@ fn a_stopped_service_is_named_at_once_and_an_agent_may_start_it_on_another_port(
     assert_eq!(solo.app.ok(&["stop"])["ended"], false);
     let down = solo.app.no(1, "SERVICE_DOWN", &["propose", "--wait"]);
     assert!(down.to_string().contains("git quorum start"), "{down}");
+    let token = || fs::read(solo.panel().join("token.json")).unwrap();
+    let exposed = (token(), solo.address()["token"].clone());
     let _taken = std::net::TcpListener::bind(("127.0.0.1", port));
     solo.app.ok(&["start"]);
+    assert_ne!(token(), exposed.0);
+    assert_ne!(solo.address()["token"], exposed.1);
     assert_ne!(solo.address()["port"], port);
     solo.app.ok(&["propose", "--wait"]);
 }
@@ -185,11 +196,28 @@ fn systemd_gets_a_unit_and_stop_takes_it_away() {
     solo.app.ok(&["stop"]);
     assert!(!unit.exists());
     let calls = fs::read_to_string(solo.world.path("home/calls")).unwrap();
-    assert!(
-        calls.ends_with(
-            "enable --now git-quorum.service\n--user disable --now git-quorum.service\n"
-        )
-    );
+    assert!(calls.contains("--user enable git-quorum.service\n"));
+    assert!(calls.ends_with("--user disable git-quorum.service\n"));
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[ignore = "takes long"]
+fn an_update_without_systemd_keeps_the_unit_and_the_next_start_hands_the_service_back() {
+    let mut solo = Solo::unstarted();
+    solo.install("bin", "systemctl", SYSTEMCTL);
+    solo.install("bin", "loginctl", "echo yes");
+    solo.start(&PANEL[..1]);
+    let no_bus = solo.world.path("home/no-bus");
+    fs::write(&no_bus, "").unwrap();
+    fs::remove_file(solo.home().join("bin/git-quorum")).unwrap();
+    assert_eq!(solo.app.ok(&["start"])["service"], "detached");
+    assert!(solo.world.path(UNIT).exists());
+
+    fs::remove_file(no_bus).unwrap();
+    assert_eq!(solo.app.ok(&["start"])["service"], "systemd");
+    let supervised = fs::read_to_string(solo.world.path("home/main-pid")).unwrap();
+    assert_eq!(supervised.trim(), solo.address()["process"].to_string());
 }
 
 #[test]

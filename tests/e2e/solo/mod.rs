@@ -8,6 +8,7 @@ mod health;
 mod job_environment;
 mod lazy_agent;
 mod life_cycle;
+pub mod moves;
 mod queue;
 mod refusals;
 mod repair;

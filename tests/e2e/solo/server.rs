@@ -39,6 +39,8 @@ fn each_token_opens_only_its_own_door_and_only_from_this_machine() {
     let long = ["X-Many: x"; 200].join("\r\n");
     for (expected, request, headers) in [
         ("200", &dashboard, &[host][..]),
+        // A browser at the other end of `ssh -L`.
+        ("200", &dashboard, &["Host: localhost:9000"]),
         ("200", &refs, &[host, &as_author]),
         ("403", &"GET /".to_owned(), &[host, &as_author]),
         ("403", &format!("GET /{author}/"), &[host, &as_author]),

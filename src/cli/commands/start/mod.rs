@@ -123,6 +123,12 @@ pub struct StartArgs {
     /// After lost keys: continue in a new ledger with new keys.
     #[arg(long, help_heading = RARE)]
     again: bool,
+    /// Take over the panel that `git quorum stop --export` has written on another machine.
+    #[arg(long, value_name = "FILE", conflicts_with = "again", help_heading = RARE)]
+    import: Option<PathBuf>,
+    /// Run an exported panel here again, unless another machine has imported it.
+    #[arg(long, conflicts_with_all = ["again", "import"], help_heading = RARE)]
+    cancel_export: bool,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -196,6 +202,8 @@ impl StartArgs {
             unconfined: self.unconfined,
             logins: parse_names(&self.logins)?,
             again: self.again,
+            import: self.import.as_deref().map(shell::absolute).transpose()?,
+            cancel_export: self.cancel_export,
             port: self.port,
             directory,
         })

@@ -54,17 +54,27 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
     if view.created {
         lines.extend(worth(view));
     }
-    if view.service == Manager::Detached {
-        lines.push(
-            "Nothing starts the service by itself. After a reboot, run `git quorum start`."
-                .to_owned(),
-        );
-    } else if view.ends_at_logout {
-        lines.push(
-            "The service ends when you log out. To keep it: loginctl enable-linger".to_owned(),
-        );
-    }
+    lines.extend(supervision(view));
     Text::from(lines.join("\n"))
+}
+
+/// Says when the service will not be running, and what changes that.
+fn supervision(view: &Started) -> Option<String> {
+    Some(match (view.service, &view.linger_command) {
+        (Manager::Detached, Some(command)) => format!(
+            "Nothing starts the service by itself, because systemd runs nothing for this user. \
+             Run `{command}` as root, and then `git quorum start` again."
+        ),
+        (Manager::Detached, None) => {
+            "Nothing starts the service by itself. After a reboot, run `git quorum start`."
+                .to_owned()
+        }
+        (_, Some(command)) => format!(
+            "The service ends when you log out. To keep it, run this, as root if it is refused: \
+             {command}"
+        ),
+        (_, None) => return None,
+    })
 }
 
 fn rule(view: &Started) -> String {

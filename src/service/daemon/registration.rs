@@ -1,0 +1,270 @@
+//! Hands the service to systemd or launchd, and takes it back.
+
+use std::fs;
+use std::io::{Read as _, Seek as _};
+use std::path::{Path, PathBuf};
+use std::process::Child;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::login::{self, user_id};
+use super::manager::{Service, response_time, wait_for};
+use super::units::{self, LABEL, UNIT};
+use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
+use crate::client::{Code, Error, Result};
+
+/// The variables that a service manager passes on. A detached service inherits more.
+const PASSED: [&str; 4] = ["PATH", "TMPDIR", "XDG_CONFIG_HOME", "XDG_DATA_HOME"];
+
+/// What keeps the service running.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Manager {
+    /// A unit of `systemd --user`, which starts at each login.
+    Systemd,
+    /// An agent of launchd, which starts at each login.
+    Launchd,
+    /// Nothing: after a crash or a reboot, `start` must run again.
+    Detached,
+}
+
+impl Service<'_> {
+    /// Takes the service from its manager. If that hangs, the file stays for the next attempt.
+    pub(super) fn unregister(&self) -> Result<()> {
+        let Some((manager, file)) = self.registered() else {
+            return Ok(());
+        };
+        self.halt()?;
+        if manager == Manager::Systemd && self.reaches_systemd()? {
+            self.systemctl(&["disable", UNIT])?;
+        }
+        remove_if_present(&file)
+    }
+
+    /// Tells the manager to end the service, and not to start it again before the next login.
+    pub(super) fn halt(&self) -> Result<()> {
+        // A manager that does not know the service fails, which is harmless.
+        match self.registered() {
+            Some((Manager::Launchd, _)) => {
+                self.run("launchctl", &["bootout", &launchd_target()])?
+            }
+            Some(_) => self.reaches_systemd()? && self.systemctl(&["stop", UNIT])?,
+            None => false,
+        };
+        Ok(())
+    }
+
+    /// Returns whether systemd runs nothing of this user after the last logout. `false` if unknown.
+    pub fn lacks_lingering(&self) -> bool {
+        let args = [
+            "show-user",
+            &user_id().to_string(),
+            "--property=Linger",
+            "--value",
+        ];
+        match self.output("loginctl", &args) {
+            Ok(Some(answer)) => answer == "no\n",
+            // logind does not know a user who neither lingers nor has a session.
+            Ok(None) => login::has_systemd(),
+            Err(_) => false,
+        }
+    }
+
+    /// Returns what keeps the running service alive.
+    pub fn manager(&self) -> Manager {
+        let Some((manager, _)) = self.registered() else {
+            return Manager::Detached;
+        };
+        let is_supervised = match manager {
+            Manager::Launchd => self.run("launchctl", &["print", &launchd_target()]),
+            _ => self.is_run_by_systemd(),
+        };
+        match is_supervised {
+            Ok(true) => manager,
+            // A manager that hangs restarts nothing.
+            Ok(false) | Err(_) => Manager::Detached,
+        }
+    }
+
+    /// Returns whether the running service is the process of the unit. A unit file does not show that.
+    fn is_run_by_systemd(&self) -> Result<bool> {
+        let Some(process) = self.listening().and_then(|it| it.process) else {
+            return Ok(false);
+        };
+        let args = ["--user", "show", "--property=MainPID", "--value", UNIT];
+        Ok(self.output("systemctl", &args)? == Some(format!("{process}\n")))
+    }
+
+    /// Returns whether a user manager responds, and reads its units from this home. The home of a
+    /// demo or a test must not control the user's real service.
+    fn reaches_systemd(&self) -> Result<bool> {
+        let variables = self.output("systemctl", &["--user", "show-environment"])?;
+        let home = Path::new(self.host.variable("HOME").unwrap_or_default());
+        Ok(variables.is_some_and(|it| login::has_home(&it, home)))
+    }
+
+    /// Returns the manager and its file, if that exists.
+    fn registered(&self) -> Option<(Manager, PathBuf)> {
+        self.manager_file().filter(|(_, file)| file.exists())
+    }
+
+    /// Returns the service manager of this system, and where its file belongs.
+    fn manager_file(&self) -> Option<(Manager, PathBuf)> {
+        let user = Path::new(self.host.variable("HOME")?);
+        if cfg!(target_os = "macos") {
+            // launchd has one agent of this name. The home of a demo or test must not replace it.
+            if user
+                .canonicalize()
+                .ok()?
+                .starts_with(self.host.options.scratch.canonicalize().ok()?)
+            {
+                return None;
+            }
+            let file = user.join(format!("Library/LaunchAgents/{LABEL}.plist"));
+            return Some((Manager::Launchd, file));
+        }
+        let chosen = self.host.variable("XDG_CONFIG_HOME").map(PathBuf::from);
+        let settings = chosen.filter(|it| it.is_absolute());
+        let units = settings
+            .unwrap_or(user.join(".config"))
+            .join("systemd/user");
+        Some((Manager::Systemd, units.join(UNIT)))
+    }
+
+    /// Writes the file of the manager, and returns whether the manager has taken the service. A
+    /// file that was there stays in any case, because it may work at the next login.
+    pub(super) fn register(&self) -> Result<bool> {
+        let Some((manager, file)) = self.manager_file() else {
+            return Ok(false);
+        };
+        let is_new = !file.exists();
+        let is_taken = match manager {
+            Manager::Launchd => self.hand_to_launchd(&file),
+            _ => self.hand_to_systemd(&file),
+        };
+        if is_new && !matches!(is_taken, Ok(true)) {
+            remove_if_present(&file)?;
+        }
+        is_taken
+    }
+
+    fn hand_to_systemd(&self, file: &Path) -> Result<bool> {
+        if !self.reaches_systemd()? {
+            return Ok(false);
+        }
+        let is_supervised = self.is_run_by_systemd()?;
+        if is_supervised && is_whole(file) {
+            return Ok(true);
+        }
+        let program = self.home.program().display().to_string();
+        write_file(file, &units::systemd(&program, &self.passed_variables()))?;
+        if !self.systemctl(&["daemon-reload"])? || !self.systemctl(&["enable", UNIT])? {
+            return Ok(false);
+        }
+        if is_supervised {
+            return Ok(true);
+        }
+        // systemd cannot adopt a detached service. Its own attempts have failed on that one's lock.
+        self.systemctl(&["stop", UNIT])?;
+        self.end_process()?;
+        self.forget_process()?;
+        self.systemctl(&["reset-failed", UNIT])?;
+        self.systemctl(&["start", UNIT])
+    }
+
+    fn hand_to_launchd(&self, file: &Path) -> Result<bool> {
+        let is_served = self.home.is_served();
+        if is_served && is_whole(file) {
+            return Ok(true);
+        }
+        let program = self.home.program().display().to_string();
+        let log = self.home.log().display().to_string();
+        write_file(
+            file,
+            &units::launchd(&program, &self.passed_variables(), &log),
+        )?;
+        if is_served {
+            return Ok(true);
+        }
+        self.forget_process()?;
+        // An agent that has ended by itself is still loaded.
+        self.run("launchctl", &["bootout", &launchd_target()])?;
+        let domain = format!("gui/{}", user_id());
+        self.run(
+            "launchctl",
+            &["bootstrap", &domain, &file.display().to_string()],
+        )
+    }
+
+    fn passed_variables(&self) -> Vec<(&'static str, String)> {
+        let names = PASSED.into_iter();
+        Vec::from_iter(names.filter_map(|it| Some((it, self.host.variable(it)?.to_str()?.into()))))
+    }
+
+    fn systemctl(&self, args: &[&str]) -> Result<bool> {
+        self.run("systemctl", &[&["--user"], args].concat())
+    }
+
+    /// Returns whether a command of the manager exists and succeeds. Fails if it hangs.
+    fn run(&self, program: &str, args: &[&str]) -> Result<bool> {
+        Ok(self.output(program, args)?.is_some())
+    }
+
+    /// Returns what a command of the manager prints. `None` if it is missing or fails. Fails if it
+    /// hangs.
+    fn output(&self, program: &str, args: &[&str]) -> Result<Option<String>> {
+        let scratch = &self.host.options.scratch;
+        // Unlike a pipe, a file is never full, and no child of the command keeps it from ending.
+        let mut printed = tempfile::tempfile_in(scratch).map_err(|it| Error::file(scratch, it))?;
+        let stdout = printed.try_clone().map_err(|it| Error::file(scratch, it))?;
+        let mut command = self.command(program.as_ref());
+        command.args(args).stdout(stdout);
+        login::connect(&mut command, self.host);
+        let Ok(child) = command.spawn() else {
+            return Ok(None);
+        };
+        let Some(mut ended) = ended_in_time(child) else {
+            let message = format!(
+                "`{program} {}` did not end within {} seconds. When that command works again, \
+                 repeat this one.",
+                args.join(" "),
+                response_time().as_secs()
+            );
+            return Err(Error::new(Code::Io, message));
+        };
+        if !ended.wait().is_ok_and(|status| status.success()) {
+            return Ok(None);
+        }
+        let mut bytes = Vec::new();
+        let read = printed
+            .rewind()
+            .and_then(|()| printed.read_to_end(&mut bytes));
+        read.map_err(|error| Error::file(scratch, error))?;
+        Ok(Some(String::from_utf8_lossy(&bytes).into_owned()))
+    }
+}
+
+/// A file that cannot be read is written again, which reports a lasting error.
+fn is_whole(file: &Path) -> bool {
+    fs::read_to_string(file).is_ok_and(|text| units::is_whole(&text))
+}
+
+fn write_file(file: &Path, text: &str) -> Result<()> {
+    create_private_directory(directory_of(file))?;
+    replace(file, text.as_bytes())
+}
+
+/// Returns a process when it has ended. Kills it and returns `None` if that takes too long.
+fn ended_in_time(mut child: Child) -> Option<Child> {
+    if wait_for(response_time(), || child.try_wait().transpose()).is_some() {
+        return Some(child);
+    }
+    // This fails only if the process has just ended.
+    let _ = child.kill();
+    None
+}
+
+fn launchd_target() -> String {
+    format!("gui/{}/{LABEL}", user_id())
+}

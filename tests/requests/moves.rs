@@ -1,0 +1,28 @@
+//! A panel in pull-request mode moves to another machine.
+
+use git_quorum_forge::CheckState;
+
+use super::Hosted;
+use crate::e2e::solo::moves::{Server, export};
+
+#[test]
+#[ignore = "takes long"]
+fn the_new_machine_clears_a_request_that_was_opened_during_the_move() {
+    let hosted = Hosted::new(&[]);
+    let (first, head) = hosted.request("one", "one", "fine\n");
+    hosted.wait_for_status(&head, CheckState::Success);
+    export(&hosted.solo);
+    hosted.project.merge(&hosted.ann, first, "squash");
+    let (_, head) = hosted.request("two", "two", "fine\n");
+
+    let server = Server::new(&hosted.solo, "server");
+    server.import();
+    hosted.wait_for_status(&head, CheckState::Success);
+    // The merge that no panel has seen gets its receipt.
+    hosted.solo.wait(|| {
+        server.clone.sync();
+        server.clone.run(&["verify"]).code == 0
+    });
+    hosted.solo.app.sync();
+    assert!(!hosted.solo.panel().join("keys").exists());
+}
