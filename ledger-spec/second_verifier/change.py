@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
-from .objects import FOLDER, GITLINK, LARGEST_OBJECT, Commit, Item, NoDigest, Objects
+from .objects import DIRECTORY, GITLINK, LARGEST_OBJECT, Commit, Item, NoDigest, Objects
 from .patterns import covers, covers_ref
 
 if TYPE_CHECKING:
@@ -34,11 +34,11 @@ class Size:
 
 
 def file_of(item: Item | None) -> Item | None:
-    return item if item and item.mode != FOLDER else None
+    return item if item and item.mode != DIRECTORY else None
 
 
 def folder_of(item: Item | None) -> str | None:
-    return item.oid if item and item.mode == FOLDER else None
+    return item.oid if item and item.mode == DIRECTORY else None
 
 
 def differences(objects: Objects, old: str | None, new: str | None) -> Iterator[Record]:

@@ -5,7 +5,7 @@ from collections import Counter, defaultdict
 
 from .change import Change, Record
 from .lines import LARGEST_FILE, is_text, merge_lines, split_lines
-from .objects import FOLDER, REGULAR, Commit, Item, NoDigest, Objects
+from .objects import DIRECTORY, REGULAR, Commit, Item, NoDigest, Objects
 from .patterns import fold
 
 BLANKS = b"\t\n\x0c\r "
@@ -126,7 +126,7 @@ class Merge:
             return now
         if now == old:
             return new
-        if any(item and item.mode != FOLDER for item in (old, new, now)):
+        if any(item and item.mode != DIRECTORY for item in (old, new, now)):
             if path not in self.merged:
                 raise Conflict
             return self.merged[path]
@@ -136,7 +136,7 @@ class Merge:
             item = self.item(path + b"/" + name if path else name, *(tree.get(name) for tree in trees))
             if item is not None:
                 items[name] = item
-        return Item(FOLDER, self.objects.tree_name(items)) if items else None
+        return Item(DIRECTORY, self.objects.tree_name(items)) if items else None
 
 
 def merged_tree(objects: Objects, old: Commit, new: Commit, onto: Commit) -> str | None:
@@ -149,7 +149,7 @@ def merged_tree(objects: Objects, old: Commit, new: Commit, onto: Commit) -> str
         for record in Change(objects, old, new).records:
             merge.add_path(record, since, present)
         merge.check_deletions()
-        root = merge.item(b"", *(Item(FOLDER, commit.tree) for commit in (old, new, onto)))
+        root = merge.item(b"", *(Item(DIRECTORY, commit.tree) for commit in (old, new, onto)))
     except (Conflict, NoDigest):
         return None
     return root.oid if root else objects.empty_tree

@@ -8,10 +8,10 @@ from itertools import pairwise
 from typing import NamedTuple
 
 LARGEST_OBJECT = 2**26
-FOLDER = b"40000"
+DIRECTORY = b"40000"
 GITLINK = b"160000"
 REGULAR = (b"100644", b"100664", b"100755")
-MODES = (*REGULAR, b"120000", GITLINK, FOLDER)
+MODES = (*REGULAR, b"120000", GITLINK, DIRECTORY)
 
 
 class Missing(Exception):
@@ -67,7 +67,7 @@ class Commit:
 
 def sort_key(name: bytes, item: Item) -> bytes:
     """Git sorts a folder as if its name ended with a slash."""
-    return name + b"/" if item.mode == FOLDER else name
+    return name + b"/" if item.mode == DIRECTORY else name
 
 
 class Objects:
@@ -172,5 +172,5 @@ class Objects:
             items, _ = self.split_tree(self.read(oid)[1])
             for _, item in items:
                 if item.mode != GITLINK:
-                    ahead.append((item.oid, "tree" if item.mode.lstrip(b"0") == FOLDER else "blob"))
+                    ahead.append((item.oid, "tree" if item.mode.lstrip(b"0") == DIRECTORY else "blob"))
         return False
