@@ -6,13 +6,22 @@ use crate::address::Remote;
 use crate::gitea::Gitea;
 use crate::github::GitHub;
 use crate::http::Client;
-use crate::{Address, Error, Forge, Kind, Result, Token};
+use crate::{Address, Error, Forge, Kind, Network, Result, Token};
 
-/// Returns the adapter for a repository. Sends nothing.
+/// Returns the adapter for a repository, with the proxy and certificates of this process. Sends nothing.
 pub fn connect(address: &Address, token: Token) -> Result<Box<dyn Forge>> {
+    connect_through(address, token, &Network::of_process())
+}
+
+/// Like [`connect`], with the proxy and certificates of `network`.
+pub fn connect_through(
+    address: &Address,
+    token: Token,
+    network: &Network,
+) -> Result<Box<dyn Forge>> {
     match address.kind {
-        Kind::GitHub => Ok(Box::new(GitHub::new(address, token)?)),
-        Kind::Gitea => Ok(Box::new(Gitea::new(address, token)?)),
+        Kind::GitHub => Ok(Box::new(GitHub::new(address, token, network)?)),
+        Kind::Gitea => Ok(Box::new(Gitea::new(address, token, network)?)),
     }
 }
 
@@ -41,7 +50,7 @@ fn has_api(address: &Address) -> Result<bool> {
         Kind::Gitea => ("/version", "version"),
         Kind::GitHub => ("/meta", "verifiable_password_authentication"),
     };
-    let response = Client::new(&address.api, None, &[])?.get(path);
+    let response = Client::new(&address.api, None, &[], &Network::of_process())?.get(path);
     match response.and_then(|response| response.json::<Value>()) {
         Ok(json) => Ok(json.get(field).is_some()),
         // A private Gitea answers anonymous calls with 403, and a private GitHub with 401.

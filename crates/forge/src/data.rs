@@ -175,6 +175,17 @@ pub enum CheckState {
     Skipped,
 }
 
+impl CheckState {
+    /// Returns the state of a commit status, in the words of both forges.
+    pub(crate) fn posted_as(self) -> &'static str {
+        match self {
+            Self::Success => "success",
+            Self::Failure => "failure",
+            _ => "pending",
+        }
+    }
+}
+
 /// A commit status.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
@@ -296,6 +307,24 @@ pub enum MergeOutcome {
         /// The forge's reason.
         message: String,
     },
+}
+
+impl MergeOutcome {
+    /// Returns the outcome of a merge of `head` if the request's state alone decides it.
+    pub(crate) fn settled(request: &Request, head: &str) -> Option<Self> {
+        if request.head != head {
+            return Some(Self::HeadMoved);
+        }
+        match &request.state {
+            RequestState::Open => None,
+            RequestState::Closed => Some(Self::Refused {
+                message: "The request is closed.".to_owned(),
+            }),
+            RequestState::Merged { commit } => Some(Self::Merged {
+                commit: commit.clone(),
+            }),
+        }
+    }
 }
 
 /// The result of asking the forge to update a request's branch.

@@ -68,6 +68,14 @@ pub enum Error {
 }
 
 impl Error {
+    /// Returns whether every other call would fail in the same way for now.
+    pub fn stops_all_calls(&self) -> bool {
+        matches!(
+            self,
+            Self::Unauthorized | Self::RateLimited { .. } | Self::Unreachable { .. }
+        )
+    }
+
     pub(crate) fn malformed(reason: impl Into<String>) -> Self {
         let reason = reason.into();
         Self::Malformed { reason }

@@ -32,6 +32,14 @@ pub trait Forge: Send + Sync {
     /// Returns whether an account may push to the repository.
     fn may_write(&self, account: &Account) -> Result<Answer>;
 
+    /// Returns the forge's names of the permissions to write that the token lacks.
+    ///
+    /// Writes to a commit or a request that cannot exist, so nothing changes. A forge checks the
+    /// permission first.
+    fn missing_write_permissions(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
     /// Returns all open requests, for any target.
     ///
     /// If one request closes between two pages, the list can miss another one. So confirm with

@@ -14,11 +14,11 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::http::{Client, Method};
-use crate::wire::{commit_id, encode, encode_branch, utc};
+use crate::wire::{commit_argument, encode, encode_branch, forbidden, utc};
 use crate::{
-    Account, Address, Answer, Changes, CheckState, Comment, Cursor, Error, Forge, JobLog,
-    Labelling, MergeMethod, MergeOutcome, NewRequest, NewReview, Repository, Request, Result,
-    Review, Rules, Run, Status, Token, UpdateOutcome,
+    Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
+    MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Repository, Request, Result, Review,
+    Rules, Run, Status, Token, UpdateOutcome,
 };
 
 pub(crate) struct Gitea {
@@ -28,8 +28,9 @@ pub(crate) struct Gitea {
 }
 
 impl Gitea {
-    pub(crate) fn new(address: &Address, token: Token) -> Result<Self> {
-        let client = Client::new(&address.api, Some(token), &[("accept", "application/json")])?;
+    pub(crate) fn new(address: &Address, token: Token, network: &Network) -> Result<Self> {
+        let headers = &[("accept", "application/json")];
+        let client = Client::new(&address.api, Some(token), headers, network)?;
         Ok(Self {
             address: address.clone(),
             client: client.with_page_numbers(),
@@ -125,6 +126,13 @@ impl Forge for Gitea {
         Ok(matches!(found.permission.as_str(), "write" | "admin" | "owner").into())
     }
 
+    fn missing_write_permissions(&self) -> Vec<&'static str> {
+        forbidden([
+            ("write:repository", self.close_request(0)),
+            ("write:issue", self.delete("/issues/0/labels/0")),
+        ])
+    }
+
     fn open_requests(&self) -> Result<Vec<Request>> {
         self.list_open()
     }
@@ -147,26 +155,21 @@ impl Forge for Gitea {
     }
 
     fn statuses(&self, commit: &str) -> Result<Vec<Status>> {
-        self.newest_statuses(&argument(commit)?)
+        self.newest_statuses(&commit_argument(commit)?)
     }
 
     fn post_status(&self, commit: &str, status: &Status) -> Result<()> {
-        let state = match status.state {
-            CheckState::Success => "success",
-            CheckState::Failure => "failure",
-            _ => "pending",
-        };
         let body = json!({
             "context": status.context,
-            "state": state,
+            "state": status.state.posted_as(),
             "description": status.description,
             "target_url": status.url,
         });
-        self.post(&format!("/statuses/{}", argument(commit)?), &body)
+        self.post(&format!("/statuses/{}", commit_argument(commit)?), &body)
     }
 
     fn runs(&self, head: &str) -> Result<Vec<Run>> {
-        self.list_runs(&argument(head)?)
+        self.list_runs(&commit_argument(head)?)
     }
 
     fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
@@ -189,7 +192,7 @@ impl Forge for Gitea {
         });
         let body = json!({
             "event": "COMMENT",
-            "commit_id": argument(&review.commit)?,
+            "commit_id": commit_argument(&review.commit)?,
             "body": review.body,
             "comments": comments.collect::<Vec<_>>(),
         });
@@ -268,21 +271,16 @@ impl Forge for Gitea {
     }
 
     fn update_branch(&self, number: u64, head: &str) -> Result<UpdateOutcome> {
-        self.update_once(number, &argument(head)?)
+        self.update_once(number, &commit_argument(head)?)
     }
 
     fn merge(&self, number: u64, head: &str, method: MergeMethod) -> Result<MergeOutcome> {
-        self.merge_once(number, &argument(head)?, method)
+        self.merge_once(number, &commit_argument(head)?, method)
     }
 
     fn delete_branch(&self, branch: &str) -> Result<()> {
         self.delete(&format!("/branches/{}", encode_branch(branch)?))
     }
-}
-
-/// Checks a caller's commit id. Gitea would take a branch's name, and an empty id pins nothing.
-fn argument(commit: &str) -> Result<String> {
-    commit_id(commit).map_err(|_| Error::invalid(format!("{commit:?} is not a full commit id")))
 }
 
 /// Returns the head after a push. `None` if the event does not name it.

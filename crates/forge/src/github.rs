@@ -11,10 +11,11 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::http::{Client, Method, Response};
+use crate::wire::commit_argument;
 use crate::{
-    Account, Address, Answer, Changes, CheckState, Comment, Cursor, Error, Forge, JobLog,
-    Labelling, MergeMethod, MergeOutcome, NewRequest, NewReview, Repository, Request, Result,
-    Review, Rules, Run, Status, Token, UpdateOutcome, poll, text, wire,
+    Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
+    MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Repository, Request, Result, Review,
+    Rules, Run, Status, Token, UpdateOutcome, poll, text, wire,
 };
 
 /// The version of the API is fixed, so that a later one cannot remove a field that we read.
@@ -40,14 +41,14 @@ pub(crate) struct GitHub {
 }
 
 impl GitHub {
-    pub(crate) fn new(address: &Address, token: Token) -> Result<Self> {
+    pub(crate) fn new(address: &Address, token: Token, network: &Network) -> Result<Self> {
         let api = address.api.trim_end_matches('/');
         // Enterprise Server has `/api/v3` and `/api/graphql`.
         let graphql = api.strip_suffix("/v3").unwrap_or(api);
         Ok(Self {
             address: address.clone(),
-            client: Client::new(api, Some(token.clone()), HEADERS)?,
-            graphql: Client::new(graphql, Some(token), &[])?,
+            client: Client::new(api, Some(token.clone()), HEADERS, network)?,
+            graphql: Client::new(graphql, Some(token), &[], network)?,
         })
     }
 
@@ -128,6 +129,20 @@ impl Forge for GitHub {
         }
     }
 
+    fn missing_write_permissions(&self) -> Vec<&'static str> {
+        let status = Status {
+            context: "git-quorum".to_owned(),
+            ..Status::default()
+        };
+        wire::forbidden([
+            (
+                "Commit statuses",
+                self.post_status(&"0".repeat(40), &status),
+            ),
+            ("Pull requests", self.close_request(0)),
+        ])
+    }
+
     fn open_requests(&self) -> Result<Vec<Request>> {
         let path = self.path("/pulls?state=open&sort=created&direction=asc&per_page=100");
         let mut found: Vec<api::Pull> = self.client.get_all(&path)?;
@@ -188,14 +203,9 @@ impl Forge for GitHub {
     }
 
     fn post_status(&self, commit: &str, status: &Status) -> Result<()> {
-        let state = match status.state {
-            CheckState::Success => "success",
-            CheckState::Failure => "failure",
-            _ => "pending",
-        };
         let body = json!({
             "context": status.context,
-            "state": state,
+            "state": status.state.posted_as(),
             "description": text::status_description(&status.description),
             "target_url": status.url,
         });
@@ -333,11 +343,6 @@ fn segment(name: &str) -> Result<String> {
         return Err(Error::invalid(format!("{name:?} is not a valid name")));
     }
     Ok(wire::encode(name))
-}
-
-/// Refuses anything but a commit id, because GitHub ignores an empty filter and resolves a name.
-fn commit_argument(text: &str) -> Result<String> {
-    wire::commit_id(text).map_err(|_| Error::invalid(format!("{text:?} is not a full commit id")))
 }
 
 /// Turns [`Error::NotFound`] into `None`.

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 pub(crate) use ureq::http::Method;
-use ureq::tls::{RootCerts, TlsConfig};
+use ureq::tls::TlsConfig;
 use ureq::{Agent, Body};
 
 use self::cache::Cache;
@@ -26,7 +26,7 @@ use self::pages::Pages;
 use self::pause::Pause;
 pub(crate) use self::response::Response;
 use crate::origin::Origin;
-use crate::{Error, Result, Token};
+use crate::{Error, Network, Result, Token};
 
 /// The most bytes in a response. A page of 100 requests with long descriptions has about 8 MiB.
 const MAX_BODY: u64 = 32 << 20;
@@ -61,16 +61,18 @@ impl Client {
         api: &str,
         token: Option<Token>,
         headers: &'static [(&'static str, &'static str)],
+        network: &Network,
     ) -> Result<Self> {
         let origin = Origin::of(api)?;
         #[allow(deprecated, reason = "the other provider takes much longer to build")]
         let provider = rustls::crypto::ring::default_provider();
         let tls = TlsConfig::builder()
-            .root_certs(RootCerts::PlatformVerifier)
+            .root_certs(network.roots(&origin)?)
             .unversioned_rustls_crypto_provider(Arc::new(provider))
             .build();
         let config = Agent::config_builder()
             .tls_config(tls)
+            .proxy(network.proxy(&origin)?)
             .http_status_as_error(false)
             .max_redirects(0)
             .timeout_connect(Some(CONNECT_TIMEOUT))
@@ -243,11 +245,11 @@ impl Client {
             }
         }
         let open = if method == Method::GET {
-            self.run(request.body(()), origin)?
+            self.run(request.body(()))?
         } else {
             let text = body.map(Value::to_string).unwrap_or_default();
             let request = request.header("content-type", "application/json");
-            self.run(request.body(text), origin)?
+            self.run(request.body(text))?
         };
         if is_forge {
             lock(&self.pause).observe(open.status().as_u16(), open.headers(), Instant::now());
@@ -258,14 +260,9 @@ impl Client {
     fn run(
         &self,
         request: ureq::http::Result<ureq::http::Request<impl ureq::AsSendBody>>,
-        origin: &Origin,
     ) -> Result<Open> {
         let request = request.map_err(|error| Error::invalid(self.quote(&error.to_string())))?;
-        let mut config = self.agent.configure_request(request);
-        if origin.is_loopback() {
-            // A proxy would see the token, and would reach its own loopback.
-            config = config.proxy(None);
-        }
+        let config = self.agent.configure_request(request);
         let request = config.timeout_global(Some(self.timeout)).build();
         self.calls.fetch_add(1, Ordering::Relaxed);
         self.agent

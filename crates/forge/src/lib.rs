@@ -14,6 +14,7 @@ mod github;
 mod http;
 #[cfg(test)]
 mod mock;
+mod network;
 mod origin;
 mod poll;
 #[cfg(all(unix, any(test, feature = "testing")))]
@@ -23,8 +24,9 @@ mod token;
 mod wire;
 
 pub use address::{Address, Kind};
-pub use connect::{connect, detect};
+pub use connect::{connect, connect_through, detect};
 pub use data::*;
 pub use error::{Error, Result};
 pub use forge::Forge;
+pub use network::Network;
 pub use token::Token;

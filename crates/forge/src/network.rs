@@ -47,7 +47,7 @@ impl Network {
         self.variables.iter().find(|(name, _)| names.contains(name))
     }
 
-    /// Returns the proxy for a server. Loopback has none, because a proxy could read the token there.
+    /// Returns the proxy for a server. Loopback has none, because a proxy would see the token.
     pub(crate) fn proxy(&self, origin: &Origin) -> Result<Option<Proxy>> {
         let Some((name, url)) = self.first_of(&PROXY) else {
             return Ok(None);

@@ -57,6 +57,10 @@ impl Origin {
         &self.host
     }
 
+    pub(crate) fn is_https(&self) -> bool {
+        self.is_https
+    }
+
     pub(crate) fn is_loopback(&self) -> bool {
         let address = self.host.trim_matches(['[', ']']).parse::<IpAddr>();
         self.host == "localhost" || address.is_ok_and(|address| address.is_loopback())

@@ -37,9 +37,9 @@ pub fn inline(text: &str, max_bytes: usize) -> String {
         return line;
     }
     if line.contains('`') {
-        enclose("`` ", &line, " ``", max_bytes, keep_start)
+        enclose("`` ", &line, " ``", max_bytes)
     } else {
-        enclose("`", &line, "`", max_bytes, keep_start)
+        enclose("`", &line, "`", max_bytes)
     }
 }
 
@@ -48,13 +48,7 @@ pub fn inline(text: &str, max_bytes: usize) -> String {
 /// Put the result at the start of a line, outside any list or quotation.
 pub fn block(text: &str, max_bytes: usize) -> String {
     let lines = defuse(printable(text).trim_end());
-    enclose(OPENING_FENCE, &lines, CLOSING_FENCE, max_bytes, keep_start)
-}
-
-/// Works like [`block`], but keeps the end of a long text. Use it for logs.
-pub fn block_tail(text: &str, max_bytes: usize) -> String {
-    let lines = defuse(printable(text).trim_end());
-    enclose(OPENING_FENCE, &lines, CLOSING_FENCE, max_bytes, keep_end)
+    enclose(OPENING_FENCE, &lines, CLOSING_FENCE, max_bytes)
 }
 
 /// Returns the description of a status: one plain line of at most [`STATUS_CHARACTERS`].
@@ -73,31 +67,17 @@ pub fn status_description(text: &str) -> String {
 ///
 /// The result is not safe in Markdown. Use [`inline`] there.
 pub fn title(text: &str, max_bytes: usize) -> String {
-    enclose("", &defuse(&one_line(text)), "", max_bytes, keep_start)
+    enclose("", &defuse(&one_line(text)), "", max_bytes)
 }
 
-/// Returns a commit message that mentions and closes nothing. E-mail addresses stay as they are.
-///
-/// The result is not safe in Markdown. Use [`block`] for the description of a request.
-pub fn commit_message(text: &str, max_bytes: usize) -> String {
-    let lines = defuse(printable(text).trim());
-    enclose("", &lines, "", max_bytes, keep_start)
-}
-
-/// Puts the text between two delimiters, and shortens it with `cut` if the result is too long.
-fn enclose(
-    open: &str,
-    text: &str,
-    close: &str,
-    max_bytes: usize,
-    cut: fn(&str, usize) -> String,
-) -> String {
+/// Puts the text between two delimiters, and shortens it if the result is too long.
+fn enclose(open: &str, text: &str, close: &str, max_bytes: usize) -> String {
     let delimiters = open.len() + close.len();
     if delimiters + text.len() <= max_bytes {
         return format!("{open}{text}{close}");
     }
     match max_bytes.checked_sub(delimiters + ELLIPSIS.len()) {
-        Some(room) => format!("{open}{}{close}", cut(text, room)),
+        Some(room) => format!("{open}{}{close}", keep_start(text, room)),
         None => String::new(),
     }
 }
@@ -106,15 +86,6 @@ fn enclose(
 fn keep_start(text: &str, bytes: usize) -> String {
     let start = (0..=bytes).rev().find_map(|end| text.get(..end));
     format!("{}{ELLIPSIS}", start.unwrap_or_default())
-}
-
-/// Returns an ellipsis, and at most `bytes` from the end of the text.
-fn keep_end(text: &str, bytes: usize) -> String {
-    let earliest = text.len().saturating_sub(bytes);
-    let end = (earliest..text.len()).find_map(|start| text.get(start..));
-    // A cut inside an e-mail address would leave a mention.
-    let end = end.unwrap_or_default().trim_start_matches('@');
-    format!("{ELLIPSIS}{end}")
 }
 
 /// Splits every sequence that a program acts on.

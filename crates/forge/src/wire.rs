@@ -18,6 +18,24 @@ pub(crate) fn commit_id(text: &str) -> Result<String> {
     Ok(text.to_owned())
 }
 
+/// Returns the permissions of the calls that the forge has forbidden.
+pub(crate) fn forbidden<const N: usize>(
+    calls: [(&'static str, Result<()>); N],
+) -> Vec<&'static str> {
+    let mut permissions = Vec::new();
+    for (permission, result) in calls {
+        if matches!(result, Err(Error::Forbidden { .. })) {
+            permissions.push(permission);
+        }
+    }
+    permissions
+}
+
+/// Checks a caller's commit id. A forge would take a branch's name, and an empty id pins nothing.
+pub(crate) fn commit_argument(text: &str) -> Result<String> {
+    commit_id(text).map_err(|_| Error::invalid(format!("{text:?} is not a full commit id")))
+}
+
 /// Encodes one segment of a path, or one value of a query.
 pub(crate) fn encode(text: &str) -> String {
     let mut encoded = String::new();

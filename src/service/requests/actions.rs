@@ -5,7 +5,7 @@
 
 use git_quorum_forge::{CheckState, MergeMethod, MergeOutcome, NewRequest, Result, UpdateOutcome};
 
-use super::reader::{Poll, Reader, stops_all_calls};
+use super::reader::{Poll, Reader};
 use super::reconciler::Action;
 use super::settings::STATUS;
 use super::sighting::{LABEL, Refusal};
@@ -68,7 +68,7 @@ impl<'a> Writes<'a> {
                 match forge.update_branch(*number, &head.to_string()) {
                     Ok(UpdateOutcome::Accepted | UpdateOutcome::HeadMoved) => {}
                     Ok(UpdateOutcome::Refused { message }) => self.refuse(*number, message),
-                    Err(error) if stops_all_calls(&error) => return Err(error),
+                    Err(error) if error.stops_all_calls() => return Err(error),
                     // Otherwise this request would keep the others from being updated.
                     Err(error) => self.refuse(*number, error.to_string()),
                 }

@@ -20,3 +20,4 @@ pub(crate) use orders::Orders;
 pub(crate) use reconciler::{CheckedHead, LiveProposal};
 pub(crate) use running::{Requests, Step};
 pub(crate) use settings::{CI_CHECK, RequestSettings, STATUS};
+pub(crate) use sighting::LABEL;

@@ -377,18 +377,10 @@ fn may_label(poll: &Poll<'_>, account: &Account) -> Result<bool> {
     })
 }
 
-/// Returns whether an error will also stop every other call for now.
-pub(super) fn stops_all_calls(error: &Error) -> bool {
-    matches!(
-        error,
-        Error::Unauthorized | Error::RateLimited { .. } | Error::Unreachable { .. }
-    )
-}
-
 /// Notes an error that concerns only `what`, and returns any other.
 fn tolerate(result: Result<()>, what: &str, errors: &mut Vec<String>) -> Result<()> {
     match result {
-        Err(error) if !stops_all_calls(&error) => {
+        Err(error) if !error.stops_all_calls() => {
             errors.push(format!("Cannot read {what}: {error}."));
             Ok(())
         }

@@ -249,7 +249,10 @@ impl Requests {
     fn next_visit(&mut self, session: &Session, period: &Period, now: i64) -> Result<Visit> {
         let forge = match &self.forge {
             Some(forge) => forge.clone(),
-            None => self.forge.insert(self.settings.connect()?.into()).clone(),
+            None => {
+                let forge = self.settings.connect(session.repo.environment())?;
+                self.forge.insert(forge.into()).clone()
+            }
         };
         let mut actions = self.plan.actions.clone();
         actions.retain(|action| self.attempts.pause_before(action, now).is_zero());

@@ -4,12 +4,13 @@ use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use git_quorum_forge::{Address, Forge, MergeMethod, Token};
+use git_quorum_forge::{Address, Forge, MergeMethod, Network, Token, connect_through};
 use serde::Deserialize;
 
 use crate::client::{Code, Error, Result};
 use crate::quote;
 use crate::reader::read_text;
+use crate::repo::Environment;
 
 /// The name of the commit status that a panel posts.
 pub(crate) const STATUS: &str = "git-quorum";
@@ -62,15 +63,23 @@ pub(crate) struct RequestSettings {
 
 impl RequestSettings {
     /// Reads the token, and returns the forge's API. Sends nothing.
-    pub fn connect(&self) -> Result<Box<dyn Forge>> {
+    ///
+    /// The API is reached with the proxy and certificates of `git`, the environment of the panel's Git.
+    pub fn connect(&self, git: &Environment) -> Result<Box<dyn Forge>> {
         let text = read_text(&self.token_file, TOKEN_BYTES);
         let text = text.map_err(|error| Error::input(error, Code::BadConfig))?;
         let line = text.lines().next().unwrap_or_default();
         let secret = line.split_once(':').map_or(line, |(_user, token)| token);
-        let forge = Token::new(secret).and_then(|it| git_quorum_forge::connect(&self.forge, it));
-        forge.map_err(|error| {
+        let token = Token::new(secret).map_err(|error| {
             let message = format!("{}: {error}.", quote::path(&self.token_file));
             Error::new(Code::BadConfig, message)
+        })?;
+        let network = Network::from_variables(|name| git.get(name).map(ToOwned::to_owned));
+        connect_through(&self.forge, token, &network).map_err(|error| {
+            Error::new(
+                Code::BadConfig,
+                format!("Cannot use the forge's API: {error}."),
+            )
         })
     }
 

@@ -8,7 +8,7 @@ use git_quorum_forge::{Comment, JobLog, Labelling, MergeMethod, Request, Request
 use crate::id::{Digest, EntryId, Oid};
 
 /// The label with which a writer admits a draft, or one head of a fork.
-pub(super) const LABEL: &str = "quorum";
+pub(crate) const LABEL: &str = "quorum";
 
 /// How a comment begins that disputes a rejection.
 pub(super) const DISPUTE: &str = "/quorum dispute";

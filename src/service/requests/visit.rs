@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use git_quorum_forge::{Error, Forge};
 
 use super::actions::Writes;
-use super::reader::{Poll, Reader, stops_all_calls};
+use super::reader::{Poll, Reader};
 use super::reconciler::Action;
 use super::settings::RequestSettings;
 use super::sighting::{Intent, OWN_BRANCH};
@@ -103,7 +103,7 @@ impl Visit {
                 && let Err(error) = writes.perform(action)
             {
                 failure = Some(format!("Cannot {}: {error}.", action.describe()));
-                if stops_all_calls(&error) {
+                if error.stops_all_calls() {
                     report.outage = Some(error);
                     report.attempts.push((action.clone(), None));
                     return;

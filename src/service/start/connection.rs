@@ -85,7 +85,10 @@ impl Connection {
             _ => forge_address(site.repo, Some(branch.as_str()))?,
         };
         // A token that the panel has must never go to another forge.
-        let known = settings.filter(|_| mirror.is_some_and(|it| it.url == url));
+        let known = match mirror {
+            Some(mirror) if mirror.url == url => settings,
+            _ => None,
+        };
         let address = match known.and_then(|it| it.pull_requests.as_ref()) {
             Some(requests) => requests.forge.clone(),
             None => find_api(&url)?,

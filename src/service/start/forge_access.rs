@@ -6,7 +6,7 @@ use super::patterns::matches;
 use crate::client::{Code, Error, NextStep};
 use crate::id::Oid;
 use crate::quote;
-use crate::service::requests::STATUS;
+use crate::service::requests::{LABEL, STATUS};
 
 /// One thing that a panel reads, and the permission that a token needs for it.
 #[derive(Debug, Clone, Copy)]
@@ -52,6 +52,8 @@ pub(crate) struct Access {
     pub kind: Kind,
     /// The reads that gave a result. A repository without requests has no reviews to read.
     pub reads: Vec<Read>,
+    /// The permissions to write that the token lacks.
+    pub unwritable: Vec<&'static str>,
     pub account: Option<Account>,
     pub repository: Option<Repository>,
     pub rules: Option<Rules>,
@@ -66,6 +68,7 @@ impl Access {
         let mut access = Self {
             kind: forge.address().kind,
             reads: Vec::new(),
+            unwritable: Vec::new(),
             account: None,
             repository: None,
             rules: None,
@@ -87,6 +90,9 @@ impl Access {
         let changes = access.read(REQUESTS, || forge.changed_requests(&Cursor::default()));
         let newest = changes.and_then(|it| it.requests.into_iter().next());
         access.read_request(forge, newest.map(|request| request.number));
+        if access.outage().is_none() {
+            access.unwritable = forge.missing_write_permissions();
+        }
         access
     }
 
@@ -97,7 +103,7 @@ impl Access {
         let number = newest.unwrap_or(1);
         self.read(REVIEWS, || forge.reviews(number));
         self.read(COMMENTS, || forge.comments(number));
-        self.read(LABELS, || forge.labelling(number, "quorum"));
+        self.read(LABELS, || forge.labelling(number, LABEL));
         if newest.is_none() {
             let mut results = self.reads.split_off(first);
             results.retain(|read| read.error.as_ref().is_some_and(is_about_token));
@@ -106,7 +112,7 @@ impl Access {
     }
 
     fn read<T>(&mut self, need: Need, call: impl FnOnce() -> api::Result<T>) -> Option<T> {
-        if self.failures().any(|(_, error)| ends_all_reads(error)) {
+        if self.failures().any(|(_, error)| error.stops_all_calls()) {
             return None;
         }
         let result = call();
@@ -126,7 +132,7 @@ impl Access {
         reads.filter_map(|read| Some((read, read.error.as_ref()?)))
     }
 
-    /// Returns a line for each read that has failed, and one if the account may not push.
+    /// Returns a line for each read that has failed, and for each write that would.
     pub fn problems(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for (read, error) in self.failures() {
@@ -138,6 +144,12 @@ impl Access {
         }
         if self.repository.as_ref().is_some_and(|it| !it.may_push) {
             lines.push("the token's account has no write access to the repository".to_owned());
+        } else {
+            for permission in &self.unwritable {
+                lines.push(format!(
+                    "cannot post (it needs the permission {permission}, to write)"
+                ));
+            }
         }
         lines
     }
@@ -173,14 +185,6 @@ fn is_about_token(error: &api::Error) -> bool {
     matches!(
         error,
         api::Error::Unauthorized | api::Error::Forbidden { .. }
-    )
-}
-
-/// After these errors, each further read would fail in the same way, and might take as long.
-fn ends_all_reads(error: &api::Error) -> bool {
-    matches!(
-        error,
-        api::Error::Unauthorized | api::Error::RateLimited { .. } | api::Error::Unreachable { .. }
     )
 }
 
@@ -227,6 +231,7 @@ mod tests {
         let access = Access {
             kind,
             reads: Vec::new(),
+            unwritable: Vec::new(),
             account: None,
             repository: None,
             rules: Some(Rules {

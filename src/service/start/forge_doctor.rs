@@ -30,6 +30,6 @@ pub(crate) fn examine_forge(session: &Session, home: &Home, host: &Host) -> Resu
     };
     let branch = choose_ref(session, mirror.branch.as_deref())?;
     let commit = session.ref_value(branch.as_str())?;
-    let forge = requests.connect()?;
+    let forge = requests.connect(&settings.git(session.repo.environment())?)?;
     Ok(Some(Access::try_reads(&*forge, branch.short(), commit)))
 }

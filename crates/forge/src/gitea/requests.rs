@@ -122,7 +122,7 @@ impl Gitea {
         method: MergeMethod,
     ) -> Result<MergeOutcome> {
         // An earlier call may have merged the request although it failed.
-        if let Some(outcome) = settled(&self.request(number)?, head) {
+        if let Some(outcome) = MergeOutcome::settled(&self.request(number)?, head) {
             return Ok(outcome);
         }
         let body = serde_json::json!({"Do": json::merge_style(method), "head_commit_id": head});
@@ -133,7 +133,7 @@ impl Gitea {
             Err(error) => return Err(error),
         };
         let request = self.request(number)?;
-        if let Some(outcome) = settled(&request, head) {
+        if let Some(outcome) = MergeOutcome::settled(&request, head) {
             return Ok(outcome);
         }
         let cannot_fast_forward =
@@ -166,22 +166,6 @@ impl Gitea {
             Err(Error::Refused { message, .. }) => Ok(UpdateOutcome::Refused { message }),
             Err(error) => Err(error),
         }
-    }
-}
-
-/// Returns the outcome of a merge of `head` if the request's state alone decides it.
-fn settled(request: &Request, head: &str) -> Option<MergeOutcome> {
-    if request.head != head {
-        return Some(MergeOutcome::HeadMoved);
-    }
-    match &request.state {
-        RequestState::Open => None,
-        RequestState::Closed => Some(MergeOutcome::Refused {
-            message: "The request is closed.".to_owned(),
-        }),
-        RequestState::Merged { commit } => Some(MergeOutcome::Merged {
-            commit: commit.clone(),
-        }),
     }
 }
 

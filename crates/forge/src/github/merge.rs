@@ -5,8 +5,7 @@ use serde_json::json;
 use super::{GitHub, api, rules};
 use crate::http::Method;
 use crate::{
-    Answer, Error, Forge, MergeMethod, MergeOutcome, Request, RequestState, Result, UpdateOutcome,
-    wire,
+    Answer, Error, Forge, MergeMethod, MergeOutcome, Request, Result, UpdateOutcome, wire,
 };
 
 /// Merges a request if GitHub reports that it meets every rule.
@@ -76,17 +75,10 @@ pub(super) fn method_name(method: MergeMethod) -> Result<&'static str> {
 
 /// Returns the outcome of merging `head`, if the request alone determines it.
 fn outcome_of(request: &Request, head: &str) -> Option<MergeOutcome> {
-    if request.head != head {
-        return Some(MergeOutcome::HeadMoved);
-    }
-    match &request.state {
-        RequestState::Merged { commit } => Some(MergeOutcome::Merged {
-            commit: commit.clone(),
-        }),
-        RequestState::Closed => Some(refused("The request is closed.")),
-        RequestState::Open if request.is_draft => Some(refused("The request is a draft.")),
-        RequestState::Open if request.is_behind == Answer::Yes => Some(MergeOutcome::Behind),
-        RequestState::Open => None,
+    match MergeOutcome::settled(request, head) {
+        None if request.is_draft => Some(refused("The request is a draft.")),
+        None if request.is_behind == Answer::Yes => Some(MergeOutcome::Behind),
+        settled => settled,
     }
 }
 

@@ -11,7 +11,13 @@ const SECRET: &str = "s3cret-t0ken";
 const DATE: &str = "date: Sun, 09 Sep 2001 01:46:40 GMT";
 
 fn client_of(api: &str) -> Client {
-    Client::new(api, Some(Token::new(SECRET).unwrap()), &[]).unwrap()
+    Client::new(
+        api,
+        Some(Token::new(SECRET).unwrap()),
+        &[],
+        &Network::default(),
+    )
+    .unwrap()
 }
 
 fn error_for(response: String) -> Error {

@@ -17,8 +17,7 @@ fn ordinary_text_only_gains_delimiters() {
         block("#[test]\n\t// a < b\n", 99),
         "```text\n#[test]\n\t// a < b\n```\n"
     );
-    let message = "Fix it\n\nSigned-off-by: Ann <ann@example.com>";
-    assert_eq!(commit_message(message, 99), message);
+    assert_eq!(title("Ask ann@example.com", 99), "Ask ann@example.com");
 }
 
 #[test]
@@ -29,10 +28,10 @@ fn backticks_cannot_end_a_span_or_a_block() {
 }
 
 #[test]
-fn a_commit_message_mentions_nobody_and_closes_nothing() {
+fn a_title_mentions_nobody_and_closes_nothing() {
     let message = "Fixes #1, a/b#2, GH-3, !4 and https://h/a/b/issues/5 for @ann (@org/team)";
     assert_eq!(
-        shown(&commit_message(message, 200)),
+        shown(&title(message, 200)),
         "Fixes #·1, a/b#·2, GH-·3, !·4 and https://h/a/b/issues/·5 for @·ann (@·org/team)"
     );
 }
@@ -46,14 +45,9 @@ fn markers_and_commands_are_split_even_inside_a_block() {
 }
 
 #[test]
-fn a_log_loses_its_colours_and_keeps_its_end() {
+fn a_log_loses_its_colours() {
     let log = "first\r\n\u{1b}[1;31merror\u{1b}[0m: \u{202e}no\r\n";
-    assert_eq!(block_tail(log, 29), "```text\n…\nerror: �no\n```\n");
-}
-
-#[test]
-fn cutting_an_address_leaves_no_mention() {
-    assert_eq!(block_tail("somebody@ann", 20), "```text\n…ann\n```\n");
+    assert_eq!(block(log, 99), "```text\nfirst\nerror: �no\n```\n");
 }
 
 #[test]
@@ -111,7 +105,7 @@ proptest! {
 
     #[test]
     fn no_form_has_a_trigger_or_exceeds_its_limit(text in hostile(), limit in 0..300_usize) {
-        for form in [inline, block, block_tail, title, commit_message] {
+        for form in [inline, block, title] {
             let result = form(&text, limit);
             prop_assert_eq!(trigger(&result), None, "{:?}", result);
             prop_assert!(result.len() <= limit);
@@ -130,10 +124,9 @@ proptest! {
 
     #[test]
     fn a_block_ends_only_at_its_last_line(text in hostile(), limit in 16..300_usize) {
-        for result in [block(&text, limit), block_tail(&text, limit)] {
-            prop_assert!(result.starts_with("```text\n") && result.ends_with("\n```\n"));
-            prop_assert_eq!(result.matches("```").count(), 2);
-        }
+        let result = block(&text, limit);
+        prop_assert!(result.starts_with("```text\n") && result.ends_with("\n```\n"));
+        prop_assert_eq!(result.matches("```").count(), 2);
     }
 
     #[test]

@@ -27,6 +27,15 @@ fn a_missing_permission_is_named_and_stops_only_that_call() {
 }
 
 #[test]
+fn a_token_that_only_reads_statuses_is_found_without_a_post() {
+    let mock = Mock::start();
+    let denied = Reply::failure(403, "Resource not accessible by personal access token");
+    mock.reply_once("repos/create-commit-status", denied);
+    mock.reply_once("pulls/update", Reply::failure(404, "Not Found"));
+    assert_eq!(mock.forge.missing_write_permissions(), ["Commit statuses"]);
+}
+
+#[test]
 fn an_expired_token_is_reported() {
     let mock = Mock::start();
     let reply = Reply::failure(401, "Bad credentials");

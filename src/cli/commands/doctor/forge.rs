@@ -152,6 +152,7 @@ mod tests {
     fn a_merge_queue_fails_and_hidden_rules_do_not() {
         let access = Access {
             kind: Kind::GitHub,
+            unwritable: Vec::new(),
             reads: Vec::new(),
             account: None,
             repository: Some(Repository {

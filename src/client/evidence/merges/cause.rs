@@ -161,11 +161,10 @@ impl<'a> Causes<'a> {
         }
         let mut revocations = tally.revocations(id);
         revocations.retain(|it| is_in_time(it.statement.commit));
-        let rejects = |statement: &Statement| matches!(statement, Statement::Review(it) if it.proposal == id && it.verdict == Verdict::Reject);
         let dag = tally.dag();
         judging(tally, id)
             .into_iter()
-            .filter(|entry| entry.statements.iter().any(rejects))
+            .filter(|entry| entry.statements.iter().any(|it| rejects(it, id)))
             .filter_map(|entry| dag.find(entry.id))
             .any(|rejection| {
                 revocations
@@ -182,6 +181,10 @@ impl Claim {
         let seq = proposal.map(|it| tally.dag().entry(it.place.entry).seq);
         (self.is_confirmed, seq)
     }
+}
+
+fn rejects(statement: &Statement, id: EntryId) -> bool {
+    matches!(statement, Statement::Review(it) if it.proposal == id && it.verdict == Verdict::Reject)
 }
 
 fn is_confirmed(tally: &Tally, receipt: Receipt) -> bool {

@@ -49,9 +49,9 @@ pub(super) fn advance_follow_up(
     sighted: &SightedRequest,
     report: &ProposalReport,
     after: Oid,
-) -> Ci {
+) {
     refer_checks_of_fork(planning, sighted, report);
-    advance_ci(planning, report, &[sighted.head, after], None)
+    advance_ci(planning, report, &[sighted.head, after], None);
 }
 
 /// Reports the verdict on the first of `commits`, unless CI has failed on another one. The report

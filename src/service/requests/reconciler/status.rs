@@ -43,9 +43,9 @@ pub(super) fn of_undecided(scene: &Scene<'_>, report: &ProposalReport, ci: &Ci) 
     } else if !objectors.is_empty() {
         let by = objectors.into_iter().collect();
         Standing::Rejected { by }
-    } else if !tally.is_reviewed(id) {
-        Standing::Deciding
-    } else if let Ci::Pending(names) = ci {
+    } else if let Ci::Pending(names) = ci
+        && tally.is_reviewed(id)
+    {
         Standing::WaitsForCi(names.clone())
     } else {
         Standing::Deciding

@@ -9,7 +9,7 @@ use super::site::BRANCH;
 use super::world::World;
 use crate::id::Oid;
 use crate::service::requests::actions::Writes;
-use crate::service::requests::reader::{Poll, Reader, stops_all_calls};
+use crate::service::requests::reader::{Poll, Reader};
 use crate::service::requests::reconciler::Action;
 use crate::service::requests::sighting::{Intent, OWN_BRANCH};
 
@@ -84,7 +84,7 @@ impl Visit {
             let error = writes.perform(action).err();
             let failure = error.as_ref().map(Error::to_string);
             report.attempts.push((action.clone(), failure));
-            if error.as_ref().is_some_and(stops_all_calls) {
+            if error.as_ref().is_some_and(|it| it.stops_all_calls()) {
                 report.outage = error;
                 return;
             }

@@ -179,6 +179,9 @@ fn each_failure_has_its_own_error() {
         "{error}"
     );
     assert_eq!(forge.request(7), Err(Error::NotFound));
+    let missing = forge.missing_write_permissions();
+    assert_eq!(missing, ["write:repository", "write:issue"]);
+    assert!(project.connect(&ann).missing_write_permissions().is_empty());
     let wrong = connect(&project.address(), Token::new(&"0".repeat(40)).unwrap()).unwrap();
     assert_eq!(wrong.repository(), Err(Error::Unauthorized));
 
