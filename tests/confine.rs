@@ -5,6 +5,7 @@
 
 use std::fs;
 use std::net::TcpListener;
+use std::os::fd::AsRawFd as _;
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::fs::symlink;
 use std::os::unix::net::{SocketAddr, UnixListener};
@@ -249,6 +250,79 @@ fn with_namespaces_shared_memory_and_terminals_are_the_jobs_own() {
     site.allows(&format!("test ! -e {left:?}"));
     let ours = fs::read_link("/proc/self/ns/ipc").unwrap();
     site.blocks(&format!("test $(readlink /proc/self/ns/ipc) = {ours:?}"));
+}
+
+#[test]
+#[ignore = "takes long, and needs Landlock and namespaces"]
+fn with_namespaces_the_temporary_directories_are_the_jobs_own() {
+    let site = Site::new().with(&["--namespaces"]);
+    for parent in ["/tmp", "/var/tmp"] {
+        let shared = TestDir::within(parent);
+        let path = shared.path();
+        site.allows(&format!("mkdir {path:?}; echo a >{path:?}/left"));
+        assert!(!path.join("left").exists());
+        site.blocks(&format!("test -e {path:?}"));
+    }
+}
+
+#[test]
+#[ignore = "takes long, and needs Landlock and namespaces"]
+fn with_namespaces_an_older_kernel_hides_the_sockets_of_services() {
+    // Outside of `/tmp`, whose sockets are hidden anyway.
+    let site = Site::within(std::env::var("HOME").unwrap().as_str());
+    let other = site.path("other").display().to_string();
+    let directory = fs::File::open(&other).unwrap();
+    let mut listeners = Vec::new();
+    fs::create_dir(site.path("other/run")).unwrap();
+    for name in ["run/bus", "docker.sock", "unknown"] {
+        // The path of a socket must be short.
+        let path = format!("/proc/self/fd/{}/{name}", directory.as_raw_fd());
+        listeners.push(UnixListener::bind(path).unwrap());
+    }
+    let site = site
+        .with(&["--namespaces", "--landlock", "6"])
+        .with(&["--hide", &format!("{other}/run")])
+        .with(&["--hide", &format!("{other}/docker.sock")]);
+    let connect = |name: &str| {
+        let code = format!(r#"socket.socket(socket.AF_UNIX).connect("{name}")"#);
+        format!(r#"cd "$TOP/other"; {}"#, python(&code))
+    };
+    site.blocks(&connect("run/bus"));
+    site.blocks(&connect("docker.sock"));
+    site.allows(&connect("unknown"));
+}
+
+#[test]
+#[ignore = "takes long, and needs Landlock and namespaces"]
+fn a_directory_of_path_stays_although_the_link_to_it_is_hidden() {
+    let site = Site::new();
+    let other = site.path("other");
+    symlink("/usr/bin", other.join("bin")).unwrap();
+    let site = site.with(&["--namespaces", "--hide", other.to_str().unwrap()]);
+    assert_status(site.confined("ls").env("PATH", other.join("bin")), 0);
+}
+
+#[test]
+#[ignore = "takes long, and needs Landlock"]
+fn a_job_has_a_runtime_directory_of_its_own() {
+    let site = Site::new();
+    let mut command = site.confined(
+        r#"touch "$XDG_RUNTIME_DIR/lock"; test "$(stat -c %a "$XDG_RUNTIME_DIR")" = 700"#,
+    );
+    assert_status(command.env("XDG_RUNTIME_DIR", site.path("other")), 0);
+    assert!(!site.path("other/lock").exists());
+}
+
+#[test]
+#[ignore = "takes long, and needs Landlock"]
+fn a_job_lists_the_directories_above_it_unless_they_hold_a_secret() {
+    let outside = TestDir::within("/var/tmp");
+    fs::create_dir(outside.path().join("job")).unwrap();
+    fs::write(outside.path().join("file"), "decoy").unwrap();
+    for (site, status) in [(Site::within("/dev/shm"), 0), (Site::within("/var/tmp"), 2)] {
+        let mut command = site.confined("! cat ../file && ls /var /var/tmp ..");
+        assert_status(command.current_dir(outside.path().join("job")), status);
+    }
 }
 
 #[test]

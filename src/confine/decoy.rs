@@ -21,7 +21,7 @@ use super::{ConfineError, Holds};
 /// The first argument, which makes this program try the decoys.
 pub(super) const MODE: &str = "--confined-decoy";
 
-/// The exit status after trying. Its four lowest bits are the fields of [`Holds`].
+/// The exit status after trying. Its five lowest bits are the fields of [`Holds`].
 const TRIED: u8 = 0b10_0000;
 
 /// Returns what holds, and whether jobs can have namespaces.
@@ -51,7 +51,12 @@ pub(super) fn probe(
         return Ok((Holds::default(), false));
     };
     policy.has_namespaces = true;
-    Ok((holds, run(helper, &policy, &job, name)?.is_some()))
+    policy.hidden.push(decoys.path().to_owned());
+    let Some(covered) = run(helper, &policy, &job, name)? else {
+        return Ok((holds, false));
+    };
+    let services = covered.services;
+    Ok((Holds { services, ..holds }, true))
 }
 
 /// Tries the decoys from the directory `job`. Returns `None` if the helper failed.
@@ -72,7 +77,7 @@ fn run(
         .stderr(Stdio::null())
         .status()?;
     let bits = match status.code() {
-        Some(code) if code & !0b1111 == i32::from(TRIED) => code,
+        Some(code) if code & !0b1_1111 == i32::from(TRIED) => code,
         _ => return Ok(None),
     };
     Ok(Some(Holds {
@@ -80,6 +85,7 @@ fn run(
         truncating: bits & 2 != 0,
         sockets: bits & 4 != 0,
         signals: bits & 8 != 0,
+        services: bits & 16 != 0,
     }))
 }
 
@@ -93,10 +99,14 @@ pub(super) fn attempt(words: &[OsString]) -> Result<u8, ConfineError> {
     let flags = OFlags::RDONLY | OFlags::TRUNC;
     let truncating = is_refused(rustix::fs::open("../readable", flags, Mode::empty()));
     let by_name = abstract_address(name).and_then(|address| UnixStream::connect_addr(&address));
-    let sockets = is_refused(UnixStream::connect("../socket")) && is_refused(by_name);
+    let by_path = UnixStream::connect("../socket");
+    let services = by_path
+        .as_ref()
+        .is_err_and(|it| it.kind() == io::ErrorKind::NotFound);
+    let sockets = is_refused(by_path) && is_refused(by_name);
     // This asks for the permission, and sends nothing.
     let signals = getppid().is_some_and(|parent| is_refused(test_kill_process(parent)));
-    let bits = [signals, sockets, truncating, reading].map(u8::from);
+    let bits = [services, signals, sockets, truncating, reading].map(u8::from);
     Ok(TRIED | bits.iter().fold(0, |all, bit| all << 1 | bit))
 }
 

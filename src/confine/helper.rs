@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _};
+use std::os::unix::fs::DirBuilderExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -39,18 +40,40 @@ pub(super) fn run(words: &[OsString]) -> Result<Infallible, ConfineError> {
 
     let mut command = Command::new(program);
     command.args(arguments);
-    variables::set(&mut command, &policy.variables, &read, &write);
+    variables::set(&mut command, &policy.variables, &write);
+    let programs = variables::SearchPath::within(&[read.as_slice(), &write].concat());
+    let runtime = variables::missing_runtime_directory(&write);
     if policy.has_namespaces {
-        let private = mounts::make_private(&secrets, &read, &write)?;
+        let private = mounts::make_private(&secrets, &policy.hidden, &read, &write)?;
         write.extend(private);
         env::set_current_dir(&directory).map_err(ConfineError::system("enter its directory"))?;
     }
-    rules::enforce(&read, &write, policy.landlock)?;
+    if let Some(value) = programs.and_then(variables::SearchPath::into_value) {
+        command.env("PATH", value);
+    }
+    let listed = listed_directory(&directory, &secrets);
+    rules::enforce(&read, &write, listed.as_slice(), policy.landlock)?;
     create_missing(&writable)?;
+    if let Some(runtime) = runtime {
+        let mut builder = fs::DirBuilder::new();
+        let created = builder.recursive(true).mode(0o700).create(&runtime);
+        created.map_err(ConfineError::system(format!("create {runtime:?}")))?;
+        command.env("XDG_RUNTIME_DIR", runtime);
+    }
     Err(ConfineError::Start {
         program: program.into(),
         source: command.exec(),
     })
+}
+
+/// Returns the directory below which a job may list names: the outermost one around its working
+/// directory, such as `/var`. `None` if that holds a secret, as `/home` does.
+///
+/// Bun 1.3 opens each directory above the project, and Landlock grants a right only for a whole tree.
+fn listed_directory(directory: &Path, secrets: &Secrets) -> Option<PathBuf> {
+    let outermost = PathBuf::from_iter(directory.components().take(2));
+    let is_harmless = secrets.inside(&outermost).is_none() && outermost.parent().is_some();
+    is_harmless.then_some(outermost)
 }
 
 /// Returns the paths that do not lead through a writable directory.

@@ -1,6 +1,6 @@
 //! What the confinement was seen to block on this machine.
 
-/// Each field is true if a confined process tried this on a decoy and was refused.
+/// Each field is true if a confined process tried this on a decoy and failed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Holds {
     /// Reading a file outside the allowed paths.
@@ -11,12 +11,36 @@ pub(crate) struct Holds {
     pub sockets: bool,
     /// Sending a signal to another program.
     pub signals: bool,
+    /// Finding a socket file that is covered as those of systemd, D-Bus and Docker are.
+    pub services: bool,
 }
 
 impl Holds {
     /// Whether a confined command can neither read nor empty a key.
     pub fn protects_files(self) -> bool {
         self.reading && self.truncating
+    }
+
+    /// Returns what a confined job can still reach, in sentences. `None` if all decoys were safe.
+    pub fn gaps(self) -> Option<String> {
+        let mut sentences = Vec::new();
+        if !self.sockets && self.services {
+            sentences.push(
+                "The sockets of systemd, D-Bus and Docker, and those in /tmp, are hidden from jobs. \
+                 A job can still connect to any other socket, and ask the program there to read a \
+                 key. Linux 7.1 blocks that.",
+            );
+        } else if !self.sockets {
+            sentences.push(
+                "A job can still connect to the sockets of other programs, and ask systemd or \
+                 Docker to read a key. User namespaces would hide these two, and Linux 7.1 blocks \
+                 all sockets.",
+            );
+        }
+        if !self.signals {
+            sentences.push("A job can also signal your other programs. Linux 6.12 blocks that.");
+        }
+        (!sentences.is_empty()).then(|| sentences.join(" "))
     }
 
     /// Returns one line for people, without a full stop.
@@ -26,7 +50,7 @@ impl Holds {
                 .to_owned();
         }
         let attempts = [
-            (self.reading, "read keys"),
+            (self.reading, "open keys"),
             (self.truncating, "truncate keys"),
             (self.sockets, "connect to socket files"),
             (self.signals, "signal other programs"),
@@ -54,6 +78,22 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_gap_is_named_until_a_decoy_shows_that_it_is_closed() {
+        let mut holds = Holds {
+            reading: true,
+            truncating: true,
+            ..Holds::default()
+        };
+        let gaps = holds.gaps().unwrap();
+        assert!(gaps.contains("ask systemd or Docker") && gaps.contains("signal"));
+        (holds.services, holds.signals) = (true, true);
+        let gaps = holds.gaps().unwrap();
+        assert!(gaps.contains("any other socket") && !gaps.contains("signal"));
+        holds.sockets = true;
+        assert_eq!(holds.gaps(), None);
+    }
+
+    #[test]
     fn the_line_names_what_is_blocked_and_what_is_not() {
         let mut holds = Holds::default();
         assert!(holds.describe().starts_with("commands cannot be confined"));
@@ -63,13 +103,13 @@ mod tests {
         assert!(holds.protects_files());
         assert_eq!(
             holds.describe(),
-            "a confined command cannot read keys or truncate keys, but on this kernel it can \
+            "a confined command cannot open keys or truncate keys, but on this kernel it can \
              connect to socket files and signal other programs"
         );
         (holds.sockets, holds.signals) = (true, true);
         assert_eq!(
             holds.describe(),
-            "a confined command cannot read keys, truncate keys, connect to socket files or \
+            "a confined command cannot open keys, truncate keys, connect to socket files or \
              signal other programs"
         );
     }

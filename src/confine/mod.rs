@@ -10,6 +10,7 @@ mod decoy;
 mod error;
 #[cfg(target_os = "linux")]
 mod helper;
+mod hidden;
 mod holds;
 #[cfg(target_os = "linux")]
 mod mounts;
@@ -120,6 +121,7 @@ impl Confinement {
             read: [defaults.read, absolute(read)].concat(),
             write: absolute(write),
             secrets: self.secrets.clone(),
+            hidden: hidden::sockets(&self.environment),
             variables: defaults.variables,
             has_namespaces: self.has_namespaces,
             landlock: older_kernel::version(&self.environment),

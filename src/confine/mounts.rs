@@ -1,7 +1,9 @@
-//! Gives a job its own shared memory and pseudo-terminals, and covers the secrets.
+//! Gives a job its own temporary directories, shared memory and pseudo-terminals, and covers the
+//! secrets and the sockets of the user's services.
 //!
-//! Landlock alone could only deny `/dev/shm` and `/dev/pts`, because all programs share them. It
-//! also shows which files exist, and Cargo fails on a `Cargo.toml` above it that it cannot read.
+//! Landlock alone could only deny `/tmp`, `/dev/shm` and `/dev/pts`, because all programs share
+//! them. Before Linux 7.1 it lets a job connect to any socket file. It also shows which files exist,
+//! and Cargo fails on a `Cargo.toml` above it that it cannot read.
 
 use std::ffi::CStr;
 use std::fs::{self, File};
@@ -11,12 +13,14 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::{Mode, OFlags, StatVfsMountFlags};
 use rustix::mount::{
-    MountFlags, MountPropagationFlags, mount, mount_bind_recursive, mount_change, mount_remount,
+    MountFlags, MountPropagationFlags, mount, mount_bind, mount_bind_recursive, mount_change,
+    mount_remount,
 };
 use rustix::process::{getegid, geteuid};
 use rustix::thread::UnshareFlags;
 
 use super::ConfineError;
+use super::hidden::PRIVATE;
 use super::paths::{Secrets, is_within, resolve};
 
 /// Enters new namespaces and changes their mounts. `read` and `write` stay where they are.
@@ -24,14 +28,17 @@ use super::paths::{Secrets, is_within, resolve};
 /// Returns the paths that now belong to this job alone.
 pub(super) fn make_private(
     secrets: &Secrets,
+    hidden: &[PathBuf],
     read: &[PathBuf],
     write: &[PathBuf],
 ) -> Result<Vec<PathBuf>, ConfineError> {
     enter_namespaces().map_err(ConfineError::system("enter new namespaces"))?;
-    let shared_memory = resolve(Path::new("/dev/shm"));
+    let mut private = Vec::from(PRIVATE.map(|path| resolve(Path::new(path))));
+    private.retain(|path| path.is_dir());
     let mut covered = secrets.paths().to_vec();
     covered.retain(|path| path.is_dir() && !path.is_symlink());
-    covered.push(shared_memory.clone());
+    covered.extend(hidden.iter().filter_map(|path| path.canonicalize().ok()));
+    covered.extend(private.iter().cloned());
     let covered = outermost(covered);
 
     // Writable paths come last, because one may lie inside a readable path.
@@ -45,7 +52,14 @@ pub(super) fn make_private(
         }
     }
     for path in &covered {
-        mount_new("tmpfs", path, c"mode=0700")?;
+        if private.contains(path) {
+            mount_new("tmpfs", path, c"mode=1777")?;
+        } else if path.is_dir() {
+            mount_new("tmpfs", path, c"mode=0700")?;
+        } else {
+            mount_bind("/dev/null", path)
+                .map_err(ConfineError::system(format!("hide {path:?}")))?;
+        }
     }
     for kept in &kept {
         let failed = ConfineError::system(format!("mount {:?}", kept.path));
@@ -53,7 +67,10 @@ pub(super) fn make_private(
     }
     let terminals = PathBuf::from("/dev/pts");
     mount_new("devpts", &terminals, c"newinstance,ptmxmode=0666")?;
-    Ok(vec![shared_memory, terminals, "/dev/ptmx".into()])
+    // A directory inside another cover is gone, and one that the job may read is the shared one.
+    private.retain(|path| covered.contains(path) && !read.contains(path));
+    private.extend([terminals, "/dev/ptmx".into()]);
+    Ok(private)
 }
 
 #[allow(deprecated, reason = "only the flag FILES makes `unshare` unsafe")]
@@ -116,7 +133,7 @@ impl Kept {
         if self.is_writable {
             return Ok(());
         }
-        // Landlock lets the job write everything below its own `/dev/shm`, so the mount must refuse.
+        // Landlock lets the job write everything below its own `/tmp`, so the mount must refuse.
         // A user namespace may not clear the other flags.
         let locked =
             StatVfsMountFlags::NOSUID | StatVfsMountFlags::NODEV | StatVfsMountFlags::NOEXEC;

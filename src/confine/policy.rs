@@ -11,9 +11,11 @@ pub(super) struct Restrictions {
     pub read: Vec<PathBuf>,
     pub write: Vec<PathBuf>,
     pub secrets: Vec<PathBuf>,
+    /// Sockets, and directories of sockets, that are covered if the job has namespaces.
+    pub hidden: Vec<PathBuf>,
     /// Variables that lead to the user's toolchains. The job's own values come first.
     pub variables: Vec<(OsString, OsString)>,
-    /// Whether the job gets its own mounts and shared memory.
+    /// Whether the job gets its own mounts, temporary directories and shared memory.
     pub has_namespaces: bool,
     /// The newest version of Landlock to use. Only tests set it.
     pub landlock: Option<i32>,
@@ -33,6 +35,7 @@ impl Restrictions {
             ("--read", &self.read),
             ("--write", &self.write),
             ("--secret", &self.secrets),
+            ("--hide", &self.hidden),
         ] {
             for path in paths {
                 words.extend([option.into(), path.into()]);
@@ -57,6 +60,7 @@ impl Restrictions {
                 "--read" => policy.read.push(words.next()?.into()),
                 "--write" => policy.write.push(words.next()?.into()),
                 "--secret" => policy.secrets.push(words.next()?.into()),
+                "--hide" => policy.hidden.push(words.next()?.into()),
                 "--default" => {
                     let variable = (words.next()?.clone(), words.next()?.clone());
                     policy.variables.push(variable);

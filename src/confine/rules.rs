@@ -23,13 +23,15 @@ const DEVICES: &[&str] = &[
     "/dev/urandom",
 ];
 
-/// Restricts this thread and all that it starts to these paths, which must exist.
+/// Restricts this thread and all that it starts to these paths, which must exist. Below `list`, it
+/// can read only the names of files.
 pub(super) fn enforce(
     read: &[PathBuf],
     write: &[PathBuf],
+    list: &[PathBuf],
     version: Option<i32>,
 ) -> Result<(), ConfineError> {
-    let status = restrict(read, write, version.map_or(NEWEST, ABI::from))
+    let status = restrict(read, write, list, version.map_or(NEWEST, ABI::from))
         .map_err(io::Error::other)
         .map_err(ConfineError::system("apply Landlock"))?;
     if status == RulesetStatus::NotEnforced {
@@ -47,6 +49,7 @@ pub(super) fn enforce(
 fn restrict(
     read: &[PathBuf],
     write: &[PathBuf],
+    list: &[PathBuf],
     abi: ABI,
 ) -> Result<RulesetStatus, Box<dyn std::error::Error + Send + Sync>> {
     let (all, scopes) = (AccessFs::from_all(abi), Scope::from_all(abi));
@@ -57,7 +60,11 @@ fn restrict(
     let mut ruleset = handled
         .create()?
         .add_rules(path_beneath_rules(DEVICES, all))?;
-    for (paths, access) in [(read, AccessFs::from_read(abi)), (write, all)] {
+    for (paths, access) in [
+        (read, AccessFs::from_read(abi)),
+        (write, all),
+        (list, AccessFs::ReadDir.into()),
+    ] {
         for path in paths {
             // For a file, the crate leaves out the rights that only directories have.
             ruleset = ruleset.add_rule(PathBeneath::new(PathFd::new(path)?, access))?;

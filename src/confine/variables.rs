@@ -2,7 +2,7 @@
 
 use std::env;
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use super::caches::CACHES;
@@ -28,27 +28,35 @@ pub(super) fn path(name: &str) -> Option<PathBuf> {
     value.map(PathBuf::from)
 }
 
-/// Adjusts the environment of a command that can only reach `read` and `write`.
-pub(super) fn set(
-    command: &mut Command,
-    defaults: &[(OsString, OsString)],
-    read: &[PathBuf],
-    write: &[PathBuf],
-) {
+fn is_writable(name: &str, write: &[PathBuf]) -> bool {
+    path(name).is_some_and(|path| is_within(&resolve(&path), write))
+}
+
+/// Returns the place for the job's `XDG_RUNTIME_DIR`. `None` if it has one already, or no `TMPDIR`.
+///
+/// pnpm 12 locks its store there, or else in `/tmp`.
+pub(super) fn missing_runtime_directory(write: &[PathBuf]) -> Option<PathBuf> {
+    if is_writable("XDG_RUNTIME_DIR", write) {
+        return None;
+    }
+    Some(path("TMPDIR")?.join(".run"))
+}
+
+/// Adjusts the environment of a command that can write only below `write`.
+pub(super) fn set(command: &mut Command, defaults: &[(OsString, OsString)], write: &[PathBuf]) {
     for (name, value) in defaults {
         if env::var_os(name).is_none() {
             command.env(name, value);
         }
     }
-    let is_writable = |name| path(name).is_some_and(|path| is_within(&resolve(&path), write));
     for name in OUTPUTS {
-        if !is_writable(name) {
+        if !is_writable(name, write) {
             command.env_remove(name);
         }
     }
     if let Some(cache) = path("XDG_CACHE_HOME").or_else(|| Some(path("HOME")?.join(".cache"))) {
         for (name, directory) in CACHES {
-            if !is_writable(name) {
+            if !is_writable(name, write) {
                 command.env(name, cache.join(directory));
             }
         }
@@ -59,22 +67,38 @@ pub(super) fn set(
         go_flags.extend([" ".into(), others]);
     }
     command.env("GOFLAGS", go_flags);
-    if let Some(search_path) = reachable_search_path(&[read, write].concat()) {
-        command.env("PATH", search_path);
-    }
 }
 
-/// Returns `PATH` without the directories that the job cannot read.
+/// The directories of `PATH` that the job can read, each as it is written and resolved.
 ///
-/// Bash would find a program there, fail to execute it, and look no further.
-fn reachable_search_path(reachable: &[PathBuf]) -> Option<OsString> {
-    let is_reachable = |directory: &Path| {
-        let resolved = resolve(directory);
-        // The job may be allowed to read a single program.
-        let has_allowed_file = |path: &PathBuf| path.parent() == Some(&resolved) && path.is_file();
-        is_within(&resolved, reachable) || reachable.iter().any(has_allowed_file)
-    };
-    let all = env::var_os("PATH")?;
-    let kept = env::split_paths(&all).filter(|directory| is_reachable(directory));
-    env::join_paths(kept).ok()
+/// In any other directory, Bash would find a program, fail to execute it, and look no further.
+pub(super) struct SearchPath(Vec<(PathBuf, PathBuf)>);
+
+impl SearchPath {
+    /// Returns `None` if `PATH` is not set.
+    pub fn within(reachable: &[PathBuf]) -> Option<Self> {
+        let mut directories = Vec::new();
+        for directory in env::split_paths(&env::var_os("PATH")?) {
+            let resolved = resolve(&directory);
+            // The job may be allowed to read a single program.
+            let mut inside = reachable.iter().filter(|it| it.parent() == Some(&resolved));
+            if is_within(&resolved, reachable) || inside.any(|path| path.is_file()) {
+                directories.push((directory, resolved));
+            }
+        }
+        Some(Self(directories))
+    }
+
+    /// Returns the value for the job. Call it after the mounts, because they can cover a link, such
+    /// as that of fnm in `/run/user`.
+    pub fn into_value(self) -> Option<OsString> {
+        let directories = self.0.into_iter().map(|(written, resolved)| {
+            if written.exists() || !resolved.exists() {
+                written
+            } else {
+                resolved
+            }
+        });
+        env::join_paths(directories).ok()
+    }
 }

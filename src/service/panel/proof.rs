@@ -34,6 +34,10 @@ pub(crate) struct Proof {
     pub reviewers: BTreeMap<MemberName, Trial>,
     /// Whether a command could read a key with the rights of a reviewer.
     pub reads_keys: bool,
+    /// What a confined job can still reach on this kernel, in sentences. Absent if the confinement
+    /// has stopped every attempt, and without confinement.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub still_reachable: Option<String>,
     /// The login to the forge. `None` without a mirror.
     pub mirror: Option<DryPush>,
 }
@@ -75,6 +79,7 @@ impl Proof {
         let Bench {
             settings, session, ..
         } = bench;
+        self.still_reachable = bench.isolation.gaps();
         let assignment = Assignment::trial(&session.repo)?;
         let (programs, stand_ins) = open_programs(settings, bench.host, bench.isolation)?;
         std::thread::scope(|scope| {

@@ -135,7 +135,8 @@ impl Isolation {
         if confinement.holds().protects_files() {
             isolation.confinement = Some(confinement);
         } else if isolation.runner.is_empty() {
-            let message = "This system cannot confine jobs, so they could read the keys.";
+            let message = "This system cannot confine jobs, so they could read or destroy the keys. \
+                           Confinement needs Linux 6.2 or later, with Landlock enabled.";
             let next = "set quorum.runner in the clone, or accept that with --unconfined";
             return Err(Error::new(Code::BadConfig, message).next(NextStep::Do(next.to_owned())));
         }
@@ -149,6 +150,11 @@ impl Isolation {
             None if self.runner.is_empty() => "jobs are not confined, and can read the keys".into(),
             None => "jobs run through quorum.runner".into(),
         }
+    }
+
+    /// Returns what a confined job can still reach, in sentences. `None` if nothing is known.
+    pub fn gaps(&self) -> Option<String> {
+        self.confinement.as_ref()?.holds().gaps()
     }
 
     pub fn is_confined(&self) -> bool {

@@ -79,6 +79,23 @@ fn the_trial_has_a_temporary_directory_as_short_as_later_and_warns_without_tests
 }
 
 #[test]
+#[ignore = "takes long, and needs Landlock and namespaces"]
+fn the_tests_have_their_own_tmp_and_start_names_what_an_older_kernel_leaves_open() {
+    let solo = Solo::unstarted();
+    let fixed = "--check=mkdir /tmp/fixed-name && touch $XDG_RUNTIME_DIR/lock";
+    let args = solo.start_args(&[PANEL[0], fixed]);
+
+    let refused = solo.app.with("GIT_QUORUM_TEST_LANDLOCK", "2").run(&args);
+    assert!(refused.err.contains("needs Linux 6.2"), "{refused:?}");
+
+    let run = solo.app.with("GIT_QUORUM_TEST_LANDLOCK", "6").run(&args);
+    for part in ["cannot open a key file.", "connect to any other socket"] {
+        assert!(run.out.contains(part), "{part}: {run:?}");
+    }
+    solo.lands("one");
+}
+
+#[test]
 #[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
 fn the_tests_do_not_run_on_a_mount_that_forbids_programs() {
     let solo = Solo::unstarted();

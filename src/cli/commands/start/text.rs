@@ -140,7 +140,10 @@ fn tried(view: &Started) -> String {
     if view.tried.reads_keys {
         return format!("Tried: {tests}{answer}. Nothing keeps jobs from reading the keys.");
     }
-    format!("Tried: {tests}{answer}, and {none} read a key.")
+    match &view.tried.still_reachable {
+        Some(gaps) => format!("Tried: {tests}{answer}, and {none} open a key file.\n{gaps}"),
+        None => format!("Tried: {tests}{answer}, and {none} read a key."),
+    }
 }
 
 fn worth(view: &Started) -> [String; 2] {
