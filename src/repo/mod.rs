@@ -87,7 +87,7 @@ pub use repository::Repo;
 pub use settings::hooks::HOOKS_PATH;
 pub use sharing::{FileKind, Sharing};
 pub use text::{clean_text, is_unprintable};
-pub(crate) use warm::{Checkout, WarmDirectory, Warmth};
+pub(crate) use warm::{Checkout, Keeping, WarmDirectory, Warmth, prune_cache};
 
 // The released name.
 pub use WorkDone as Progress;

@@ -176,7 +176,7 @@ fn new_texts(directory: &Path, old: &BTreeSet<PathBuf>) -> Vec<String> {
 
 #[test]
 #[ignore = "takes long, and needs Landlock and namespaces"]
-fn an_old_panel_keeps_its_warm_state_its_findings_and_its_state_files() {
+fn an_old_panel_keeps_its_findings_and_its_state_files_but_no_build_output() {
     in_namespaces(|| {
         let mut solo = unpack("2ced8cca");
         // A warm state is valid only for the variables with which it was recorded.
@@ -189,10 +189,10 @@ fn an_old_panel_keeps_its_warm_state_its_findings_and_its_state_files() {
 
         start_and_land(&solo, "2ced8cca");
 
-        // The service replaces an unreadable `warm.json` or `checks-directory` without a report, so
-        // check their effect. The tests print an ignored file, which only a warm run finds.
+        // The tests print an ignored file, and make a new one if it is missing.
         let logs = new_texts(&panel.join("logs"), &old_files);
-        assert!(logs.contains(&old_build), "{logs:?}");
+        assert!(!logs.is_empty() && !logs.contains(&old_build), "{logs:?}");
+        // The service would replace an unreadable `checks-directory` without a report.
         assert_eq!(read("checks-directory"), old_directory);
 
         // The author still sees the findings, and both reviewers get them with the revision.

@@ -9,11 +9,14 @@
 //! STORE/history/      packs that the job's repositories borrow
 //! ```
 //!
+//! [`Keeping`] says how much of a job becomes the warm state.
+//!
 //! A job can write everything in `PLACE/job`. So no Git runs there, no link there is followed, and a
 //! file stays only if its stamp shows that nothing has touched it.
 
 mod contents;
 mod index;
+mod kept;
 mod plan;
 mod repository;
 mod restore;
@@ -28,6 +31,7 @@ use std::path::{Path, PathBuf};
 use super::{Prepared, Repo, RepoError, Scratch, remove_all};
 use crate::id::Oid;
 use contents::{Contents, Key};
+pub(crate) use kept::{Keeping, prune_cache};
 
 /// A commit for a job, and where its repository comes from.
 #[derive(Debug, Clone)]
@@ -65,6 +69,7 @@ pub(crate) enum Warmth {
 pub(crate) struct WarmDirectory {
     place: PathBuf,
     store: PathBuf,
+    keeping: Keeping,
     warm: Contents,
     /// What was in the directory before the last job began.
     present: Contents,
@@ -74,7 +79,7 @@ pub(crate) struct WarmDirectory {
 
 impl WarmDirectory {
     /// Opens a directory in `place`, with its warm state in `store`. Neither needs to exist.
-    pub fn open(place: PathBuf, store: PathBuf) -> Self {
+    pub fn open(place: PathBuf, store: PathBuf, keeping: Keeping) -> Self {
         let warm = Contents::read(&store);
         Self {
             present: warm.clone(),
@@ -82,7 +87,12 @@ impl WarmDirectory {
             warm,
             place,
             store,
+            keeping,
         }
+    }
+
+    pub fn keeping(&self) -> Keeping {
+        self.keeping
     }
 
     /// Returns the one directory that a job must be able to write.

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::Warmth;
 use super::contents::{
     CACHE, Content, Contents, Entry, FILES, HOME, Key, key_below, path_in_commit, split,
 };
+use super::{Keeping, Warmth};
 use crate::repo::TreeFile;
 use crate::repo::objects::export::listing::Listing;
 
@@ -33,24 +33,52 @@ const BUILD_DIRECTORIES: &str =
 pub(super) fn wanted(
     listing: &Listing,
     warm: &Contents,
-    asked: Warmth,
+    (asked, keeping): (Warmth, Keeping),
     fresh: Duration,
 ) -> (Contents, Warmth) {
     let mut wanted = of_commit(listing, fresh);
-    let is_warm = asked == Warmth::Warm && may_start_from(warm, &wanted);
-    if is_warm {
-        take_dates(&mut wanted, warm, fresh);
-    }
+    let is_warm = match keeping {
+        _ if asked == Warmth::Cold => false,
+        Keeping::Dependencies => {
+            // A directory that the commit has removed must not come back around a `target`.
+            let sources = source_directories(warm);
+            restore(&mut wanted, warm, |key| {
+                key.starts_with(FILES) && !sources.contains(key)
+            }) > 0
+        }
+        Keeping::Everything if may_start_from(warm, &wanted) => {
+            take_dates(&mut wanted, warm, fresh);
+            restore(&mut wanted, warm, |key| key.starts_with(FILES));
+            true
+        }
+        Keeping::Everything => false,
+    };
+    restore(&mut wanted, warm, |key| key.starts_with(CACHE));
+    (wanted, if is_warm { Warmth::Warm } else { Warmth::Cold })
+}
+
+/// Adds the chosen entries that a job wrote, where the commit leaves room. Returns how many.
+fn restore(wanted: &mut Contents, warm: &Contents, is_chosen: impl Fn(&[u8]) -> bool) -> usize {
+    let before = wanted.entries.len();
     for (key, entry) in &warm.entries {
         let parent = wanted.entries.get(split(key).0);
-        if (is_warm || key.starts_with(CACHE))
-            && !entry.is_tracked()
-            && parent.is_some_and(Entry::is_directory)
-        {
+        if is_chosen(key) && !entry.is_tracked() && parent.is_some_and(Entry::is_directory) {
             wanted.entries.entry(key.clone()).or_insert(entry.clone());
         }
     }
-    (wanted, if is_warm { Warmth::Warm } else { Warmth::Cold })
+    wanted.entries.len() - before
+}
+
+/// Returns the directories that have a tracked file somewhere below them.
+fn source_directories(contents: &Contents) -> BTreeSet<&[u8]> {
+    let mut directories = BTreeSet::new();
+    for (key, entry) in &contents.entries {
+        let mut parent = split(key).0;
+        while entry.is_tracked() && !parent.is_empty() && directories.insert(parent) {
+            parent = split(parent).0;
+        }
+    }
+    directories
 }
 
 fn of_commit(listing: &Listing, fresh: Duration) -> Contents {
@@ -111,10 +139,15 @@ fn is_build_file(key: &[u8]) -> bool {
     let mut directories = BUILD_DIRECTORIES.split_whitespace();
     let mut patterns = BUILD_FILES.split_whitespace();
     directories.any(|known| directory.split('/').any(|it| it == known))
-        || patterns.any(|pattern| match pattern.split_once('*') {
-            Some((start, end)) => name.strip_prefix(start).is_some_and(|it| it.ends_with(end)),
-            None => name == pattern,
-        })
+        || patterns.any(|pattern| matches_name(pattern, name))
+}
+
+/// Returns whether a name matches a pattern, in which one `*` stands for any text.
+pub(super) fn matches_name(pattern: &str, name: &str) -> bool {
+    match pattern.split_once('*') {
+        Some((start, end)) => name.strip_prefix(start).is_some_and(|it| it.ends_with(end)),
+        None => name == pattern,
+    }
 }
 
 /// Returns the directory and the extension of a file. `None` at the top, where files are of all sorts.

@@ -52,7 +52,7 @@ impl WarmDirectory {
     ) -> Result<Filled, RepoError> {
         let top = self.top();
         let fresh = self.fresh_date()?;
-        let (mut wanted, warmth) = plan::wanted(listing, &self.warm, asked, fresh);
+        let (mut wanted, warmth) = plan::wanted(listing, &self.warm, (asked, self.keeping), fresh);
         let kept = self.keep_what_fits(&wanted, staging)?;
         if !self.has_saved_files(&wanted, &kept) {
             tracing::warn!("the warm state is damaged, so the job starts without it");

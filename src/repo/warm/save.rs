@@ -1,20 +1,22 @@
-//! Makes the ignored files and the cache that a job has left the warm state.
+//! Makes the ignored files and the cache that a job has left the warm state, or the part of them
+//! that `kept` lists.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
 use std::io;
 use std::os::unix::ffi::OsStringExt as _;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use super::WarmDirectory;
 use super::contents::{
     CACHE, Content, Contents, Entry, FILES, Key, SAVED, Stamp, key_below, modified, path_in_commit,
     split,
 };
+use super::kept::{compiled_downloads, prune_cache};
 use super::repository::NewRepository;
 use super::restore::now;
 use super::sweep::{entries, stamps_show_writes};
+use super::{Keeping, WarmDirectory};
 use crate::repo::objects::export::files::path_below;
 use crate::repo::process::ignored::ignored;
 use crate::repo::process::removal::{remove, unlock};
@@ -30,7 +32,10 @@ impl WarmDirectory {
     /// Makes what the last job has left the warm state. Its code must be trusted.
     pub fn save(&mut self, repo: &Repo) -> Result<(), RepoError> {
         let (top, staging) = (self.top(), self.new_staging()?);
-        let mut found = self.scan().map_err(RepoError::io(&top))?;
+        let mut found = match self.keeping {
+            Keeping::Dependencies => self.scan_dependencies()?,
+            Keeping::Everything => self.scan().map_err(RepoError::io(&top))?,
+        };
         let ignored = self.ignored(repo, &found, staging.0.path())?;
         let mut lasting = BTreeSet::new();
         for key in found.keys() {
@@ -70,6 +75,28 @@ impl WarmDirectory {
                 found.insert(key, metadata);
             }
         }
+        Ok(found)
+    }
+
+    /// Lists the tracked files, the dependencies, and the directories that lead to the latter.
+    fn scan_dependencies(&self) -> Result<Found, RepoError> {
+        let top = self.top();
+        let failed = RepoError::io(&top);
+        prune_cache(&self.cache(), &path_below(&top, FILES))?;
+        let mut found = self.scan().map_err(failed)?;
+        let mut compiled = BTreeSet::<PathBuf>::new();
+        for key in found.keys() {
+            let path = path_below(&top, key);
+            compiled.extend(compiled_downloads(&path, &self.cache()).map_err(failed)?);
+        }
+        found.retain(|key, _| {
+            let path = path_below(&top, key);
+            let next = compiled.range(path.clone()..).next();
+            key.starts_with(CACHE)
+                || self.present.entries.get(key).is_some_and(Entry::is_tracked)
+                || path.ancestors().any(|it| compiled.contains(it))
+                || next.is_some_and(|it| it.starts_with(&path))
+        });
         Ok(found)
     }
 

@@ -32,7 +32,7 @@ pub(super) fn renew(top: &Path, trash: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn is_directory(path: &Path) -> bool {
+pub(super) fn is_directory(path: &Path) -> bool {
     path.symlink_metadata().is_ok_and(|it| it.is_dir())
 }
 

@@ -21,11 +21,19 @@ struct Scene {
 
 impl Scene {
     fn new() -> Self {
+        Self::keeping(Keeping::Everything)
+    }
+
+    fn keeping(keeping: Keeping) -> Self {
         let sandbox = Sandbox::new();
         let disk = tempfile::tempdir_in("/var/tmp").unwrap();
         Self {
             repo: sandbox.bare("repo"),
-            directory: WarmDirectory::open(disk.path().join("place"), disk.path().join("store")),
+            directory: WarmDirectory::open(
+                disk.path().join("place"),
+                disk.path().join("store"),
+                keeping,
+            ),
             sandbox,
             disk,
         }
@@ -33,7 +41,11 @@ impl Scene {
 
     fn restart(&mut self) {
         let top = self.disk.path();
-        self.directory = WarmDirectory::open(top.join("place"), top.join("store"));
+        self.directory = WarmDirectory::open(
+            top.join("place"),
+            top.join("store"),
+            self.directory.keeping(),
+        );
     }
 
     fn commit(&self, parents: &[Oid], files: &[(&str, &str)]) -> Oid {
@@ -135,6 +147,42 @@ fn ignored_files_and_the_cache_stay_and_nothing_else() {
         ]
     );
     assert_eq!(files["files/a"], "1");
+}
+
+#[test]
+fn by_default_only_dependencies_stay_and_they_bring_no_removed_directory_back() {
+    let mut scene = Scene::keeping(Keeping::Dependencies);
+    let ignore = (".gitignore", "target/\nout/\n");
+    let main = scene.commit(&[], &[ignore, ("a", "1"), ("app/b", "1")]);
+    scene.prepare(main, main);
+    let sources = format!("six.d: {}/lib.rs", scene.directory.cache().display());
+    for name in [
+        "cache/cargo/git/six",
+        "cache/other",
+        "files/app/target/debug/.fingerprint/six-1/lib",
+        "files/app/target/debug/deps/six-1.d",
+        "files/app/target/debug/app",
+        "files/out/x",
+    ] {
+        write(&scene.path(name), &sources);
+    }
+    scene.directory.save(&scene.repo).unwrap();
+
+    let next = scene.commit(&[main], &[ignore, ("app/b", "2")]);
+    assert_eq!(scene.prepare(main, next), Warmth::Warm);
+    assert_eq!(
+        Vec::from_iter(scene.files().into_keys()),
+        [
+            "cache/cargo/git/six",
+            "files/.gitignore",
+            "files/app/b",
+            "files/app/target/debug/.fingerprint/six-1/lib",
+            "files/app/target/debug/deps/six-1.d",
+        ]
+    );
+    let without_app = scene.commit(&[main], &[ignore]);
+    assert_eq!(scene.prepare(main, without_app), Warmth::Cold);
+    assert!(!scene.path("files/app").exists());
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! The lasting caches of confined checks without fixed directories. Only runs on a protected branch
-//! write them. A proposal gets a copy that is thrown away, so it leaves no file for the next one.
+//! The lasting caches of checks without fixed directories. Each run gets a copy. That of a confined
+//! proposal is thrown away, so it leaves no file for the next one.
 
 use std::fs::{self, File};
 use std::io;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::client::Result;
 use crate::client::file::create_private_directory;
 use crate::id::{Digest, Oid};
-use crate::repo::{Repo, WarmDirectory, Warmth};
+use crate::repo::{Keeping, Repo, WarmDirectory, Warmth};
 use crate::service::state::StateFile;
 
 /// After how long the main branch is tested cold again, if warm runs have landed.
@@ -18,7 +18,7 @@ const COLD_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 /// For how long a pass on the main branch shows that a failure is the fault of a change.
 const PASS_LASTS: Duration = Duration::from_secs(600);
 
-/// The size above which the daily cold run also drops the cache, in bytes.
+/// The size above which a warm state is dropped, in bytes.
 const MOST_BYTES: u64 = 20 << 30;
 
 pub(super) struct CheckDirectory {
@@ -44,6 +44,9 @@ struct Origin {
     /// The digest of the command with its variables, files and directory.
     command: Option<Digest>,
     has_secrets: bool,
+    /// Whether it has only dependencies. Releases up to 0.3 kept everything.
+    #[serde(default)]
+    is_pruned: bool,
     /// The tree of the run that wrote it. `None` if that run had another command.
     tree: Option<Oid>,
     /// When that tree last passed. `None` if it has failed since.
@@ -58,28 +61,31 @@ struct Origin {
 }
 
 impl CheckDirectory {
-    pub fn open(place: PathBuf, store: PathBuf) -> Result<Self> {
+    pub fn open(place: PathBuf, store: PathBuf, keeping: Keeping) -> Result<Self> {
         Ok(Self {
             origin: StateFile::WARM.read(&store)?.unwrap_or_default(),
-            files: WarmDirectory::open(place, store.clone()),
+            files: WarmDirectory::open(place, store.clone(), keeping),
             store,
             last_pass: None,
         })
     }
 
     /// Takes note of the command that will run. The ignored files of another command are of no use.
-    /// Its cache stays, unless secrets may be in it.
+    /// Its cache stays, unless secrets may be in it, or more than the tester may keep.
     pub fn adopt(&mut self, command: Digest, has_secrets: bool) -> Result<()> {
-        if self.origin.command == Some(command) {
+        let is_pruned = self.files.keeping() == Keeping::Dependencies;
+        if self.origin.command == Some(command) && self.origin.is_pruned == is_pruned {
             return Ok(());
         }
-        if self.origin.has_secrets || self.origin.command.is_none() {
+        let has_too_much = is_pruned && !self.origin.is_pruned;
+        if self.origin.has_secrets || self.origin.command.is_none() || has_too_much {
             self.files.clear()?;
         }
         self.last_pass = None;
         self.set_origin(Origin {
             command: Some(command),
             has_secrets,
+            is_pruned,
             ..Origin::default()
         })
     }
@@ -105,6 +111,10 @@ impl CheckDirectory {
 
     fn keep(&mut self, repo: &Repo, pass: Pass) -> Result<()> {
         self.files.save(repo)?;
+        if self.origin.is_pruned {
+            // Without files among the sources, no daily cold run would do this.
+            self.limit_size()?;
+        }
         let mut origin = self.origin.clone();
         (origin.tree, origin.passed) = (Some(pass.tree), Some(pass.ended));
         origin.process = std::process::id();

@@ -36,7 +36,7 @@ unset PIPX_HOME UV_TOOL_DIR
 )
 UV_PYTHON_INSTALL_DIR=$XDG_CACHE_HOME/uv-python
 
-# Some tools download to `~/.cache` while they are installed, and a warm job does not install them.
+# Some tools download to `~/.cache` while they are installed, which `warm = true` may skip.
 mkdir -p "$HOME"
 [ -e "$HOME/.cache" ] || ln -s "$XDG_CACHE_HOME" "$HOME/.cache"
 # Tests that commit need a name.
@@ -46,7 +46,7 @@ printf '[user]\n\tname = git-quorum\n\temail = tests@git-quorum.invalid\n' >"$HO
 mkdir -p "$HOME/.m2" "$XDG_CACHE_HOME/maven/repository" "$XDG_CACHE_HOME/maven/wrapper" \
     "$XDG_CACHE_HOME/cargo" "$XDG_CACHE_HOME/gradle"
 ln -sf "$XDG_CACHE_HOME/maven/repository" "$XDG_CACHE_HOME/maven/wrapper" "$HOME/.m2"
-# What `mvn install` has put among them is no download. It would stand in for a removed module.
+# With `warm = true`, what `mvn install` has put among them would stand in for a removed module.
 # `sort` lets the search end before the removal begins.
 find "$XDG_CACHE_HOME/maven/repository" -name maven-metadata-local.xml | sort |
     while read -r list; do rm -rf "${list%/*}"; done

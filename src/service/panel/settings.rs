@@ -15,6 +15,7 @@ use crate::client::{Code, Error, Result, WriteOptions};
 use crate::quote;
 use crate::reader::read_text;
 use crate::repo::Environment;
+use crate::repo::Keeping;
 use crate::service::mirror::MirrorSettings;
 use crate::service::requests::RequestSettings;
 use crate::service::reviewer::isolation::Host;
@@ -126,9 +127,9 @@ pub(crate) struct TesterSettings {
     /// How many jobs of one check run at once, each in a fixed directory. Without it, any number run,
     /// in new directories.
     pub parallel: Option<NonZeroU8>,
-    /// Whether a job in a fixed directory starts with the ignored files of the main branch.
-    #[serde(default = "yes")]
-    pub warm: bool,
+    /// `true` keeps all that a run on the main branch leaves. Without it, only dependencies stay.
+    /// `false` also drops those among the files, which leaves the cache.
+    pub warm: Option<bool>,
 }
 
 impl TesterSettings {
@@ -136,6 +137,13 @@ impl TesterSettings {
     pub fn has_secrets(&self) -> bool {
         let inherits = self.env.iter().any(|variable| !variable.contains('='));
         inherits || !self.files.is_empty() || !self.secrets.is_empty()
+    }
+
+    pub fn keeping(&self) -> Keeping {
+        match self.warm {
+            Some(true) => Keeping::Everything,
+            Some(false) | None => Keeping::Dependencies,
+        }
     }
 
     pub fn time_limit(&self, host: &Host) -> Duration {

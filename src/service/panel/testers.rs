@@ -25,13 +25,17 @@ use crate::client::runtime::jobs::{
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::EntryId;
-use crate::repo::Checkout;
+use crate::repo::{Checkout, Keeping, prune_cache};
 use crate::service::requests::CheckedHead;
 use crate::service::reviewer::isolation::{Host, Isolation};
 use crate::service::state::checks_directory;
 
 /// Runs the line `$0`, and then the arguments. Each has its own shell, so a `cd` does not last.
 const AFTER_SETUP: &str = r#"/bin/sh -c "$0" && exec "$@""#;
+
+/// What the report of a pass adds if the tester keeps everything.
+const WARM_NOTE: &str =
+    " With `warm = true`, it may have reused build output and test results of earlier runs.";
 
 /// The testers of a panel.
 pub(super) struct Testers {
@@ -54,10 +58,12 @@ pub(super) enum TestRun {
     InFixedDirectory(WarmRun),
     InNewDirectory {
         check: CheckRun,
-        /// The cache of a confined command.
+        /// `None` if the command works in a cache that it shares with others.
         cache: Option<CacheCopy>,
-        /// Only a pass on the main branch may replace the lasting cache.
+        /// Whether a pass replaces the lasting cache. Of confined runs, only those on the main
+        /// branch do.
         keeps_cache: bool,
+        keeping: Keeping,
     },
 }
 
@@ -134,6 +140,11 @@ impl Testers {
             && !self.isolation.has_runner()
     }
 
+    fn keeping(&self, name: &MemberName) -> Keeping {
+        self.settings_of(name)
+            .map_or(Keeping::Dependencies, TesterSettings::keeping)
+    }
+
     /// Prepares a run on a proposal.
     pub fn on_proposal(
         &self,
@@ -164,7 +175,8 @@ impl Testers {
         Ok(TestRun::InNewDirectory {
             check: CheckRun::on_proposal(session, proposal, check, command, &self.logs)?,
             cache,
-            keeps_cache: false,
+            keeps_cache: !self.is_confined(tester),
+            keeping: self.keeping(tester),
         })
     }
 
@@ -201,7 +213,8 @@ impl Testers {
         Ok(TestRun::InNewDirectory {
             check: CheckRun::on_commit(&session.repo, head, check, command, &self.logs)?,
             cache,
-            keeps_cache: false,
+            keeps_cache: !self.is_confined(tester),
+            keeping: self.keeping(tester),
         })
     }
 
@@ -230,6 +243,7 @@ impl Testers {
             check: CheckRun::on_commit(&session.repo, commit, check, command, &self.logs)?,
             cache,
             keeps_cache: true,
+            keeping: self.keeping(tester),
         })
     }
 
@@ -265,7 +279,8 @@ impl Testers {
             command,
             confinement: self.is_confined(name).then_some(confinement),
             has_secrets: tester.has_secrets(),
-            may_be_warm: tester.warm,
+            may_be_warm: tester.warm != Some(false),
+            keeping: tester.keeping(),
             checkout,
             tested,
             panel: self.panel.clone(),
@@ -287,7 +302,8 @@ impl Testers {
         let mut directories = Vec::new();
         for number in 1..=tester.parallel.map_or(1, |count| count.get()) {
             let name = format!("{name}.{number}");
-            let directory = CheckDirectory::open(places.join(&name), stores.join(&name))?;
+            let directory =
+                CheckDirectory::open(places.join(&name), stores.join(&name), tester.keeping())?;
             directories.push(Mutex::new(directory));
         }
         Ok(known.entry(key).or_insert(directories.into()).clone())
@@ -331,11 +347,15 @@ impl Testers {
     ) -> Result<(CheckCommand, Option<CacheCopy>)> {
         let (tester, options, words) = self.invocation(session, name, check)?;
         let mut request = options.request_with_cache(&session.repo, &words, is_approved)?;
-        let mut cache = None;
         if self.is_confined(name) {
-            let copy = self.caches.new_copy(check)?;
             let prefix = self.isolation.prefix(&tester.read)?;
             request.command.splice(..0, prefix);
+        }
+        let mut cache = None;
+        // Only a copy can be pruned while other jobs run.
+        let is_pruned = tester.keeping() == Keeping::Dependencies && !self.isolation.has_runner();
+        if self.is_confined(name) || is_pruned {
+            let copy = self.caches.new_copy(check)?;
             let variable = ("XDG_CACHE_HOME".into(), copy.path().into());
             request.environment.push(variable);
             cache = Some(copy);
@@ -357,16 +377,36 @@ impl TestRun {
     /// Runs the command. Ends early when `stop` is set. Also returns how long a run on the main
     /// branch takes at most, if that is known.
     pub fn run(self, stop: &AtomicBool) -> Result<(CheckOutcome, Option<Duration>)> {
+        let keeping = match &self {
+            Self::InFixedDirectory(run) => run.keeping,
+            Self::InNewDirectory { keeping, .. } => *keeping,
+        };
+        let (mut outcome, longest) = self.run_command(keeping, stop)?;
+        if outcome.passed && keeping == Keeping::Everything {
+            outcome.text += WARM_NOTE;
+        }
+        Ok((outcome, longest))
+    }
+
+    fn run_command(
+        self,
+        keeping: Keeping,
+        stop: &AtomicBool,
+    ) -> Result<(CheckOutcome, Option<Duration>)> {
         let (check, cache, keeps_cache) = match self {
             Self::InFixedDirectory(run) => return run.run(stop),
             Self::InNewDirectory {
                 check,
                 cache,
                 keeps_cache,
+                ..
             } => (check, cache, keeps_cache),
         };
         if let Some(cache) = &cache {
             cache.fill()?;
+            if keeping == Keeping::Dependencies {
+                prune_cache(cache.path(), check.files())?;
+            }
         }
         let _turn = CHECKS.enter(Company::Any, stop);
         let outcome = check.run(stop)?;

@@ -15,7 +15,7 @@ use crate::client::runtime::jobs::{CheckCommand, RunLog};
 use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};
 use crate::quote;
-use crate::repo::{Checkout, Warmth};
+use crate::repo::{Checkout, Keeping, Warmth};
 use crate::service::reviewer::isolation::Isolation;
 use crate::service::state::StateFile;
 
@@ -43,8 +43,9 @@ pub(super) struct WarmRun {
     /// The confinement, and more paths that it lets the command read.
     pub confinement: Option<(Isolation, Vec<PathBuf>)>,
     pub has_secrets: bool,
-    /// The setting `warm`.
+    /// Whether a run may start with ignored files of the warm state.
     pub may_be_warm: bool,
+    pub keeping: Keeping,
     pub checkout: Checkout,
     pub tested: Tested,
     /// The tree of the main branch.

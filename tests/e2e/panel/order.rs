@@ -49,7 +49,10 @@ fn confined_jobs_read_no_secret_and_leave_no_file_for_the_next_change() {
     let panel = Panel::with(
         "",
         "sh check",
-        &[("check", "touch $XDG_CACHE_HOME/from-main")],
+        &[(
+            "check",
+            "cd $XDG_CACHE_HOME && mkdir -p go-mod && touch go-mod/from-main unlisted",
+        )],
     );
     let secrets = [
         panel.world.key("rev-b"),
@@ -65,10 +68,16 @@ fn confined_jobs_read_no_secret_and_leave_no_file_for_the_next_change() {
         &format!("({snoop}) >/dev/null 2>&1 || echo read >~/leak"),
     );
     let _serving = panel.serve_with(&[]);
-    panel.wait(|| panel.world.path("panel.d/caches/tests/from-main").exists());
+    panel.wait(|| {
+        panel
+            .world
+            .path("panel.d/caches/tests/go-mod/from-main")
+            .exists()
+    });
     for name in ["one", "two"] {
         let check = format!(
-            "# {name}\n{snoop}cd $XDG_CACHE_HOME && test -e from-main && test ! -e left && touch left"
+            "# {name}\n{snoop}cd $XDG_CACHE_HOME/go-mod && test ! -e ../unlisted && \
+             test -e from-main && test ! -e left && touch left"
         );
         panel.lands(&panel.propose("check", &check));
     }

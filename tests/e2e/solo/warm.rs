@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::Solo;
 
 /// Returns a panel whose tests note each run in `runs`, as `warm` or `cold`, and then run a script.
-fn counting(script: &str) -> Solo {
+fn counting_by_default(script: &str) -> Solo {
     let solo = Solo::unstarted();
     solo.app.commit(".gitignore", "out/\n");
     solo.app.commit("check", script);
@@ -16,6 +16,22 @@ fn counting(script: &str) -> Solo {
     );
     solo.start(&["--reviewer=a=../review.sh", "--unconfined", &check]);
     solo
+}
+
+/// Returns the same panel with `warm = true`. Only the last trial is in `runs`.
+fn counting(script: &str) -> Solo {
+    let solo = counting_by_default(script);
+    new_runs(&solo);
+    keep_everything(&solo);
+    solo
+}
+
+fn keep_everything(solo: &Solo) {
+    let file = solo.panel().join("panel.toml");
+    let settings = std::fs::read_to_string(&file).unwrap();
+    let edited = settings.replace("[testers.tests]\n", "[testers.tests]\nwarm = true\n");
+    std::fs::write(file, edited).unwrap();
+    solo.start(&[]);
 }
 
 /// Returns the runs since the last call.
@@ -29,6 +45,32 @@ fn new_runs(solo: &Solo) -> String {
 /// Proposes the commit of the clone, and returns the exit status.
 fn status_of_proposal(solo: &Solo) -> Option<i32> {
     solo.spawn(&["propose", "--wait"]).wait().unwrap().code()
+}
+
+#[test]
+#[ignore = "takes long"]
+fn build_output_stays_only_with_warm_true_and_the_report_says_so() {
+    let solo = counting_by_default("mkdir -p out");
+    let settings = solo.panel().join("panel.toml");
+    let by_default = std::fs::read_to_string(&settings).unwrap();
+    let report_of = |file| {
+        solo.write(file, "fine\n");
+        let proposal = solo.app.propose(file);
+        solo.wait(|| solo.has(file));
+        solo.app.sync();
+        solo.app.ok(&["show", &proposal]).to_string()
+    };
+    assert!(!report_of("one").contains("warm = true"));
+    assert_eq!(new_runs(&solo), "cold cold");
+
+    keep_everything(&solo);
+    assert!(report_of("two").contains("With `warm = true`"));
+    assert_eq!(new_runs(&solo), "cold warm");
+
+    std::fs::write(settings, by_default).unwrap();
+    solo.start(&[]);
+    solo.lands("three");
+    assert_eq!(new_runs(&solo), "cold cold");
 }
 
 #[test]
@@ -100,18 +142,18 @@ fn a_confined_check_has_a_repository_and_gets_nothing_from_a_change_that_has_not
     let check = r#"set -ex
         git describe | grep '^v1-'
         test -z "$(git status --short)$(git remote)"
-        for file in out/left "$XDG_CACHE_HOME/left" ~/left .git/left; do test ! -e "$file"; done
-        mkdir -p out
-        echo "$PWD" >>"$XDG_CACHE_HOME/paths"
-        test "$(sort -u "$XDG_CACHE_HOME/paths")" = "$PWD"
-        ln -f "$XDG_CACHE_HOME/paths" out/paths
+        for file in out/left "$GOMODCACHE/left" ~/left .git/left; do test ! -e "$file"; done
+        mkdir -p out "$GOMODCACHE"
+        echo "$PWD" >>"$GOMODCACHE/paths"
+        test "$(sort -u "$GOMODCACHE/paths")" = "$PWD"
+        ln -f "$GOMODCACHE/paths" out/paths
     "#;
     solo.app.git(&["tag", "-am", "release", "v1"]);
     solo.app.commit("check", check);
     solo.start(&["--reviewer=a=../review.sh", "--check=sh check"]);
     solo.write(
         "check",
-        "touch out/left $XDG_CACHE_HOME/left ~/left .git/left",
+        "mkdir out; touch out/left $GOMODCACHE/left ~/left .git/left",
     );
     solo.app.commit("code", "bug\n");
     assert_eq!(status_of_proposal(&solo), Some(6));

@@ -75,6 +75,11 @@ impl CheckRun {
         })
     }
 
+    /// Returns the top directory of the files.
+    pub fn files(&self) -> &Path {
+        self.prepared.path()
+    }
+
     /// Runs the command, and confirms the failure of a proposal. Ends early when `stop` is set.
     pub fn run(self, stop: &AtomicBool) -> Result<CheckOutcome> {
         let (command, mut log) = (self.command, self.log);
