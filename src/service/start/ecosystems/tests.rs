@@ -3,7 +3,7 @@ use super::*;
 const RULES: &str = include_str!("../ecosystems.toml");
 const CI: &str = ".github/workflows/ci.yml";
 const SCRIPT: &str = r#"{"scripts": {"test": "vitest"}}"#;
-const VENV: &str = "test -d .venv || (python3 -m venv .venv && echo '*' >.venv/.gitignore && \
+const VENV: &str = "python3 -m venv .venv && echo '*' >.venv/.gitignore && \
                     .venv/bin/pip install";
 
 /// Returns the setup and the check of a project, on a machine that has every program.
@@ -49,18 +49,8 @@ fn the_lock_file_names_the_package_manager() {
         ("bun.lock", "bun install", "bun run test"),
         ("none", "npm install", "npm run test"),
     ] {
-        let setup = format!("test -d node_modules || {install}");
-        assert_finds(&[("package.json", SCRIPT), (lock, "")], &setup, check);
+        assert_finds(&[("package.json", SCRIPT), (lock, "")], install, check);
     }
-}
-
-#[test]
-fn a_setup_that_may_build_the_project_is_never_skipped() {
-    let package = r#"{"scripts": {"test": "node t.js", "prepare": "rollup -c"}}"#;
-    assert_eq!(found(&[("package.json", package)]).0, "npm install");
-    let project = ("pyproject.toml", "[tool.pytest.ini_options]");
-    let native = [project, ("uv.lock", ""), ("setup.py", ""), ("src/a.c", "")];
-    assert!(found(&native).0.ends_with("--reinstall --no-deps -e ."));
 }
 
 #[test]
@@ -93,7 +83,7 @@ fn a_workspace_is_tested_whole_and_once() {
         ("packages/a/package.json", SCRIPT),
         (CI, "  steps:\n  - run: pnpm build\n  - run: pnpm -r test"),
     ];
-    let setup = "test -d node_modules || pnpm install && pnpm run build";
+    let setup = "pnpm install && pnpm run build";
     assert_finds(&pnpm, setup, "pnpm --recursive run test");
 }
 
@@ -108,7 +98,7 @@ fn each_language_and_each_module_is_tested() {
     ];
     assert_finds(
         &files,
-        "cd 'web ui' && test -d node_modules || npm install",
+        "cd 'web ui' && npm install",
         "(go test -count=1 $(go list ./... | grep -v /node_modules/)) && (cd sdk && go test -count=1 ./...) && (cd 'web ui' && npm run test)",
     );
 }
@@ -133,15 +123,14 @@ fn test_programs_that_ctest_does_not_know_are_run_by_name() {
 }
 
 #[test]
-fn the_named_package_manager_beats_a_stray_lock_file_and_a_cold_install_checks_the_lock() {
+fn the_named_package_manager_beats_a_stray_lock_file() {
     let package = r#"{"packageManager": "npm@11", "scripts": {"test": "t", "postinstall": "p"}}"#;
     let files = [
         ("package.json", package),
         ("yarn.lock", ""),
         ("package-lock.json", ""),
     ];
-    let setup = "if test -d node_modules; then npm install; else npm ci; fi";
-    assert_finds(&files, setup, "npm run test");
+    assert_finds(&files, "npm ci", "npm run test");
 }
 
 #[test]
@@ -154,7 +143,7 @@ fn an_application_gets_its_dependencies_and_is_not_installed() {
     assert!(
         found(&files)
             .0
-            .ends_with("pip install -r .venv/list pytest)")
+            .ends_with("pip install -r .venv/list pytest")
     );
 }
 
@@ -163,16 +152,6 @@ fn a_byte_order_mark_hides_no_script() {
     assert_eq!(
         found(&[("package.json", &format!("\u{feff}{SCRIPT}"))]).1,
         "npm run test"
-    );
-}
-
-#[test]
-fn requirements_that_include_others_are_installed_each_time() {
-    let files = [("requirements.txt", "-r reqs/base.txt"), ("test_a.py", "")];
-    assert!(
-        found(&files)
-            .0
-            .ends_with(") && .venv/bin/pip install -r requirements.txt")
     );
 }
 
@@ -198,17 +177,16 @@ fn python_projects_get_their_packages() {
         "poetry run python -m pytest",
     );
     let tox = ("tox.ini", "[testenv]");
-    assert_eq!(found(&[tox]).1, "tox -e py --develop --skip-pkg-install");
-    assert_finds(&[tox, ("setup.py", ""), ("a.c", "")], "", "tox -e py");
+    assert_finds(&[tox], "", "tox -e py");
     let pip = "[project]\nname = 'a'\noptional-dependencies.test = ['mock']";
     assert_finds(
         &[("pyproject.toml", pip), ("tests/test_a.py", "")],
-        &format!("{VENV} -e . -e '.[test]' pytest)"),
+        &format!("{VENV} -e . -e '.[test]' pytest"),
         ". .venv/bin/activate && python -m pytest",
     );
     assert_finds(
         &[("manage.py", ""), ("requirements.txt", "Django")],
-        &format!("{VENV} -r requirements.txt)"),
+        &format!("{VENV} -r requirements.txt"),
         ". .venv/bin/activate && python manage.py test",
     );
 }
@@ -221,7 +199,7 @@ fn java_and_c_projects_use_their_build_tools() {
     assert_finds(&gradle, "", "sh ./gradlew --no-daemon test");
     let cmake = "project(a)\noption(A_BUILD_TESTS \"\" OFF)\nadd_test(NAME t COMMAND t)";
     let (setup, check) = found(&[("CMakeLists.txt", cmake)]);
-    assert!(setup.starts_with("rm -f .build/CMakeCache.txt && "));
+    assert!(setup.starts_with("cmake -S . -B .build"));
     assert!(setup.contains(" -DA_BUILD_TESTS=ON ") && check.starts_with("ctest"));
     let meson = found(&[("meson.build", "project('a')\ntest('t', t)")]);
     assert!(meson.1.starts_with("meson test"));
@@ -244,18 +222,12 @@ fn a_task_counts_if_ci_runs_it_or_nothing_else_is_known() {
 }
 
 #[test]
-fn a_prepare_script_that_only_begins_with_husky_is_never_skipped() {
-    let package = r#"{"scripts": {"test": "node t.js", "prepare": "husky && npm run compile"}}"#;
-    assert_finds(&[("package.json", package)], "npm install", "npm run test");
-}
-
-#[test]
 fn requirements_with_hashes_are_installed_alone() {
     let (setup, _) = found(&[
         ("requirements.txt", "six==1 --hash=sha256:0"),
         ("test_a.py", ""),
     ]);
-    let end = "install -r requirements.txt && .venv/bin/pip install pytest)";
+    let end = "install -r requirements.txt && .venv/bin/pip install pytest";
     assert!(setup.ends_with(end), "{setup}");
 }
 
@@ -264,15 +236,6 @@ fn a_site_of_django_below_the_top_gets_the_requirements_of_the_top() {
     let (setup, _) = found(&[("requirements.txt", "Django"), ("site/manage.py", "")]);
     assert!(
         setup.contains("--show-toplevel)/requirements.txt"),
-        "{setup}"
-    );
-}
-
-#[test]
-fn a_local_package_among_the_requirements_is_installed_before_each_run() {
-    let (setup, _) = found(&[("requirements.txt", "./libs/core"), ("test_a.py", "")]);
-    assert!(
-        setup.ends_with(") && .venv/bin/pip install -r requirements.txt"),
         "{setup}"
     );
 }
@@ -297,13 +260,12 @@ fn maven_packages_modules_if_ci_does() {
         ("a/src/test/A.java", ""),
         (CI, "run: mvn -B verify"),
     ];
-    assert_finds(&files, "", "mvn --batch-mode clean verify");
+    assert_finds(&files, "", "mvn --batch-mode verify");
 }
 
 #[test]
 fn what_a_project_or_its_ci_says_beside_the_manifest_reaches_the_commands() {
     let workspace = r#"{"workspaces": ["b"], "scripts": {"test": "node t.js"}}"#;
-    let generates = r#"{"scripts": {"test": "node t.js", "preinstall": "node g.js"}}"#;
     for (files, part) in [
         (
             &[
@@ -316,11 +278,6 @@ fn what_a_project_or_its_ci_says_beside_the_manifest_reaches_the_commands() {
         (
             &[("package.json", workspace), (CI, "npm test --workspaces")],
             "test && npm run test --workspaces",
-        ),
-        (&[("package.json", generates)], "[npm install]"),
-        (
-            &[("go.mod", ""), ("a_test.go", ""), ("c/x.h", "")],
-            "CGO_CPPFLAGS=",
         ),
         (&[("Pipfile", "pytest = '*'")], "pipenv install --dev"),
         (&[("pytest.ini", ""), (".gitmodules", "")], "--ignore="),
@@ -349,27 +306,7 @@ fn a_lock_file_that_is_left_over_does_not_count_and_a_wrapper_gets_its_shell() {
 }
 
 #[test]
-fn a_local_package_is_copied_again_and_an_included_file_counts() {
-    let package = r#"{"scripts": {"test": "jest"}, "dependencies": {"a": "file:a"}}"#;
-    let yarn = [("package.json", package), ("yarn.lock", "")];
-    assert_eq!(found(&yarn).0, "yarn install --force");
-    let project = ("pyproject.toml", "[tool.pytest.ini_options]");
-    for (file, text, part) in [
-        (
-            "uv.lock",
-            "source = { directory = \"a\" }",
-            "--reinstall-package",
-        ),
-        (
-            "poetry.lock",
-            "develop = false\ntype = \"directory\"",
-            "rm -rf .venv && poetry",
-        ),
-        ("requirements.txt", "-r more.txt", "cmp -s - .venv/lists"),
-    ] {
-        let setup = found(&[project, (file, text)]).0;
-        assert!(setup.contains(part), "{setup}");
-    }
+fn a_target_in_an_included_file_counts() {
     let make = [("Makefile", "include mk/a.mk"), ("mk/a.mk", "test:")];
     assert_eq!(found(&make).1, "make -B test");
 }
