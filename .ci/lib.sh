@@ -6,6 +6,7 @@ mkdir -p "$cache"
 
 export CARGO_TERM_COLOR=never CARGO_INCREMENTAL=0
 export GIT_QUORUM_NEWER_GIT=$cache/git/inst/bin
+export GIT_QUORUM_ECOSYSTEMS=$cache/ecosystems
 export GIT_QUORUM_GITEA=$cache/gitea/bin/gitea
 export GIT_QUORUM_MANAGERS=$cache/managers
 export GIT_QUORUM_PYTHON=$cache/python/bin/python

@@ -47,6 +47,7 @@ mod crash;
 mod demo;
 mod doctor;
 mod e2e;
+mod ecosystems;
 mod every_format;
 mod evidence;
 mod failures;
