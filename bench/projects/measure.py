@@ -1,4 +1,4 @@
-"""Measures one project: in the owner's tree, and then behind `git quorum start`."""
+"""Measures one project: in the owner's tree, behind `git quorum start`, and in a fresh clone."""
 
 import json
 import os
@@ -8,13 +8,13 @@ import signal
 import subprocess
 import time
 import tomllib
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from catalog import Project, SetupError
 from processes import Outcome, RunCounter, Shell, end_descendants, processor_seconds
-from workspace import edit, make_clone, remove, start_server
+from workspace import edit, make_clone, make_fresh, remove, start_server
 
 # What git-quorum keeps for a user. Toolchains live beside these directories, so the home stays hers.
 STATE = [Path.home() / it / "git-quorum" for it in (".local/share", ".local/state", ".cache")]
@@ -68,7 +68,7 @@ class Result:
     own: bool
     passes_outside: bool = False
     problem: str | None = None
-    warm_seconds: float | None = None
+    fresh_seconds: float | None = None
     attempts: list[Attempt] = field(default_factory=list)
     cure_is_named: bool | None = None
     total_seconds: float = 0
@@ -108,10 +108,12 @@ class Trial:
         before = processor_seconds()
         try:
             self.prepare()
-            result.warm_seconds = self.outside()
+            self.outside()
             result.passes_outside = True
             if not self.options.outside_only:
                 self.inside(result)
+                if result.attempts[-1].protects():
+                    result.fresh_seconds = self.in_fresh_clone(result.attempts[-1])
         except (SetupError, OSError) as error:
             result.problem = str(error)
         finally:
@@ -139,19 +141,36 @@ class Trial:
         if project.setup:
             shell.must("sh", "-c", project.setup)
 
-    def outside(self) -> float:
-        """Proves that her tests tell the two changes apart. Returns their time after the harmless one."""
+    def outside(self) -> None:
+        """Proves that her tests tell the two changes apart."""
         project, shell = self.project, self.shell
         shell.must("sh", "-c", project.test)
         edit(shell, project, self.original, project.harmless)
-        before = processor_seconds()
         shell.must("sh", "-c", project.test)
-        seconds = processor_seconds() - before
         edit(shell, project, self.original, project.bug)
         if shell.run("sh", "-c", project.test).status in (0, None):
             raise SetupError("her own tests do not find the planted bug")
         shell.must("git", "reset", "--quiet", "--hard")
         end_descendants(spare=self.server)
+
+    def in_fresh_clone(self, attempt: Attempt) -> float:
+        """Returns the time of the panel's commands on the harmless change, as CI would run them.
+
+        A first run fills the caches in the home. Cloning and restoring a cache count for nothing.
+        """
+        shell = replace(self.shell, directory=self.directory / "fresh", env=self.shell.env | {"CI": "true"})
+        make_clone(shell, self.project, self.options.clones, self.directory / "fresh.git")
+        seconds = 0.0
+        for text in (self.project.old, self.project.harmless):
+            edit(shell, self.project, self.original, text)
+            make_fresh(shell)
+            if attempt.options[:1] == ["--check-file"]:
+                shutil.copy(self.shell.directory / attempt.options[1], shell.directory / attempt.options[1])
+            before = processor_seconds()
+            for line in filter(None, (attempt.setup, attempt.check)):
+                shell.must("sh", "-c", line)
+            seconds = processor_seconds() - before
+            end_descendants(spare=self.server)
         return round(seconds, 2)
 
     def inside(self, result: Result) -> None:

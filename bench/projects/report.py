@@ -6,7 +6,7 @@ from measure import Attempt, Result
 
 # The processor time that git-quorum may use for itself in each change.
 ALLOWANCE_SECONDS = 0.5
-COLUMNS = ["project", "outside", "detected", "first try", "after one option", "runs", "warm", "check", "ratio"]
+COLUMNS = ["project", "outside", "detected", "first try", "after one option", "runs", "fresh", "check", "ratio"]
 HEADER = f"| {' | '.join(COLUMNS)} |\n|{' --- |' * len(COLUMNS)}"
 
 
@@ -21,19 +21,19 @@ def verdict(attempt: Attempt) -> str:
 
 
 def ratio(result: Result) -> float | None:
-    """Returns the cost of a check over the cost in the warm tree, or None without a protected project."""
-    if not (result.attempts and result.attempts[-1].protects() and result.warm_seconds):
+    """Returns the cost of a check over the cost in a fresh clone, or None without a protected project."""
+    if not (result.attempts and result.attempts[-1].protects() and result.fresh_seconds):
         return None
     change = result.attempts[-1].harmless
-    return None if change is None else (change.service_seconds - ALLOWANCE_SECONDS) / result.warm_seconds
+    return None if change is None else (change.service_seconds - ALLOWANCE_SECONDS) / result.fresh_seconds
 
 
 def row(result: Result) -> str:
     cells = dict.fromkeys(COLUMNS, "")
     cells["project"] = result.name + (" (our own)" if result.own else "")
     cells["outside"] = "passes" if result.passes_outside else "fails"
-    if result.warm_seconds is not None:
-        cells["warm"] = f"{result.warm_seconds:.1f} s"
+    if result.fresh_seconds is not None:
+        cells["fresh"] = f"{result.fresh_seconds:.1f} s"
     if result.attempts:
         first, last = result.attempts[0], result.attempts[-1]
         lines = [f"`{it}`".replace("|", "\\|") for it in (first.setup, first.check) if it]
@@ -62,7 +62,7 @@ def summary(results: list[Result]) -> str:
         f"Protected after one option: {len(cured)}. `start` named it for {sum(bool(it.cure_is_named) for it in cured)}.",
     ]
     if ratios := [times for it in counted if (times := ratio(it)) is not None]:
-        lines.append(f"A check over the warm tree: median {statistics.median(ratios):.1f} x, most {max(ratios):.1f} x.")
+        lines.append(f"A check over a fresh clone: median {statistics.median(ratios):.1f} x, most {max(ratios):.1f} x.")
         last = [it.attempts[-1] for it in first + cured]
         landed = max(it.harmless.runs for it in last if it.harmless)
         refused = max(it.bug.runs for it in last if it.bug)

@@ -1,5 +1,6 @@
 """Prepares what the owner has before `start`: a forge, a clone with her packages, and a database."""
 
+import os
 import shutil
 import socket
 import subprocess
@@ -46,6 +47,14 @@ def make_clone(shell: Shell, project: Project, clones: Path, forge: Path) -> Non
         shell.must("git", "config", f"submodule.{name}.url", local_copy(shell, clones, address))
         shell.must("git", "-c", "protocol.file.allow=always", "submodule", "--quiet", "update", "--init", name)
     shell.must("git", "push", "--quiet", "--set-upstream", "--tags", "origin", "main")
+
+
+def make_fresh(shell: Shell) -> None:
+    """Leaves what a new clone has in CI: new sources, and Cargo's compiled dependencies."""
+    shell.must("git", "clean", "-ffdx", "--quiet", "--exclude=target/debug")
+    remove(shell.directory / "target/debug/incremental")
+    for name in filter(None, shell.must("git", "ls-files", "-z").split("\0")):
+        os.utime(shell.directory / name, follow_symlinks=False)
 
 
 def edit(shell: Shell, project: Project, original: str, new: str) -> None:
