@@ -20,7 +20,7 @@ use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
 use super::settings::ReviewerSettings;
 use crate::client::file::directory_of;
-use crate::client::runtime::jobs::{is_name_of_secret, masked, secrets};
+use crate::client::runtime::jobs::{is_name_of_secret, mask_credentials, masked, secrets};
 use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};
 use crate::ledger::Verdict;
@@ -365,7 +365,8 @@ impl Program {
         workspace.installation.name_and_digest()
     }
 
-    /// Removes the values of variables and the paths of this machine. The ledger keeps a text for ever.
+    /// Removes the values of variables, other credentials and the paths of this machine. The ledger
+    /// keeps a text for ever.
     fn for_ledger(&self, mut text: String, workspace: &Workspace) -> String {
         let paths = [
             (&*workspace.files, "."),
@@ -376,7 +377,7 @@ impl Program {
         for (path, short) in paths {
             text = text.replace(&*path.to_string_lossy(), short);
         }
-        masked(&text, &secrets(&self.environment))
+        mask_credentials(&masked(&text, &secrets(&self.environment)))
     }
 
     /// Removes colours and API keys before an output is kept or cut. Other values are masked later,

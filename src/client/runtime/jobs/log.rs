@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 use anstyle_parse::{Parser, Perform, Utf8Parser};
 
+use super::credentials::mask_credentials;
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep};
@@ -348,7 +349,7 @@ pub(crate) fn masked(output: &str, secrets: &[String]) -> String {
 
 /// Returns the end of an output as a text that the ledger accepts, with masked secrets.
 fn last_lines(output: &[u8], secrets: &[String], count: usize, bytes: usize) -> String {
-    let text = masked(&String::from_utf8_lossy(output), secrets);
+    let text = mask_credentials(&masked(&String::from_utf8_lossy(output), secrets));
     let mut lines: Vec<_> = text
         .split(['\n', '\r'])
         .rev()

@@ -4,6 +4,7 @@ mod check_run;
 mod checker;
 mod command;
 mod confined;
+mod credentials;
 mod due;
 mod extra_files;
 mod job;
@@ -19,6 +20,7 @@ pub use checker::{CheckNews, CheckStage, Checker};
 pub(crate) use command::{CheckCommand, SecondOpinion, passed_again, runner, unconfirmed_failure};
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
 pub(crate) use confined::refuse_runner;
+pub(crate) use credentials::mask_credentials;
 pub(crate) use due::CheckId;
 #[cfg(test)]
 pub(crate) use due::has_reported;
