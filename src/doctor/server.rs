@@ -450,7 +450,7 @@ impl ServerTests<'_> {
             holds,
             missing: "protected refs hold values that no decision leads to",
         };
-        let mend = "git quorum verify shows more; move the refs back to a decided value with git update-ref";
+        let mend = "git quorum verify shows more; move the refs back to a decided value with git update-ref, which drops the undecided commits";
         findings.expect_none("values", Weight::Needed, &names, wording, mend);
     }
 }

@@ -70,7 +70,7 @@ pub(super) fn not_backed(
     if place < landed_count(&steps, current) {
         let reason = format!("the ref only moves forward, and is already past decision {decision}");
         let help = format!(
-            "to return to {}, propose that value again",
+            "to return to {} and drop what has landed since, propose that value again",
             short_value(new)
         );
         let propose = scene.propose_command(name.as_str(), &proposed_again(new));

@@ -130,7 +130,7 @@ fn a_refusal_explains_that_main_cannot_go_back() {
                 d1.short()
             ),
             &format!(
-                "remote:   to return to {}, propose that value again",
+                "remote:   to return to {} and drop what has landed since, propose that value again",
                 two.short()
             ),
             &format!(

@@ -201,7 +201,7 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::Withdraw(id) => Hint::command(withdraw_command(*id)),
         NextStep::NameRef(name) => Hint::words(format!("name one: --onto {}", shell_word(name))),
         NextStep::MergeOrRebase => Hint::words(
-            "--merge builds the merge; or rebase; or --rewrite if history is to be replaced",
+            "--merge builds the merge; or rebase; or --rewrite, which DROPS the landed commits that yours lacks",
         ),
         NextStep::ResolveConflict => Hint::words("merge or rebase by hand, then propose again"),
         NextStep::MergeByHand { commit, onto } => merge_by_hand(*commit, *onto, ""),
@@ -279,7 +279,7 @@ pub fn step(next: &NextStep) -> Hint {
         ),
         NextStep::FindWhoMovedIt => Hint::words("find out who moved the ref past the gate"),
         NextStep::ProposeDecidedValue { name, to } => Hint::after(
-            "find out who moved the ref past the gate; to give it the decided value again",
+            "find out who moved the ref past the gate; to give it the decided value again, which DROPS the other commits",
             format!(
                 "git quorum propose {} --onto {} --rewrite -m TITLE",
                 to.short(),
@@ -348,13 +348,19 @@ pub fn step(next: &NextStep) -> Hint {
             let commands = format!(
                 "git update-ref -d {genesis}; git config --unset quorum.ledger; git quorum join"
             );
-            Hint::after("to join it", commands)
+            Hint::after(
+                "to DELETE the ledger of this clone, and join that one",
+                commands,
+            )
         }
-        NextStep::DeleteOnRemote { remote, name } => Hint::command(format!(
-            "git push {} --delete {}",
-            shell_word(remote),
-            shell_word(name)
-        )),
+        NextStep::DeleteOnRemote { remote, name } => Hint::after(
+            "to delete that ref, with the commits that only it has",
+            format!(
+                "git push {} --delete {}",
+                shell_word(remote),
+                shell_word(name)
+            ),
+        ),
         NextStep::Found => Hint::both(
             "if there is one elsewhere, name that remote: git quorum join --remote NAME; otherwise run `git quorum start`, or create one for a team",
             "git quorum init --as NAME --key FILE --protect main --member NAME=FILE.pub",

@@ -42,7 +42,11 @@ pub fn ways_out(bypass: &Bypass) -> String {
             "To keep it, commit on top of it: git quorum propose --onto {onto} --ratify -m TITLE\n"
         ),
     };
-    format!("{keep}To undo it: {undo}")
+    let loss = match bypass.found {
+        Some(_) => "\nUndoing it DROPS the commits that nobody decided.",
+        None => "",
+    };
+    format!("{keep}To undo it: {undo}{loss}")
 }
 
 /// Says which decision followed a move, and what it did about it.

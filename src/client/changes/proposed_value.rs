@@ -411,7 +411,7 @@ fn not_descendant(session: &Session, name: &RefName, from: Oid, commit: Oid) -> 
     }
     // The commit may be meant for another branch.
     let advice = "--onto BRANCH names another protected branch; for this one, --merge builds the \
-                  merge; or rebase; or --rewrite if history is to be replaced";
+                  merge; or rebase; or --rewrite, which DROPS the landed commits that yours lacks";
     Ok(error.next(NextStep::Do(advice.to_owned())))
 }
 

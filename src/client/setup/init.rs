@@ -104,7 +104,7 @@ pub(crate) fn init_as(
         [ledger, ..] => {
             let message = format!(
                 "This repository has another ledger already: {ledger}. If it was a mistake, \
-                 docs/guides/leave.md says how to correct or remove it."
+                 docs/guides/leave.md says how to correct it, or to delete it with all its evidence."
             );
             return Err(Error::new(Code::LedgerExists, message).next(NextStep::Join));
         }
@@ -245,8 +245,8 @@ pub(crate) fn refuse_second_ledger(repo: &Repo, remote: &str) -> Result<()> {
 
 fn ledger_exists_error(remote: &str, genesis: &str) -> Error {
     let message = format!(
-        "{remote} has a ledger already ({genesis}). If that one was a mistake, docs/guides/leave.md \
-         says how to remove it."
+        "{remote} has a ledger already ({genesis}). It may be the only copy of that ledger's \
+         evidence, so keep it unless it was a mistake (docs/guides/leave.md)."
     );
     Error::new(Code::LedgerExists, message)
 }

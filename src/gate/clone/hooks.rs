@@ -160,7 +160,7 @@ fn judge_move(
             "{name} only moves forward, and decisions already lead on from {}",
             short_value(*new)
         );
-        let help = "to return to that value, propose it again";
+        let help = "to return to that value and drop what has landed since, propose it again";
         let propose = scene.propose_command(name, &proposed_again(*new));
         return Err(Refusal::new(RefusalCode::WentBack, reason, help).then(propose));
     }
