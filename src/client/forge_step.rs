@@ -21,6 +21,10 @@ pub(crate) enum ForgeAction {
     Connect,
     /// Give the panel a login, and let it try again.
     LogIn,
+    /// Let the panel push to the protected branch.
+    AllowBranch,
+    /// Let the panel push the refs of the ledger, or publish none.
+    AllowLedger,
     /// Push what has landed, with her own rights.
     Push,
     /// Push what has landed in place of this commit.

@@ -93,8 +93,12 @@ pub(crate) fn ensure_may_sign(
     }
     if known.created.is_some() {
         MirrorState::forget(&panel.0)?;
+        let session = at_home(&repo, context)?;
+        let members = session.charter()?.1.members().iter();
+        let mut own = Vec::from_iter(members.map(|member| member.name.clone()));
+        own.retain(|name| panel.key(name).exists());
         if let Some(mirror) = mirror
-            && is_forge_ahead(&at_home(&repo, context)?, mirror)?
+            && is_forge_ahead(session, mirror, &own)?
         {
             let message = "This panel was restored from a backup, and the forge has commits that it \
                            does not know. It may have landed them, so it signs nothing. Run `git \

@@ -98,7 +98,7 @@ impl<'a> KeptChain<'a> {
 
     /// Checks the chain `shown`, and adds what only the checked chain `known` has. Returns the new
     /// tip, which builds on `shown`.
-    pub(super) fn join(
+    pub fn join(
         &mut self,
         shown: Option<Oid>,
         known: Option<Oid>,

@@ -12,6 +12,7 @@ mod hosted;
 mod modes;
 mod moves;
 mod posts;
+mod recovery;
 mod reviews;
 mod screenshot;
 mod start;

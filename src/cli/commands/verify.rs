@@ -14,13 +14,15 @@ use crate::client::evidence::verify::{
     AuditedDecision, VerifiedWithMerges, Verify, verify_with_merges,
 };
 use crate::client::evidence::verify_wait::verify_waiting;
+use crate::client::session::published::fetch_published;
 use crate::id::EntryId;
 use crate::quote;
 use crate::wording::{override_clause, with_commas};
 
 /// Verify that protected refs hold what was decided.
 ///
-/// Recomputes every decision from the entries. Uses no cache, and no network without --wait.
+/// Recomputes every decision from the entries. Uses no cache. Uses the network only with --wait,
+/// or with --genesis in a plain clone: it then fetches that ledger, and those that it continues.
 ///
 /// A branch of this clone may be behind what the remote showed: that is not a violation. It may
 /// have commits that have not landed. They are a violation only if you name the branch. origin/main
@@ -48,7 +50,7 @@ pub struct VerifyArgs {
     /// looks like a ledger without decisions.
     #[arg(long)]
     backed: bool,
-    /// The ledger id, if this clone has not pinned it.
+    /// The ledger id, if this clone has not pinned it. A plain clone fetches that ledger.
     #[arg(long, value_name = "ID")]
     genesis: Option<String>,
     /// List all values, decisions and faults, not only fifty of each.
@@ -84,11 +86,12 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     };
     let context = shell::context();
     let repo = shell::open_repo()?;
+    let fetched = fetch_published(&repo, request.genesis.as_deref())?;
     let answer = match args.wait.map(Duration::from_secs) {
         Some(wait) => verify_waiting(repo, &context, &request, wait)?,
         None => verify_with_merges(repo, &context, &request)?,
     };
-    reply(answer, verified_text, refusal)
+    reply(answer.notes(fetched), verified_text, refusal)
 }
 
 /// Why the result is negative.
@@ -156,6 +159,8 @@ fn verified_text(view: &VerifiedWithMerges) -> Text {
         }
     }
     lines.extend(texts::fault::lines(&found.faults));
+    let earlier = texts::earlier::lines(&view.earlier_ledgers);
+    lines.extend(earlier.into_iter().map(Text::from));
     Text::lines(lines)
 }
 

@@ -32,6 +32,12 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
         ForgeAction::MergeUnrelated(commit) => {
             return by_hand(format!("--allow-unrelated-histories {commit}"));
         }
+        ForgeAction::AllowBranch => return allow_branch(step.branch.short()),
+        ForgeAction::AllowLedger => (
+            "allow the panel to push refs/quorum/ on the forge; or keep the only whole copy of the \
+             ledger on this machine",
+            "git quorum start --no-publish-ledger".to_owned(),
+        ),
         ForgeAction::Connect => (
             "to see whether you reach the forge, while the panel keeps trying",
             format!("git ls-remote {url} {branch}"),
@@ -42,11 +48,11 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
         ),
         ForgeAction::Push => ("to push what has landed with your own rights", push("")),
         ForgeAction::Overwrite(commit) => (
-            "to replace what the forge has by what has landed",
+            "to replace what the forge has by what has landed, which DELETES the commits that only the forge has",
             push(&format!("--force-with-lease={branch}:{commit} ")),
         ),
         ForgeAction::Follow(commit) => (
-            "to rewrite the branch here to what the forge has, which the owner then approves",
+            "to rewrite the branch here to what the forge has, which DROPS the landed changes that it lacks and needs the owner's approval",
             format!(
                 "git fetch {url} {branch} && git quorum propose {commit} --rewrite -m 'Follow the forge'"
             ),
@@ -57,6 +63,20 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
         ),
     };
     Hint::after(words, command)
+}
+
+/// The mode can change only while the forge has what has landed, so both ways begin alike.
+fn allow_branch(branch: &str) -> Hint {
+    let lines = [
+        &format!(
+            "the forge protects {branch}; add the panel's account to the allow list or bypass list \
+             of that rule"
+        ),
+        "to give the panel another login: git quorum start --token-file FILE, or --deploy-key",
+        "the panel keeps trying; to try at once: git quorum stop && git quorum start",
+        "to use pull requests, once the forge has what has landed: git quorum start --pull-requests",
+    ];
+    Hint::words(lines.join("\n"))
 }
 
 fn propose(title: &str) -> String {

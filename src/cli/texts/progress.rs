@@ -35,6 +35,14 @@ pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
         _ => Role::Bad,
     };
     let mut lines = vec![Text::of(role, summary(&awaited.progress, panel))];
+    if awaited.progress.stage == Stage::Landed
+        && let Some(mirror) = panel.and_then(|health| health.mirror.as_ref())
+        && mirror.holds_landings_back()
+    {
+        let why = quote::continued(&mirror.describe());
+        lines.push(format!("nobody can pull it from the forge yet, because {why}").into());
+        lines.push("tell the owner; `git quorum next` shows her what to do".into());
+    }
     if let Some(outage) = &awaited.outage {
         lines.push(format!("syncs fail: {}", quote::line(&outage.reason)).into());
     }

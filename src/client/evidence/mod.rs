@@ -9,6 +9,7 @@ pub mod certificate;
 pub mod checkpoint;
 pub mod compare;
 pub mod decision_record;
+pub(crate) mod earlier;
 pub mod export;
 pub mod fault;
 pub mod faults;

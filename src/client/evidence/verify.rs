@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::earlier::{EarlierLedger, earlier_ledgers};
 use super::fault::{FaultView, evidence_of, first_faults};
 use super::merges::branch::{BranchView, walk_afresh};
 use super::unexplained::{MoveContent, UnexplainedMove, unexplained_moves};
+use super::violation::note_on_published_copy;
 pub use super::violation::{ViolationKind, ViolationView};
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::grounds::grounds;
@@ -22,7 +24,7 @@ use crate::client::changes::status::renewer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::session::{Session, check_whole, find_id, pinned_ledger, usual_remote};
+use crate::client::session::{Session, pinned_ledger, usual_remote};
 use crate::client::{Code, Context, NextStep, Note};
 use crate::consensus::landing::furthest;
 use crate::consensus::{Evidence, Subject, Tally};
@@ -31,6 +33,10 @@ use crate::ledger::Round;
 use crate::repo::{Objects, Repo};
 use crate::store::{BindingError, BoundField, KeptRemotes, LaneProblem};
 use crate::wording::broken_slot;
+
+/// What helps if only evidence is missing.
+const FIND_EVIDENCE: &str = "missing evidence is no proof of misconduct; ask a member to sync, or \
+                             the panel's owner to update git-quorum, and verify again";
 
 /// What to verify.
 #[derive(Debug, Clone)]
@@ -85,6 +91,10 @@ pub(crate) struct VerifiedWithMerges {
     /// The branches in pull-request mode. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub forge_branches: Vec<BranchView>,
+    /// The ledgers that this one continues, the latest first. They do not change the result. Absent
+    /// if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_ledgers: Vec<EarlierLedger>,
 }
 
 /// A decision, compared with the commits that it is about.
@@ -222,19 +232,9 @@ pub(crate) fn verify_with_merges(
     context: &Context,
     request: &Verify,
 ) -> Result<Answer<VerifiedWithMerges>> {
-    check_whole(&repo)?;
-    let pin = pinned_ledger(&repo)?;
-    let session = Session::open_afresh(repo, context, request.genesis.as_deref())?;
+    let session = Session::open_named(repo, context, request.genesis.as_deref())?;
     session.check_complete()?;
     let ledger = session.ledger();
-    let asked = request.genesis.as_deref();
-    if let Some(asked) = asked
-        && find_id(asked, "ledger", std::iter::once(ledger)).is_err()
-    {
-        let message = format!("The ledger here is {ledger}, not {asked}.");
-        return Err(Error::new(Code::OtherLedger, message));
-    }
-    let names_whole_id = asked.is_some_and(|asked| asked == ledger.to_string());
     let kept = session.kept_remotes(&session.loaded.tips)?;
     let refs = audited_values(&session, &request.refs, request.at.as_deref(), &kept)?;
     let policy = Strictness {
@@ -264,10 +264,11 @@ pub(crate) fn verify_with_merges(
         .filter(|it| missing_first_version(&loaded.tally, loaded.objects(), it).is_some())
         .count();
     let not_compared = (lacking > 0).then_some(Note::FirstVersionsMissing(lacking));
-    let pinned = pin.is_some() || names_whole_id;
+    let pinned = session.pinned;
     let view = VerifiedWithMerges {
         verified: view(&session, found, &forge_branches, pinned, request)?,
         forge_branches,
+        earlier_ledgers: earlier_ledgers(&session)?,
     };
     let answer = if let Some(code) = code {
         Answer::no(code, view).next(next)
@@ -285,11 +286,16 @@ pub(crate) fn verify_with_merges(
             .filter(|it| it.name.as_ref() == Some(&bypass.name));
         of_ref.any(|it| it.value == bypass.found)
     });
+    let mut caveat = None;
+    if pinned_ledger(&session.repo)?.is_none() {
+        caveat = note_on_published_copy(violations);
+    }
     let ways_out = bypasses.into_iter().map(Note::Bypassed);
     Ok(answer
         .notes(session.notes_on_forge()?)
         .notes(session.notes)
         .notes(former)
+        .notes(caveat)
         .notes(ways_out)
         .notes(not_compared))
 }
@@ -618,7 +624,8 @@ pub(crate) fn view_violation(session: &Session, violation: &Violation) -> Violat
         }
         Violation::DecisionUnreadable { proposal, why } => {
             let id = proposal.short();
-            let text = format!("decision {id}: its commits cannot be read: {why}");
+            let text =
+                format!("decision {id} cannot be checked, because evidence is missing: {why}");
             about_decisions(ViolationKind::DecisionUnreadable, vec![*proposal], text)
         }
         Violation::AgreementBroken(slot) => about_decisions(
@@ -671,6 +678,10 @@ fn old_branch(found: &Verification, policy: Strictness) -> Option<(RefName, Opti
 
 /// What to do about the violations.
 fn next_after(session: &Session, found: &Verification) -> NextStep {
+    let mut violations = found.violations.iter();
+    if violations.all(|it| matches!(it, Violation::DecisionUnreadable { .. })) {
+        return NextStep::Do(FIND_EVIDENCE.to_owned());
+    }
     let may_be_old = found.refs.iter().any(|audit| {
         matches!(audit.place, Location::Tracking(_)) && audit.backing == Backing::NotBacked
     });

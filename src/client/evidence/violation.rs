@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use super::unexplained::MoveContent;
 use crate::charter::RefName;
+use crate::client::Note;
 use crate::id::{EntryId, Oid};
 
 /// What kind of violation was found.
@@ -48,4 +49,23 @@ pub struct ViolationView {
     /// How a value that no decision backs differs from the one decided last.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content: Option<MoveContent>,
+}
+
+impl ViolationView {
+    /// Returns whether this clone only lacks evidence. That says nothing against anybody.
+    pub(crate) fn is_missing_evidence(&self) -> bool {
+        self.kind == ViolationKind::DecisionUnreadable
+    }
+}
+
+/// Tells an auditor that a value without a decision has an innocent explanation too. A copy of a
+/// ledger cannot show that it is complete.
+pub(super) fn note_on_published_copy(violations: &[ViolationView]) -> Option<Note> {
+    let mut kinds = violations.iter().map(|found| found.kind);
+    if !kinds.any(|kind| kind == ViolationKind::NotBacked) {
+        return None;
+    }
+    let text = "This copy of the ledger may only lack the newest entries. Ask a member whether the \
+                ledger is still published, before you conclude that somebody bypassed it.";
+    Some(Note::ToDo(text.to_owned()))
 }

@@ -9,6 +9,7 @@ pub(crate) mod missing_refs;
 pub(crate) mod own_branch;
 pub(crate) mod participant;
 pub(crate) mod project;
+pub(crate) mod published;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;
 pub(crate) mod service;

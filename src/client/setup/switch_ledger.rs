@@ -1,7 +1,7 @@
 //! Going on with a new ledger when too few members are left to decide anything
 //! (`ledger-spec/succession.md`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -12,19 +12,16 @@ use super::settings::remember;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
+use crate::client::session::published::{Geneses, Genesis, PROPOSED};
 use crate::client::session::remote::PushReply;
 use crate::client::session::{Session, choose_remote, find_id};
 use crate::client::{Code, Context, NextStep};
 use crate::consensus::NotASuccessor;
 use crate::id::{EntryId, Oid};
-use crate::ledger::{GenesisPayload, LedgerRefs, Succession, parse};
+use crate::ledger::{LedgerRefs, Succession};
 use crate::repo::{RefEdit, Repo};
-use crate::store::{RefUpdate, is_genesis_name, push_own};
+use crate::store::{RefUpdate, push_own};
 use crate::wording::{charter_changes, with_commas};
-
-/// Where a successor's genesis waits until somebody accepts it. The gate takes such a ref like any
-/// other, and no tool follows it.
-const PROPOSED: &str = "refs/quorum-successor/";
 
 /// Which ledger to go on with.
 #[derive(Debug, Clone)]
@@ -99,7 +96,7 @@ pub fn found_successor(
     session.notes.extend(handovers);
     let founder = Creator::open(context, request)?;
     // An interrupted run may have created the successor already.
-    let known = find_geneses(repo, None)?;
+    let known = Geneses::find(repo, None)?.0;
     let existing = known.iter().find(|(_, found)| {
         let genesis = &found.payload;
         genesis.succeeds.as_ref() == Some(&succession)
@@ -139,7 +136,7 @@ pub fn found_successor(
 pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answer<Successor>> {
     let remote = remote_to_ask(repo, request.remote.as_deref(), request.local)?;
     let mut session = open(repo, context, remote.as_deref())?;
-    let geneses = find_geneses(repo, remote.as_deref())?;
+    let geneses = Geneses::find(repo, remote.as_deref())?.0;
     let ids = geneses.keys().copied();
     let ledger = find_id(&request.ledger, "ledger", ids)?;
     let before = session.ledger();
@@ -299,43 +296,4 @@ fn accept(repo: &Repo, ledger: EntryId, genesis: Oid) -> Result<()> {
 fn proposed_ref(ledger: EntryId) -> String {
     let id: String = ledger.to_string().chars().take(16).collect();
     format!("{PROPOSED}{id}")
-}
-
-/// A genesis that some ref leads to.
-struct Genesis {
-    commit: Oid,
-    payload: GenesisPayload,
-}
-
-/// Finds the geneses that a repository and its remote show, by ledger id.
-fn find_geneses(repo: &Repo, remote: Option<&str>) -> Result<BTreeMap<EntryId, Genesis>> {
-    let mut refs = repo.list(&[PROPOSED, "refs/quorum/"])?;
-    if let Some(remote) = remote {
-        let mut shown = repo.ls_remote(remote, &["refs/quorum*"])?;
-        shown.retain(|name, _| leads_to_genesis(name));
-        // Without a destination, a fetch moves no ref here.
-        let names: Vec<_> = shown.keys().cloned().collect();
-        repo.fetch(remote, &names)?;
-        refs.extend(shown);
-    }
-    refs.retain(|name, _| leads_to_genesis(name));
-    let objects = repo.objects()?;
-    let mut found = BTreeMap::new();
-    for commit in refs.into_values().collect::<BTreeSet<_>>() {
-        let Some(object) = objects.read(commit)? else {
-            continue;
-        };
-        // Anybody can push something else under such a name.
-        let Ok(entry) = parse(&object.data) else {
-            continue;
-        };
-        if let Some(payload) = entry.genesis().cloned() {
-            found.insert(entry.id, Genesis { commit, payload });
-        }
-    }
-    Ok(found)
-}
-
-fn leads_to_genesis(ref_name: &str) -> bool {
-    ref_name.starts_with(PROPOSED) || is_genesis_name(ref_name)
 }

@@ -7,6 +7,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::{EntryId, Oid};
 
+/// What forges print if a rule of the branch refuses a push.
+const PROTECTION: [&str; 5] = [
+    "protected branch",
+    "protected ref",
+    "pull request",
+    "merge request",
+    "required status check",
+];
+
+/// What they print if the commits are the cause. No permission helps then.
+const CONTENT: [&str; 3] = ["secret", "protected file", "signature"];
+
 /// Whether the forge has what has landed, and why not.
 ///
 /// `forge` is the commit that the branch has there. `words` are untrusted text of the forge or of git.
@@ -61,12 +73,51 @@ impl MirrorCondition {
         }
     }
 
+    /// Returns whether the forge has refused a push because it protects the branch.
+    pub fn is_protection(&self) -> bool {
+        let Self::Refused { words } = self else {
+            return false;
+        };
+        let words = words.to_lowercase();
+        let has_any = |phrases: &[&str]| phrases.iter().any(|phrase| words.contains(phrase));
+        has_any(&PROTECTION) && !has_any(&CONTENT)
+    }
+
     /// Returns whether the condition differs from `earlier` in more than its words, which may hold a
     /// time or the id of a request.
     pub(super) fn is_news_after(&self, earlier: &Self) -> bool {
         match self.words() {
             Some(_) => discriminant(self) != discriminant(earlier),
             None => self != earlier,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn is_protection(words: &str) -> bool {
+        let words = words.to_owned();
+        MirrorCondition::Refused { words }.is_protection()
+    }
+
+    #[test]
+    fn a_rule_of_the_branch_is_told_from_a_refusal_of_content() {
+        for words in [
+            "Gitea: Not allowed to push to protected branch main",
+            "GH006: Protected branch update failed for refs/heads/main.",
+            "GH013: Repository rule violations found\n- Changes must be made through a pull request.",
+            "GitLab: You are not allowed to push code to protected branches on this project.",
+        ] {
+            assert!(is_protection(words), "{words}");
+        }
+        for words in [
+            "GH013: Repository rule violations found\n- Push cannot contain secrets",
+            "GH006: Protected branch update failed\nCommits must have verified signatures.",
+            "GH001: Large files detected.",
+        ] {
+            assert!(!is_protection(words), "{words}");
         }
     }
 }

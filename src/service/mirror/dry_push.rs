@@ -9,7 +9,7 @@ use super::condition::MirrorCondition;
 use super::forge::{ForgeRemote, ForgeResult};
 use super::settings::MirrorSettings;
 use super::visit::contains;
-use crate::charter::RefName;
+use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Error, Result};
@@ -93,13 +93,17 @@ fn rehearse(forge: &ForgeRemote, landed: &OwnBranch) -> ForgeResult<ForgeBranch>
     )
 }
 
-/// Returns whether the forge has commits that have not landed, or entries that the ledger lacks. A
-/// forge that cannot be read shows neither.
-pub(crate) fn is_forge_ahead(session: &Session, settings: &MirrorSettings) -> Result<bool> {
+/// Returns whether the forge has commits that have not landed, or entries of the members `own` that
+/// the ledger lacks. A forge that cannot be read shows neither.
+pub(crate) fn is_forge_ahead(
+    mut session: Session,
+    settings: &MirrorSettings,
+    own: &[MemberName],
+) -> Result<bool> {
     let repo = session.repo.with_deadline(Instant::now() + DEADLINE);
     let forge = ForgeRemote::new(&repo, settings)?;
-    let landed = OwnBranch::read(session, settings)?;
-    let loaded = &session.loaded;
+    let landed = OwnBranch::read(&session, settings)?;
+    let loaded = &mut session.loaded;
     let listed = forge.list(&landed.branch).unwrap_or_default();
     // A forge also merges while the panel is off. Its published lanes tell more than its branch.
     let lanes_suffice = settings.publish_ledger && loaded.tally.period(&landed.branch).is_some();
@@ -109,6 +113,23 @@ pub(crate) fn is_forge_ahead(session: &Session, settings: &MirrorSettings) -> Re
     {
         return Ok(true);
     }
-    let mut lanes = listed.iter().filter(|it| loaded.refs.owner(it.0).is_some());
-    Ok(lanes.any(|(_, tip)| loaded.tally.dag().find_oid(*tip).is_none()))
+    let mut unknown = Vec::new();
+    for (name, tip) in listed {
+        if let Some(member) = loaded.refs.owner(&name)
+            && loaded.tally.dag().find_oid(tip).is_none()
+        {
+            unknown.push((name, tip, member));
+        }
+    }
+    let unfetched = forge.fetch_each(&Vec::from_iter(unknown.iter().map(|it| it.0.clone())));
+    if !unfetched.is_empty() {
+        return Ok(true);
+    }
+    let before = Vec::from_iter(own.iter().map(|member| loaded.tally.dag().tips(member)));
+    for (name, tip, member) in unknown {
+        // A malformed lane proves nothing. Its well-formed entries are added.
+        let _ = loaded.load_lane(&name, tip, &member)?;
+    }
+    let after = own.iter().map(|member| loaded.tally.dag().tips(member));
+    Ok(after.ne(before))
 }

@@ -17,7 +17,7 @@ use crate::repo::{
 /// The result of a request. An error is the condition that it leaves the mirror in.
 pub(in crate::service) type ForgeResult<T> = std::result::Result<T, MirrorCondition>;
 
-/// A connection to the forge. Nothing prompts, and nothing is forced.
+/// A connection to the forge. Nothing prompts, and no branch is forced.
 #[derive(Clone)]
 pub(in crate::service) struct ForgeRemote {
     /// The clone of the panel, which logs in to the forge.
@@ -58,6 +58,21 @@ impl ForgeRemote {
         fetched.map_err(|error| self.condition_of(&error))
     }
 
+    /// Fetches as many of these refs as possible. Returns the others, each with its failure.
+    pub fn fetch_each(&self, names: &[String]) -> BTreeMap<String, MirrorCondition> {
+        let mut failures = BTreeMap::new();
+        if self.fetch_refs(names).is_ok() {
+            return failures;
+        }
+        // One ref that the forge lacks fails the whole fetch.
+        for name in names {
+            if let Err(condition) = self.fetch_refs(std::slice::from_ref(name)) {
+                failures.insert(name.clone(), condition);
+            }
+        }
+        failures
+    }
+
     /// Pushes a commit and its files of Git LFS to a branch, unless the branch exists.
     pub fn create_branch(&self, branch: &RefName, commit: Oid) -> ForgeResult<()> {
         if self.list(branch)?.contains_key(branch.as_str()) {
@@ -65,7 +80,7 @@ impl ForgeRemote {
         }
         let parent = self.repo.objects()?.parents(commit)?.first().copied();
         self.push_lfs_files(branch, parent, commit)?;
-        self.push(branch, &BTreeMap::from([(branch.to_string(), commit)]))
+        self.push(&[forward(branch.as_str(), commit)])
     }
 
     /// Uploads the files of Git LFS that a move of the branch needs.
@@ -76,16 +91,16 @@ impl ForgeRemote {
         pushed.map_err(|error| self.condition_of(&error))
     }
 
-    /// Moves refs forward in one push, which need not be atomic.
-    pub fn push(&self, branch: &RefName, refs: &BTreeMap<String, Oid>) -> ForgeResult<()> {
-        let pushes = Vec::from_iter(refs.iter().map(|(name, value)| forward(name, *value)));
-        let pushed = self.repo.push(&self.url, &pushes, false);
+    /// Updates refs in one push, which need not be atomic.
+    pub fn push(&self, updates: &[RefPush]) -> ForgeResult<()> {
+        let pushed = self.repo.push(&self.url, updates, false);
         let report = pushed.map_err(|error| self.condition_of(&error))?;
         if report.is_ok() {
             return Ok(());
         }
-        if let Some(PushStatus::Rejected(_)) = report.refs.get(branch.as_str()) {
-            // Somebody has just moved the branch. The next visit sees where to.
+        let mut results = report.refs.values();
+        if results.any(|status| matches!(status, PushStatus::Rejected(_))) {
+            // Somebody has just moved a ref. The next visit sees where to.
             return Err(MirrorCondition::Pending);
         }
         let words = self.without_token(&words_of(&report));
@@ -138,7 +153,8 @@ impl ForgeRemote {
     }
 }
 
-fn forward(name: &str, value: Oid) -> RefPush {
+/// Returns an update that Git makes only as a fast-forward.
+pub(super) fn forward(name: &str, value: Oid) -> RefPush {
     RefPush {
         name: name.to_owned(),
         old: Expect::Any,

@@ -7,7 +7,9 @@ use ed25519_dalek::{Signer as _, SigningKey};
 use serde_json::json;
 
 use super::tracker::{Setup, Tracker};
-use super::{ForgeRemote, Mirror, MirrorSettings, MirrorState, follow_forge, refs_to_publish};
+use super::{
+    ForgeRemote, Mirror, MirrorSettings, MirrorState, Publisher, follow_forge, is_forge_ahead,
+};
 use crate::charter::{Charter, ProposedCharter, RefName};
 use crate::client::runtime::jobs::Alarm;
 use crate::client::session::Session;
@@ -222,9 +224,21 @@ impl Panel {
     /// Publishes the ledger. Returns the refs that the forge has then.
     fn publish(&self) -> BTreeMap<String, Oid> {
         let forge = ForgeRemote::new(&self.clone, &self.settings()).unwrap();
-        let refs = refs_to_publish(&self.sync()).unwrap();
-        forge.push(&main(), &refs).unwrap();
+        let mut publisher = Publisher::default();
+        publisher.update(&self.sync()).unwrap();
+        let listed = forge.list(&main()).unwrap();
+        let updates = publisher.publication().updates(&forge, &listed).unwrap();
+        forge.push(&updates).unwrap();
         forge.list(&main()).unwrap()
+    }
+
+    fn forge(&self) -> Repo {
+        let path = self.sandbox.path().join("forge");
+        self.home.open_other(&path).unwrap()
+    }
+
+    fn lane(&self) -> String {
+        format!("{}lane4/a", self.refs.prefix())
     }
 
     fn follow(&self, value: Oid) -> Result<()> {
@@ -299,11 +313,71 @@ fn a_kept_ref_that_holds_something_else_at_the_home_is_not_published() {
     let mut panel = Panel::in_pull_request_mode();
     let (id, _) = panel.propose("cleared");
     panel.decide(id);
-    panel.sync();
+    let checked = panel.publish();
     let (_, secret) = panel.propose("secret");
     let kept = format!("{}kept/a", panel.refs.prefix());
     set(&panel.home, &kept, secret);
-    assert!(!panel.publish().contains_key(&kept));
+    assert_eq!(panel.publish()[&kept], checked[&kept]);
+}
+
+#[test]
+fn one_push_replaces_rubbish_under_every_name_of_the_ledger() {
+    let mut panel = Panel::in_pull_request_mode();
+    let (id, _) = panel.propose("cleared");
+    panel.decide(id);
+    let whole = panel.publish();
+    let forge = panel.forge();
+    let files = [("rubbish", "rubbish")];
+    let unrelated = panel.sandbox.commit_text(&forge, &[], &files);
+    let tree = forge.objects().unwrap().tree_of(unrelated).unwrap();
+    for (name, value) in &whole {
+        let on_top = panel.sandbox.commit_text(&forge, &[*value], &files);
+        for rubbish in [unrelated, on_top, tree] {
+            set(&forge, name, rubbish);
+            assert_eq!(panel.publish(), whole, "{name}");
+        }
+        let deletion = RefEdit::delete(name.clone(), *value);
+        forge.transaction(&[deletion]).unwrap();
+        set(&forge, &format!("{name}/in-the-way"), unrelated);
+        assert_eq!(panel.publish(), whole, "{name}");
+    }
+}
+
+#[test]
+fn entries_that_only_the_forge_has_stay_there() {
+    let mut panel = Panel::in_pull_request_mode();
+    panel.publish();
+    let (lane, known) = (panel.lane(), panel.last.1);
+    panel.propose("ahead");
+    let (forge, ahead) = (panel.forge(), panel.last.1);
+    let refspec = format!("{lane}:{lane}");
+    panel.home.copy_into(&forge, &[refspec]).unwrap();
+    set(&panel.home, &lane, known);
+    assert_eq!(panel.publish()[&lane], ahead);
+
+    let rubbish = panel.sandbox.commit_text(&forge, &[ahead], &[("a", "a")]);
+    set(&forge, &lane, rubbish);
+    assert_eq!(panel.publish()[&lane], ahead);
+}
+
+#[test]
+fn only_an_entry_of_its_own_members_shows_a_panel_that_it_is_behind() {
+    let mut panel = Panel::in_pull_request_mode();
+    panel.publish();
+    let mut settings = panel.settings();
+    settings.publish_ledger = true;
+    let own = ["a".parse().unwrap()];
+    let (forge, lane, known) = (panel.forge(), panel.lane(), panel.last.1);
+    let rubbish = panel.sandbox.commit_text(&forge, &[known], &[("a", "a")]);
+    set(&forge, &lane, rubbish);
+    assert!(!is_forge_ahead(panel.sync(), &settings, &own).unwrap());
+
+    panel.propose("lost");
+    let refspec = format!("+{lane}:{lane}");
+    panel.home.copy_into(&forge, &[refspec]).unwrap();
+    set(&panel.home, &lane, known);
+    assert!(is_forge_ahead(panel.sync(), &settings, &own).unwrap());
+    assert!(!is_forge_ahead(panel.sync(), &settings, &[]).unwrap());
 }
 
 #[test]

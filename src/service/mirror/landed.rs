@@ -1,8 +1,5 @@
 //! What the forge should hold, according to the ledger.
 
-use std::collections::BTreeMap;
-
-use super::publish::refs_to_publish;
 use super::settings::MirrorSettings;
 use crate::charter::RefName;
 use crate::client::session::Session;
@@ -18,8 +15,6 @@ pub(super) struct LandedBranch {
     pub commit: Oid,
     /// Whether a decision leads to the commit, or the decisions begin there.
     pub is_decided: bool,
-    /// The refs of the ledger to publish, by name.
-    pub ledger: BTreeMap<String, Oid>,
 }
 
 impl LandedBranch {
@@ -30,15 +25,10 @@ impl LandedBranch {
             let message = format!("{branch} does not exist, so the forge gets nothing.");
             return Err(Error::new(Code::NotFound, message));
         };
-        let mut ledger = BTreeMap::new();
-        if settings.publish_ledger {
-            ledger = refs_to_publish(session)?;
-        }
         Ok(Self {
             is_decided: session.bypasses()?.iter().all(|it| it.name != branch),
             branch,
             commit,
-            ledger,
         })
     }
 }

@@ -21,13 +21,14 @@ mod state;
 #[cfg(test)]
 mod tests;
 mod tracker;
+mod updates;
 mod visit;
 
 pub(crate) use condition::MirrorCondition;
 pub(crate) use dry_push::{DryPush, ForgeBranch, dry_push, is_forge_ahead};
 pub(crate) use follow::follow_forge;
 pub(in crate::service) use forge::{ForgeRemote, ForgeResult};
-pub(crate) use publish::refs_to_publish;
+pub(in crate::service) use publish::{Publication, Publisher};
 pub(crate) use running::Mirror;
 pub(crate) use settings::MirrorSettings;
 pub(crate) use state::MirrorState;

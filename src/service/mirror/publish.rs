@@ -1,37 +1,129 @@
-//! Which refs of the ledger a panel publishes on the forge.
+//! Which refs of the ledger a panel publishes on the forge (`ledger-spec/steps.md`, "Published
+//! ledgers").
 
 use std::collections::BTreeMap;
 
 use crate::client::Result;
+use crate::client::session::published::{Geneses, landed_ref};
 use crate::client::session::{Session, usual_remote};
-use crate::consensus::Tally;
-use crate::id::Oid;
+use crate::consensus::{Subject, Tally};
+use crate::id::{EntryId, Oid};
 use crate::ledger::LaneRef;
+use crate::store::{Loaded, Trust, picked_versions};
 
-/// Returns the refs to publish, by their names on the forge. They have the values that the home of
-/// the ledger has, so they only move forward.
-///
-/// The genesis and the lanes reach entries only. A ledger with a forge branch also publishes
-/// `kept/`, because nothing else reaches a cleared commit after a squash. `proposal/` is never
-/// published, because it reaches commits that nobody has decided.
-pub(crate) fn refs_to_publish(session: &Session) -> Result<BTreeMap<String, Oid>> {
-    let loaded = &session.loaded;
-    let publishes_kept = ever_had_forge_branch(&loaded.tally);
+/// What the forge should have of one ledger.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct LedgerCopy {
+    pub ledger: EntryId,
+    /// How to read the ledger. Only the present one has a cache.
+    pub trust: Trust,
+    /// The refs, by their names on the forge.
+    pub refs: BTreeMap<String, Oid>,
+}
+
+/// What the forge should have of a ledger, and of the ledgers that it continues. The latest comes
+/// first. It is empty if nothing is published.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(in crate::service) struct Publication(pub(super) Vec<LedgerCopy>);
+
+impl Publication {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Adds the commit that landed last.
+    pub(super) fn with_landed(mut self, commit: Oid) -> Self {
+        if let Some(latest) = self.0.first_mut() {
+            latest.refs.insert(landed_ref(latest.ledger), commit);
+        }
+        self
+    }
+}
+
+/// Works out the [`Publication`] of a panel whenever its ledger has changed.
+#[derive(Default)]
+pub(in crate::service) struct Publisher {
+    publication: Publication,
+    /// The refs of the ledger on which `publication` rests.
+    tips: BTreeMap<String, Oid>,
+    /// Whether the ledger had a rewrite then. `None` before the first time.
+    had_rewrite: Option<bool>,
+}
+
+impl Publisher {
+    pub fn publication(&self) -> &Publication {
+        &self.publication
+    }
+
+    pub fn update(&mut self, session: &Session) -> Result<()> {
+        let loaded = &session.loaded;
+        if self.tips == loaded.tips {
+            return Ok(());
+        }
+        let has_rewrite = has_rewrite(&loaded.tally);
+        let mut copies = vec![LedgerCopy {
+            ledger: session.ledger(),
+            trust: Trust::Cache,
+            refs: refs_to_publish(loaded, false)?,
+        }];
+        // Earlier ledgers are read-only, and take long to read.
+        if self.had_rewrite == Some(has_rewrite) {
+            copies.extend(self.publication.0.iter().skip(1).cloned());
+        } else {
+            copies.extend(earlier_copies(session, has_rewrite)?);
+        }
+        self.publication = Publication(copies);
+        self.tips = loaded.tips.clone();
+        self.had_rewrite = Some(has_rewrite);
+        Ok(())
+    }
+}
+
+/// Fetches the earlier ledgers from the home, because a panel's clone follows only the latest.
+fn earlier_copies(session: &Session, mut is_rewritten_later: bool) -> Result<Vec<LedgerCopy>> {
+    let repo = &session.repo;
+    let (Some(succession), Some(home)) = (session.succession()?, usual_remote(repo)?) else {
+        return Ok(Vec::new());
+    };
+    let geneses = Geneses::find(repo, Some(&home))?;
+    let mut copies = Vec::new();
+    for loaded in geneses.fetch(repo, &home, succession.ledger)?.ledgers {
+        copies.push(LedgerCopy {
+            ledger: loaded.tally.dag().ledger(),
+            trust: Trust::Nothing,
+            refs: refs_to_publish(&loaded, is_rewritten_later)?,
+        });
+        is_rewritten_later |= has_rewrite(&loaded.tally);
+    }
+    Ok(copies)
+}
+
+/// Returns the refs of one ledger: its genesis, the lanes as its home has them, and the commits that
+/// reviewers read for its decisions. No ref reaches a commit that nobody has decided.
+fn refs_to_publish(loaded: &Loaded, is_rewritten_later: bool) -> Result<BTreeMap<String, Oid>> {
+    let tally = &loaded.tally;
+    // `kept/` never loses a commit, so it would bring back what a rewrite has removed. But without
+    // it, no merge of a forge could be verified.
+    let publishes_kept =
+        ever_had_forge_branch(tally) || !(is_rewritten_later || has_rewrite(tally));
     let mut published = BTreeMap::new();
     for (name, value) in &loaded.tips {
-        match loaded.refs.read(name) {
-            Some(LaneRef::Genesis) => {
-                published.insert(name.clone(), *value);
+        let name = match loaded.refs.read(name) {
+            Some(LaneRef::Genesis) => name.clone(),
+            Some(LaneRef::Remote(_, member)) => loaded.refs.admitted_from(name, &member),
+            // This clone has checked its own `kept/` refs. The home's can hold anything.
+            Some(LaneRef::Kept(_)) if publishes_kept => name.clone(),
+            _ => continue,
+        };
+        published.insert(name, *value);
+    }
+    if !publishes_kept && !is_rewritten_later {
+        for first in picked_since_rewrite(tally) {
+            if let Some(commit) = tally.ref_change(first).and_then(|change| change.to)
+                && loaded.objects().contains(commit)?
+            {
+                published.insert(loaded.refs.proposal(first), commit);
             }
-            Some(LaneRef::Remote(_, member)) => {
-                published.insert(loaded.refs.admitted_from(name, &member), *value);
-            }
-            Some(LaneRef::Kept(_)) if publishes_kept => {
-                if let Some(at_home) = kept_at_home(session, name, *value)? {
-                    published.insert(name.clone(), at_home);
-                }
-            }
-            _ => {}
         }
     }
     Ok(published)
@@ -43,22 +135,32 @@ fn ever_had_forge_branch(tally: &Tally) -> bool {
     charters.any(|(_, node)| !node.charter.forge().branches.is_empty())
 }
 
-/// Returns the value of a `kept/` ref at the home of the ledger. `checked` is its value here, whose
-/// newest links can still get another order.
-///
-/// Returns `None` unless `checked` contains that value: a home without a gate can hold anything
-/// under this name.
-fn kept_at_home(session: &Session, name: &str, checked: Oid) -> Result<Option<Oid>> {
-    let loaded = &session.loaded;
-    let Some(home) = usual_remote(&session.repo)? else {
-        return Ok(None);
-    };
-    let Some(&shown) = loaded.tips.get(&loaded.refs.incoming(&home, name)) else {
-        return Ok(None);
-    };
-    if shown == checked || loaded.objects().is_ancestor(shown, checked)? {
-        Ok(Some(shown))
-    } else {
-        Ok(None)
+fn has_rewrite(tally: &Tally) -> bool {
+    let mut decisions = decisions_by_ref(tally).into_iter().flatten();
+    decisions.any(|id| is_rewrite(tally, id))
+}
+
+/// Returns the first versions that were cherry-picked since the last rewrite of their ref.
+fn picked_since_rewrite(tally: &Tally) -> Vec<EntryId> {
+    let mut firsts = Vec::new();
+    for decisions in decisions_by_ref(tally) {
+        for id in decisions.iter().take_while(|id| !is_rewrite(tally, **id)) {
+            firsts.extend(picked_versions(tally, *id));
+        }
     }
+    firsts
+}
+
+/// Returns the decisions about each protected ref, the last one first.
+fn decisions_by_ref(tally: &Tally) -> Vec<Vec<EntryId>> {
+    let mut chains = Vec::new();
+    for name in tally.proposed_refs() {
+        let decisions = tally.decisions_back(&Subject::Ref(name.clone()));
+        chains.push(decisions.into_iter().flatten().map(|it| it.id).collect());
+    }
+    chains
+}
+
+fn is_rewrite(tally: &Tally, id: EntryId) -> bool {
+    tally.ref_change(id).is_some_and(|change| change.rewrite)
 }

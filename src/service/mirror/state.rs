@@ -98,6 +98,17 @@ impl MirrorState {
         }
     }
 
+    /// Returns whether the forge has what has landed, and refuses only refs of the ledger.
+    pub(super) fn is_only_ledger_refused(&self) -> bool {
+        matches!(self.condition, MirrorCondition::Refused { .. })
+            && self.mirrored == Some(self.landed)
+    }
+
+    /// Returns whether something is known to keep a new landing from the forge.
+    pub fn holds_landings_back(&self) -> bool {
+        self.next_step().is_some() && !self.is_only_ledger_refused()
+    }
+
     /// Describes the condition. Untrusted words follow the first line, so print it with
     /// [`quote::continued`].
     pub fn describe(&self) -> String {
@@ -120,6 +131,10 @@ impl MirrorState {
             MirrorCondition::Denied { words } => {
                 quoting("the panel has no access to the forge", words)
             }
+            MirrorCondition::Refused { words } if self.is_only_ledger_refused() => quoting(
+                &format!("the forge has {branch}, and refuses the ledger"),
+                words,
+            ),
             MirrorCondition::Refused { words } => quoting("the forge refuses the push", words),
             MirrorCondition::Merging { change, .. } => {
                 format!("{foreign}; {} merges them", change.short())
@@ -163,6 +178,12 @@ impl MirrorState {
             MirrorCondition::Undecided => return Some(NextStep::Verify),
             MirrorCondition::Unreachable { .. } => ForgeAction::Connect,
             MirrorCondition::Paused | MirrorCondition::Denied { .. } => ForgeAction::LogIn,
+            MirrorCondition::Refused { .. } if self.is_only_ledger_refused() => {
+                ForgeAction::AllowLedger
+            }
+            MirrorCondition::Refused { .. } if self.condition.is_protection() => {
+                ForgeAction::AllowBranch
+            }
             MirrorCondition::Refused { .. }
             | MirrorCondition::Deleted
             | MirrorCondition::Forgotten { .. }
@@ -185,6 +206,7 @@ impl MirrorState {
             | MirrorCondition::Forgotten { forge: Some(forge) } => {
                 Some(self.step(ForgeAction::Follow(forge)))
             }
+            _ if self.condition.is_protection() || self.is_only_ledger_refused() => None,
             MirrorCondition::Refused { .. } => Some(self.step(ForgeAction::Follow(self.mirrored?))),
             _ => None,
         }

@@ -8,6 +8,7 @@ use super::condition::MirrorCondition;
 use super::forge::ForgeRemote;
 use super::landed::{LandedBranch, refuse_forge_branch};
 use super::merge::ForgeMerger;
+use super::publish::{Publication, Publisher};
 use super::removal::ForgeMemory;
 use super::schedule::Schedule;
 use super::settings::MirrorSettings;
@@ -46,6 +47,9 @@ pub(super) struct Tracker<'a> {
     merger: ForgeMerger<'a>,
     pub schedule: Schedule,
     landed: LandedBranch,
+    publisher: Publisher,
+    /// What the last visit was to publish.
+    offered: Publication,
     /// How many entries the ledger had when `landed` was read.
     entries: usize,
     state: MirrorState,
@@ -100,6 +104,8 @@ impl<'a> Tracker<'a> {
             schedule: Schedule::new(polls, pushes, last_push),
             maybe_pushed: landed.commit,
             landed,
+            publisher: Publisher::default(),
+            offered: Publication::default(),
             entries: 0,
             saved: state.clone(),
             state,
@@ -156,6 +162,7 @@ impl<'a> Tracker<'a> {
             if self.state.memory != Some(ForgeMemory::Lost) {
                 self.maybe_pushed = self.landed.commit;
             }
+            self.offered = self.publisher.publication().clone();
             self.visit = Some(self.next_visit(now).start(alarm.clone()));
         }
         Ok(())
@@ -166,7 +173,10 @@ impl<'a> Tracker<'a> {
         if self.setup.settings.paused || !self.landed.is_decided || self.visit.is_some() {
             return None;
         }
-        let has_news = self.visited != Some(self.landed.commit);
+        // Only a forge that gets pushes needs a visit for new entries.
+        let has_entries = self.state.condition == MirrorCondition::Current
+            && self.offered != *self.publisher.publication();
+        let has_news = has_entries || self.visited != Some(self.landed.commit);
         let now = self.setup.context.clock.now();
         Some(self.schedule.until_visit(now, has_news))
     }
@@ -179,6 +189,9 @@ impl<'a> Tracker<'a> {
             self.record(session, report, now)?;
         }
         has_news |= self.read_ledger(session)?;
+        if self.setup.settings.publish_ledger && !session.is_fetch_incomplete() {
+            self.publisher.update(session)?;
+        }
         if self.setup.settings.paused {
             self.state.condition = MirrorCondition::Paused;
         } else if !self.landed.is_decided {
@@ -207,7 +220,12 @@ impl<'a> Tracker<'a> {
         if is_unchanged || session.is_fetch_incomplete() {
             return Ok(false);
         }
-        self.landed = LandedBranch::read(session, &self.setup.settings)?;
+        let landed = LandedBranch::read(session, &self.setup.settings)?;
+        if landed.commit != self.landed.commit && self.state.is_only_ledger_refused() {
+            // The forge has nothing against the branch.
+            self.schedule.forget_refusals();
+        }
+        self.landed = landed;
         (self.state.landed, self.entries) = (self.landed.commit, entries);
         Ok(true)
     }
@@ -250,7 +268,7 @@ impl<'a> Tracker<'a> {
                 self.schedule.look(now);
                 self.foreign = Some(forge);
             }
-            ForgeStanding::Stuck(MirrorCondition::Pending) => {
+            ForgeStanding::AcceptsAgain | ForgeStanding::Stuck(MirrorCondition::Pending) => {
                 self.schedule.succeed(now);
                 (self.state.condition, self.visited) = (MirrorCondition::Pending, None);
             }
@@ -281,6 +299,7 @@ impl<'a> Tracker<'a> {
         Visit {
             forge: self.forge.clone(),
             landed: self.landed.clone(),
+            publication: self.offered.clone().with_landed(self.landed.commit),
             memory: self.state.memory.unwrap_or(ForgeMemory::Lost),
             maybe_pushed: self.maybe_pushed,
             fetched: self.foreign,

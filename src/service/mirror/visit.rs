@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, channel};
 
 use super::condition::MirrorCondition;
-use super::forge::{ForgeRemote, ForgeResult};
+use super::forge::{ForgeRemote, ForgeResult, forward};
 use super::landed::LandedBranch;
+use super::publish::Publication;
 use super::removal::{Course, ForgeMemory, ForgeTip, Sighting, course};
 use crate::client::runtime::jobs::Alarm;
 use crate::id::Oid;
@@ -18,6 +19,7 @@ use crate::repo::{Objects, Repo, RepoError};
 pub(super) struct Visit {
     pub forge: ForgeRemote,
     pub landed: LandedBranch,
+    pub publication: Publication,
     pub memory: ForgeMemory,
     /// The last landed commit that the panel may have pushed.
     pub maybe_pushed: Oid,
@@ -47,6 +49,8 @@ pub(super) enum ForgeStanding {
     Current,
     /// It lacks something that this visit was not to push.
     Behind,
+    /// It has accepted the branch after a refusal, and still lacks refs of the ledger.
+    AcceptsAgain,
     /// Its branch is at this commit, which has not landed.
     Foreign(Oid),
     /// Nothing can be pushed.
@@ -98,26 +102,39 @@ impl Visit {
             Course::Merge(forge) => return Ok(ForgeStanding::Foreign(forge)),
             Course::Wait(why) => return Err(why),
         }
-        let mut due = self.landed.ledger.clone();
-        due.insert(branch.to_string(), *commit);
-        due.retain(|name, value| listed.get(name) != Some(value));
-        if due.is_empty() {
+        let mut due = self.publication.updates(&self.forge, &listed)?;
+        let lacks_branch = report.mirrored != Some(*commit);
+        if due.is_empty() && !lacks_branch {
             return Ok(ForgeStanding::Current);
         }
         if !self.may_push {
             return Ok(ForgeStanding::Behind);
         }
         let mut standing = ForgeStanding::Current;
-        if self.was_refused && due.len() > 1 && due.contains_key(branch.as_str()) {
-            due = BTreeMap::from([(branch.to_string(), *commit)]);
-            standing = ForgeStanding::Behind;
+        if lacks_branch {
+            if self.was_refused && !due.is_empty() {
+                due.clear();
+                standing = ForgeStanding::AcceptsAgain;
+            }
+            due.push(forward(branch.as_str(), *commit));
         }
         report.has_pushed = true;
         self.forge
             .push_lfs_files(branch, report.mirrored, *commit)?;
-        self.forge.push(branch, &due)?;
-        (report.mirrored, report.memory) = (Some(*commit), ForgeMemory::Held(*commit));
-        Ok(standing)
+        let pushed = self.forge.push(&due);
+        // A forge that refuses some refs may have accepted the branch.
+        if pushed.is_ok() || (due.len() > 1 && self.has_landed_commit()) {
+            report.mirrored = Some(*commit);
+            report.memory = ForgeMemory::Held(*commit);
+        }
+        pushed.map(|()| standing)
+    }
+
+    /// Returns `false` also if the forge cannot be read. The next visit asks again.
+    fn has_landed_commit(&self) -> bool {
+        let branch = &self.landed.branch;
+        let listed = self.forge.list(branch);
+        listed.is_ok_and(|refs| refs.get(branch.as_str()) == Some(&self.landed.commit))
     }
 
     /// Compares the commit of the forge with what has landed, and fetches it if it has not landed.

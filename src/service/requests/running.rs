@@ -13,7 +13,7 @@ use super::attempts::Attempts;
 use super::history::{Branch, Memo};
 use super::orders::Orders;
 use super::reader::Reader;
-use super::reconciler::{LiveProposal, Plan, Scene, reconcile};
+use super::reconciler::{Action, LiveProposal, Plan, Scene, reconcile};
 use super::settings::RequestSettings;
 use super::visit::{Visit, VisitReport};
 use crate::backoff::{Backoff, time_between};
@@ -23,8 +23,8 @@ use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Error, Result};
 use crate::consensus::Period;
-use crate::id::{EntryId, Oid};
-use crate::service::mirror::{ForgeRemote, MirrorSettings, follow_forge, refs_to_publish};
+use crate::id::EntryId;
+use crate::service::mirror::{ForgeRemote, MirrorSettings, Publication, Publisher, follow_forge};
 
 /// The longest pause after a visit that has failed.
 const LONGEST_PAUSE: Duration = Duration::from_secs(300);
@@ -49,11 +49,12 @@ pub(crate) struct Requests {
     outage: Backoff,
     /// Why the last visit failed.
     failures: Vec<String>,
-    /// The refs of the ledger that the forge has.
-    published: BTreeMap<String, Oid>,
-    /// When a push of these refs was last tried.
+    publisher: Publisher,
+    /// What the last visit compared with the forge.
+    offered: Publication,
+    /// When the last visit that pushed has ended.
     pushed_at: i64,
-    /// Whether the ledger has refs that the forge lacks.
+    /// Whether that comparison left refs that the forge lacks.
     is_unpublished: bool,
     stop: Arc<AtomicBool>,
 }
@@ -89,7 +90,8 @@ impl Requests {
             visited_at: None,
             outage: Backoff::default(),
             failures: Vec::new(),
-            published: BTreeMap::new(),
+            publisher: Publisher::default(),
+            offered: Publication::default(),
             pushed_at: 0,
             is_unpublished: false,
             stop: Arc::default(),
@@ -120,8 +122,9 @@ impl Requests {
         let mut reconciled = Ok(());
         if self.basis.as_ref() != Some(&basis) {
             reconciled = self.reconcile(session, period, &basis.1, step.now);
-            self.is_unpublished =
-                self.mirror.publish_ledger && refs_to_publish(session)? != self.published;
+            if self.mirror.publish_ledger {
+                self.publisher.update(session)?;
+            }
             self.basis = reconciled.is_ok().then_some(basis);
         }
         // Another visit may fetch what the reconciler lacks.
@@ -164,7 +167,7 @@ impl Requests {
         for action in &self.plan.actions {
             pause = pause.min(self.attempts.pause_before(action, now));
         }
-        if self.is_unpublished {
+        if self.is_unpublished || self.offered != *self.publisher.publication() {
             pause = pause.min(left(self.pushed_at, self.mirror.push_interval()));
         }
         Some(pause.max(self.outage.left(now)))
@@ -256,10 +259,13 @@ impl Requests {
         };
         let mut actions = self.plan.actions.clone();
         actions.retain(|action| self.attempts.pause_before(action, now).is_zero());
-        let mut ledger = None;
-        if self.is_unpublished && time_between(self.pushed_at, now) >= self.mirror.push_interval() {
-            ledger = Some(refs_to_publish(session)?);
-            self.pushed_at = now;
+        // The branch of a new request is a push too.
+        let may_publish = time_between(self.pushed_at, now) >= self.mirror.push_interval()
+            && !actions.iter().any(|it| matches!(it, Action::Open(..)));
+        let mut publication = None;
+        if may_publish {
+            self.offered = self.publisher.publication().clone();
+            publication = Some(self.offered.clone());
         }
         let mut requests = self.plan.requests.clone();
         if self.basis.is_none() || self.reader.sighting.value.is_none() {
@@ -275,7 +281,7 @@ impl Requests {
             intents: self.plan.intents.clone(),
             requests,
             commits: self.plan.commits.clone(),
-            ledger,
+            publication,
             now,
         })
     }
@@ -297,8 +303,9 @@ impl Requests {
         for (action, failure) in report.attempts {
             self.attempts.record(action, failure, now, first_pause);
         }
-        if let Some(refs) = report.published {
-            self.published = refs;
+        self.is_unpublished = report.is_unpublished.unwrap_or(self.is_unpublished);
+        if report.has_pushed {
+            self.pushed_at = now;
         }
         if report.outage.is_some() || self.reader.sighting.value.is_none() {
             self.outage.fail(now, first_pause, LONGEST_PAUSE);

@@ -16,7 +16,7 @@ use super::settings::RequestSettings;
 use super::sighting::{Intent, OWN_BRANCH};
 use crate::charter::RefName;
 use crate::id::Oid;
-use crate::service::mirror::{ForgeRemote, ForgeResult, MirrorCondition};
+use crate::service::mirror::{ForgeRemote, ForgeResult, MirrorCondition, Publication};
 
 /// How often a visit reads the requests again because the branch has moved meanwhile.
 const REREADS: usize = 3;
@@ -32,8 +32,8 @@ pub(super) struct Visit {
     /// The requests and commits that the reconciler has asked for.
     pub requests: BTreeSet<u64>,
     pub commits: BTreeSet<Oid>,
-    /// The refs of the ledger to publish. `None` if no push is due.
-    pub ledger: Option<BTreeMap<String, Oid>>,
+    /// What the forge should have of the ledger. `None` if it is too early for a push.
+    pub publication: Option<Publication>,
     /// Milliseconds since 1970.
     pub now: i64,
 }
@@ -47,8 +47,10 @@ pub(super) struct VisitReport {
     pub outage: Option<Error>,
     /// The other failures.
     pub errors: Vec<String>,
-    /// The refs of the ledger, if the forge has them now.
-    pub published: Option<BTreeMap<String, Oid>>,
+    /// Whether the forge still lacks a part of the publication. `None` if the visit had none.
+    pub is_unpublished: Option<bool>,
+    /// Whether the visit has pushed, or has failed to publish.
+    pub has_pushed: bool,
 }
 
 impl Visit {
@@ -60,7 +62,8 @@ impl Visit {
             attempts: Vec::new(),
             outage: None,
             errors: Vec::new(),
-            published: None,
+            is_unpublished: self.publication.as_ref().map(|it| !it.is_empty()),
+            has_pushed: self.actions.iter().any(|it| matches!(it, Action::Open(..))),
         };
         self.write(&mut report, stop);
         let listed = self.read(&mut report);
@@ -176,31 +179,23 @@ impl Visit {
                 missing.push(self.forge.head_ref(*number));
             }
         }
-        if self.remote.fetch_refs(&missing).is_err() {
-            // One ref that the forge lacks fails the whole fetch.
-            for name in missing {
-                if let Err(condition) = self.remote.fetch_refs(std::slice::from_ref(&name)) {
-                    report
-                        .errors
-                        .push(git_failure(&format!("fetch {name}"), &condition));
-                }
-            }
+        for (name, condition) in self.remote.fetch_each(&missing) {
+            let failure = git_failure(&format!("fetch {name}"), &condition);
+            report.errors.push(failure);
         }
         Ok(())
     }
 
     fn publish(&self, listed: &BTreeMap<String, Oid>, report: &mut VisitReport) {
-        let Some(ledger) = &self.ledger else {
+        let Some(publication) = &self.publication else {
             return;
         };
-        let mut due = ledger.clone();
-        due.retain(|name, value| listed.get(name) != Some(value));
-        let mut pushed = Ok(());
-        if !due.is_empty() {
-            pushed = self.remote.push(&self.branch, &due);
-        }
-        match pushed {
-            Ok(()) => report.published = Some(ledger.clone()),
+        let due = publication.updates(&self.remote, listed);
+        report.has_pushed |= !due.as_ref().is_ok_and(Vec::is_empty);
+        match due.and_then(|due| self.remote.push(&due)) {
+            Ok(()) => report.is_unpublished = Some(false),
+            // A member has just pushed. The next visit sees that.
+            Err(MirrorCondition::Pending) => {}
             Err(condition) => report
                 .errors
                 .push(git_failure("publish the ledger", &condition)),

@@ -22,7 +22,9 @@ use super::request::{Site, Start, usage};
 use super::request_mode::RequestMode;
 use super::running::{await_report, deploy_key, last_record, run_logins};
 use super::trial_log::{first_error, last_lines};
-use super::{comparison, create, detect, import, naming, offer, own_request, team, update};
+use super::{
+    comparison, create, detect, forge_copy, import, naming, offer, own_request, team, update,
+};
 use crate::charter::{MemberName, RefName};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
@@ -126,8 +128,12 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         site.service().end_process()?;
     }
     let has_arrived = import::prepare(site, request)?;
-    let situation = Situation::of(site)?;
     let mut completed = request.clone();
+    if request.again && forge_copy::fetch(site)? && request.mirror != Some(false) {
+        // The forge has the old ledger, so auditors expect its successor there.
+        completed.publish_ledger.get_or_insert(true);
+    }
+    let situation = Situation::of(site)?;
     let mut hint = None;
     if situation == Situation::New {
         if !request.again {

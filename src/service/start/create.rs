@@ -19,7 +19,7 @@ use super::request::{Site, Start, require_yes, usage};
 use super::request_mode::RequestMode;
 use super::running::{rule_text, save_settings};
 use super::update::protected_branch;
-use super::{comparison, own_clone, request_table};
+use super::{comparison, forge_copy, own_clone, request_table};
 use crate::charter::{RefName, RefPattern};
 use crate::client::charter::file::parse_pattern;
 use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
@@ -27,7 +27,7 @@ use crate::client::error::path_setting;
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::runtime::events::EventKind;
 use crate::client::session::project::LEDGER_FILE;
-use crate::client::session::service::PANEL_KEY;
+use crate::client::session::service::{PANEL_KEY, has_service};
 use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
 use crate::client::setup::settings::remember;
 use crate::client::setup::switch_ledger::{Succeed, found_successor, succeed};
@@ -64,14 +64,15 @@ pub(super) fn first(
 ) -> Result<(EntryId, Instructed)> {
     check_remote_is_free(site.repo)?;
     if let Some(remote) = forge_remote(site.repo)? {
-        refuse_second_ledger(site.repo, &remote)?;
+        refuse_second_ledger(site.repo, &remote).map_err(forge_copy::with_ways_on)?;
     }
     let (branch, commit) = match forge {
         Some(forge) => (parse_pattern(forge.remote.branch.as_str())?, forge.tip),
         None => detect::branch(site.repo, request.protect.as_deref())?,
     };
-    let plan = Plan::agree(site, (request.clone(), forge), branch, commit)?;
+    let mut plan = Plan::agree(site, (request.clone(), forge), branch, commit)?;
     site.require_owner("create the ledger")?;
+    forge_copy::offer(site, &mut plan.document, request.publish_ledger)?;
     let (owner, init) = plan.charter(site, (site.repo, commit), commit)?;
     let bare = plan.repository(site.repo, commit, Vec::new())?;
     let clone = plan.own_clone(site)?;
@@ -131,6 +132,7 @@ pub(super) fn successor(
         Some(forge) if !panel.repository().exists() => forge.tip,
         _ => last.and_then(|last| last.value).unwrap_or(commit),
     };
+    forge_copy::require_commit(&source, commit)?;
 
     let period = branch
         .exact()
@@ -157,8 +159,17 @@ pub(super) fn successor(
         signed.as_ref().map(SignedSettings::text),
     )?;
     let mut lines = vec!["A new ledger with new keys continues the old one.".to_owned()];
+    let is_new_clone = !panel.repository().exists() && !has_service(site.repo);
+    if is_new_clone {
+        lines.push(format!(
+            "Go on only if the panel of ledger {old} is gone, because two panels would compete."
+        ));
+    }
     lines.extend(plan.lines()?);
-    require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;
+    // In a new clone the owner's key is lost with the rest, and no protection can be taken over.
+    if !(is_new_clone && site.owner_key.is_some()) {
+        require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;
+    }
 
     // The same `start` keeps the gaps of the old ledger.
     let start = period.map_or(commit, |it| it.start);
@@ -213,13 +224,22 @@ fn has_ci(forge: Option<&Connection>) -> bool {
 
 /// Returns the refspecs that bring a server all ledgers of a repository.
 fn ledger_refspecs(repo: &Repo) -> Result<Vec<String>> {
+    let objects = repo.objects()?;
     let mut sources = BTreeMap::new();
     for refs in find_ledgers(repo)?.into_iter().map(LedgerRefs::of) {
-        for name in repo.list(&[refs.prefix()])?.into_keys() {
+        let mut lanes: BTreeMap<String, Oid> = BTreeMap::new();
+        for (name, value) in repo.list(&[refs.prefix()])? {
             match refs.read(&name) {
-                // A clone has the lanes of its former home under these names.
+                // A clone has the lanes of its former home and of the forge under these names.
                 Some(LaneRef::Remote(_, member)) => {
-                    sources.insert(refs.admitted_from(&name, &member), name);
+                    let lane = refs.admitted_from(&name, &member);
+                    if let Some(other) = lanes.get(&lane)
+                        && objects.is_ancestor(value, *other)?
+                    {
+                        continue;
+                    }
+                    lanes.insert(lane.clone(), value);
+                    sources.insert(lane, name);
                 }
                 None | Some(LaneRef::Fork(..)) => {}
                 Some(_) => drop(sources.entry(name.clone()).or_insert(name)),

@@ -25,6 +25,7 @@ mod export;
 mod export_file;
 mod forge_access;
 mod forge_address;
+mod forge_copy;
 mod forge_doctor;
 mod forge_token;
 mod import;

@@ -11,7 +11,7 @@ use super::forge_token::{Credential, Gh};
 use super::request::{Site, Start, require_yes};
 use crate::charter::RefName;
 use crate::client::{Note, Result};
-use crate::service::mirror::{MirrorCondition, MirrorState};
+use crate::service::mirror::MirrorState;
 
 /// How long `start` waits for the forge's answer.
 const TIME_LIMIT: Duration = Duration::from_secs(10);
@@ -78,11 +78,7 @@ fn ask_forge(url: &str, source: Source, branch: &str) -> Option<Answer> {
 
 /// Returns a hint if the forge has refused the mirror's push because it protects the branch.
 pub(super) fn after_refusal(state: &MirrorState) -> Option<Note> {
-    let MirrorCondition::Refused { words } = &state.condition else {
-        return None;
-    };
-    let words = words.to_lowercase();
-    if !words.contains("protected branch") && !words.contains("pull request") {
+    if !state.condition.is_protection() {
         return None;
     }
     let hint = "If the branch requires pull requests, the owner can let the panel review those: \

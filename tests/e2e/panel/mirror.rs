@@ -134,18 +134,14 @@ fn an_empty_forge_gets_the_branch_and_then_one_push_for_one_change() {
 
 #[test]
 #[ignore = "takes long"]
-fn a_published_ledger_backs_the_branch_and_has_no_commit_that_did_not_land() {
+fn a_published_ledger_verifies_and_has_no_rejected_commit() {
     let mirrored = Mirrored::new("publish_ledger = true");
     let panel = &mirrored.panel;
     mirrored.on_forge(&["config", "receive.advertiseAtomic", "false"]);
     let rejected = panel.propose("secret", "bug for rev-a");
-    let mut unpublished = vec![panel.ann.git(&["rev-parse", "HEAD"])];
+    let secret = panel.ann.git(&["rev-parse", "HEAD"]);
     // One of two changes for one slot lands as another commit.
-    let changes = ["one", "two"].map(|name| {
-        let change = panel.propose(name, "fine");
-        unpublished.push(panel.ann.git(&["rev-parse", "HEAD"]));
-        change
-    });
+    let changes = ["one", "two"].map(|name| panel.propose(name, "fine"));
     let _serving = mirrored.serve();
     panel.is_rejected(&rejected);
     for change in changes {
@@ -163,23 +159,14 @@ fn a_published_ledger_backs_the_branch_and_has_no_commit_that_did_not_land() {
     };
     panel.wait(|| lanes("forge.git") == lanes("server.git"));
 
-    let landed = mirrored.on_forge(&["rev-list", "main"]);
-    unpublished.retain(|commit| !landed.contains(commit));
-    assert!(unpublished.len() >= 2, "{unpublished:?}");
     let objects = mirrored.on_forge(&["cat-file", "--batch-all-objects", "--batch-check"]);
-    assert!(unpublished.iter().all(|commit| !objects.contains(commit)));
-    let auditor = mirrored.bot();
-    auditor.ok(&["join"]);
-    // Only the first versions, which stay at home, would show that a cherry-pick is right.
-    let verified: Value = serde_json::from_str(&auditor.run(&["verify", "--json"]).out).unwrap();
-    let data = &verified["data"];
-    assert_eq!(data["refs"]["shown"][0]["backing"], "backed", "{data}");
-    let violations = data["violations"]["shown"].as_array().unwrap();
-    assert!(
-        violations
-            .iter()
-            .all(|it| it["kind"] == "decision-unreadable")
-    );
+    assert!(!objects.contains(&secret));
+    let ledger = panel.ann.git(&["config", "quorum.ledger"]);
+    let verified = mirrored
+        .bot()
+        .ok(&["verify", "--backed", "--genesis", &ledger]);
+    let decisions = verified["decisions"]["shown"].as_array().unwrap();
+    assert!(decisions.iter().all(|it| it["unchecked"].is_null()));
 }
 
 #[test]

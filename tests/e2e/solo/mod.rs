@@ -9,6 +9,7 @@ mod job_environment;
 mod lazy_agent;
 mod life_cycle;
 pub mod moves;
+mod published;
 mod queue;
 mod refusals;
 mod repair;

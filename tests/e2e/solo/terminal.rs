@@ -7,7 +7,11 @@ use std::process::Stdio;
 use super::{REVIEWER, Solo};
 use crate::session::{compare, page};
 
+/// The offer that every first `start` with a forge makes.
+pub const PUBLISH: &str = "Publish the ledger? [y/N] ";
+
 /// Runs a line at a terminal. Types each answer when its prompt has appeared, and returns all output.
+/// Declines [`PUBLISH`] unless an answer names it.
 pub fn converse(solo: &Solo, line: &str, answers: &[(&str, &str)]) -> String {
     let path = format!(
         "{}:{}",
@@ -40,6 +44,10 @@ pub fn converse(solo: &Solo, line: &str, answers: &[(&str, &str)]) -> String {
                 String::from_utf8_lossy(&shown)
             );
             shown.extend(byte);
+            if *prompt != PUBLISH && shown.ends_with(PUBLISH.as_bytes()) {
+                writeln!(input).unwrap();
+                shown.push(b'\n');
+            }
         }
         writeln!(input, "{answer}").unwrap();
     }
@@ -150,6 +158,7 @@ fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
         shown.contains("the tests pass and codex approves"),
         "{shown}"
     );
+    assert!(shown.contains("only copy of the ledger"), "{shown}");
     assert!(solo.panel().join("homes/codex/login").exists());
     let key = solo.panel().join("owner/key").display().to_string();
     solo.app

@@ -6,6 +6,7 @@ use crate::cli::clean::clean;
 use crate::cli::commands::verify;
 use crate::cli::texts;
 use crate::client::evidence::audit::report::{DecisionRow, Report};
+use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::report::ForgeReport;
 use crate::wording::with_commas;
@@ -16,7 +17,7 @@ const SPECIAL: [char; 14] = [
 ];
 
 /// Returns the report as a Markdown page.
-pub fn page(report: &Report, forge: &ForgeReport) -> String {
+pub fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> String {
     let mut page = Page::default();
     page.line("# Audit report");
     page.line(&format!("Ledger `{}`.", report.ledger));
@@ -28,9 +29,17 @@ pub fn page(report: &Report, forge: &ForgeReport) -> String {
         parts.extend(texts::bypass::content_lines(&moved.content));
         format!("moved without a decision: {}", parts.join("; "))
     }));
-    if !report.violations.is_empty() {
-        page.heading("Violations");
-        page.items(report.violations.iter().map(|found| found.text.clone()));
+    for (heading, is_missing) in [("Violations", false), ("Missing evidence", true)] {
+        let mut found = Vec::from_iter(&report.violations);
+        found.retain(|it| it.is_missing_evidence() == is_missing);
+        if !found.is_empty() {
+            page.heading(heading);
+            page.items(found.iter().map(|it| it.text.clone()));
+        }
+    }
+    if !earlier.is_empty() {
+        page.heading("Earlier ledgers");
+        page.items(texts::earlier::lines(earlier).into_iter());
     }
     if !report.faults.is_empty() {
         page.heading("Faults of members");

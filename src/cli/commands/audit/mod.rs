@@ -18,9 +18,10 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::Error;
-use crate::client::evidence::audit::{Audit, ReportWithMerges, audit_with_merges};
+use crate::client::evidence::audit::{Audit, ReportWithMerges, Scope, audit_with_merges};
 use crate::client::evidence::export::{Document, Evidence};
 use crate::client::evidence::merges::report::ForgeReport;
+use crate::client::session::published::fetch_published;
 
 /// The format of the report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -81,6 +82,12 @@ pub struct AuditArgs {
     /// Text and csv then show only this.
     #[arg(long)]
     reviewers: bool,
+    /// The ledger id, if this clone has not pinned it. A plain clone fetches that ledger.
+    #[arg(long, value_name = "ID")]
+    genesis: Option<String>,
+    /// Report on an earlier ledger that this one continues, up to the handover.
+    #[arg(long, value_name = "ID")]
+    earlier: Option<String>,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -91,6 +98,10 @@ pub const EXAMPLES: Examples = &[
     (
         "git quorum audit --format html > audit.html",
         "Everything as one file for a browser or a printer.",
+    ),
+    (
+        "git quorum audit --genesis ID --format html > audit.html",
+        "The same in a plain clone of a forge on which the ledger is published.",
     ),
     (
         "git quorum audit --sample 25 --seed 4711",
@@ -114,7 +125,13 @@ pub fn run(args: AuditArgs) -> CommandResult {
     };
     let context = shell::context();
     let repo = shell::open_repo()?;
-    let answer = audit_with_merges(repo, &context, &request, args.reviewers)?;
+    let scope = Scope {
+        genesis: args.genesis,
+        earlier: args.earlier,
+        reviewers: args.reviewers,
+    };
+    let fetched = fetch_published(&repo, scope.genesis.as_deref())?;
+    let answer = audit_with_merges(repo, &context, &request, &scope)?.notes(fetched);
     let document = document(args.format, &answer.view)?;
     let reply = reply(answer, terminal_text, never)?;
     Ok(match document {
@@ -123,9 +140,10 @@ pub fn run(args: AuditArgs) -> CommandResult {
     })
 }
 
-fn terminal_text(ReportWithMerges { report, forge }: &ReportWithMerges) -> Text {
+fn terminal_text(view: &ReportWithMerges) -> Text {
+    let report = &view.report;
     let Some(all) = &report.reviewers else {
-        return text::report_text(report, forge);
+        return text::report_text(report, &view.forge, &view.earlier_ledgers);
     };
     let mut lines = text::findings(report);
     lines.push(reviewers::text(all));
@@ -136,7 +154,7 @@ fn terminal_text(ReportWithMerges { report, forge }: &ReportWithMerges) -> Text 
 pub fn documents(evidence: &Evidence, forge: &ForgeReport) -> Result<Vec<Document>, Error> {
     let report = &evidence.report;
     let mut documents = vec![
-        named("report.html", html::page(report, forge)),
+        named("report.html", html::page(report, forge, &[])),
         named("decisions.csv", csv::table(report, forge)),
         named("charters.json", json_text(&evidence.charters)?),
     ];
@@ -159,7 +177,11 @@ fn named(name: &str, text: String) -> Document {
 
 /// The report as a file. `None` for text, which the terminal shows.
 fn document(format: Format, view: &ReportWithMerges) -> Result<Option<String>, Error> {
-    let ReportWithMerges { report, forge } = view;
+    let ReportWithMerges {
+        report,
+        forge,
+        earlier_ledgers,
+    } = view;
     Ok(match format {
         Format::Text => None,
         Format::Json => Some(json_text(view)?),
@@ -167,8 +189,8 @@ fn document(format: Format, view: &ReportWithMerges) -> Result<Option<String>, E
             Some(reviewers) => csv::reviewers(reviewers),
             None => csv::table(report, forge),
         }),
-        Format::Md => Some(markdown::page(report, forge)),
-        Format::Html => Some(html::page(report, forge)),
+        Format::Md => Some(markdown::page(report, forge, earlier_ledgers)),
+        Format::Html => Some(html::page(report, forge, earlier_ledgers)),
     })
 }
 

@@ -14,6 +14,7 @@ use crate::client::evidence::audit::report::{
     ApprovalPair, CharterPeriod, DecisionRow, Delays, Exception, Population, Report, SubjectCount,
     Undecided,
 };
+use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
 use crate::consensus::Subject;
@@ -30,14 +31,20 @@ pub fn findings(report: &Report) -> Vec<Text> {
     lines.extend(report.violations.iter().map(|found| {
         let content = found.content.as_ref().map(texts::bypass::content);
         let text = quote::line(&found.text) + &content.unwrap_or_default();
-        Text::of(Role::Bad, "VIOLATION ").with(Role::Plain, text)
+        let label = if found.is_missing_evidence() {
+            "MISSING "
+        } else {
+            "VIOLATION "
+        };
+        Text::of(Role::Bad, label).with(Role::Plain, text)
     }));
     lines.extend(report.faults.iter().take(SHOWN).map(texts::fault::line));
     lines
 }
 
-pub fn report_text(report: &Report, forge: &ForgeReport) -> Text {
+pub fn report_text(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> Text {
     let mut lines = findings(report);
+    lines.extend(texts::earlier::lines(earlier).into_iter().map(Text::from));
     for branch in &forge.forge_branches {
         add_branch(&mut lines, branch);
     }

@@ -11,11 +11,13 @@ use std::collections::{BTreeSet, HashMap};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::earlier::{EarlierLedger, Predecessor, earlier_ledgers};
 use super::fault::FaultView;
 use super::merges::branch::BranchView;
 use super::merges::report::ForgeReport;
 use super::unexplained::unexplained_moves;
 use super::verify::{audited_values, verify_with_progress, view_violation};
+use super::violation::note_on_published_copy;
 use crate::analysis::flow::Flow;
 use crate::analysis::reviewers::reviewers;
 use crate::audit::Strictness;
@@ -26,8 +28,8 @@ use crate::charter::{Charter, Member, MemberKind, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::proposal::ProposalState;
 use crate::client::error::Result;
-use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
+use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Context, NextStep};
 use crate::consensus::{ConditionKind, Subject, Tally};
 use crate::id::EntryId;
@@ -97,18 +99,36 @@ pub(crate) struct ReportWithMerges {
     pub report: Report,
     #[serde(flatten)]
     pub forge: ForgeReport,
+    /// The ledgers that this one continues, the latest first. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_ledgers: Vec<EarlierLedger>,
+}
+
+/// Which ledger a report is about, and what it adds to an [`Audit`].
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Scope {
+    /// The ledger id, or its first digits.
+    pub genesis: Option<String>,
+    /// The first digits of a ledger that this one continues. The report is then about that ledger.
+    pub earlier: Option<String>,
+    /// Whether to measure the reviewers.
+    pub reviewers: bool,
 }
 
 /// Makes the report. A violation is a part of the report, not a negative result. The open gaps of a
 /// branch that a forge merges are a violation.
 pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
-    Ok(audit_with_merges(repo, context, request, false)?.map(|view| view.report))
+    Ok(audit_with_merges(repo, context, request, &Scope::default())?.map(|view| view.report))
 }
 
 /// Makes the report, with the measures of each reviewer. They cover the changes of refs that were
 /// proposed in the period.
 pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
-    Ok(audit_with_merges(repo, context, request, true)?.map(|view| view.report))
+    let scope = Scope {
+        reviewers: true,
+        ..Scope::default()
+    };
+    Ok(audit_with_merges(repo, context, request, &scope)?.map(|view| view.report))
 }
 
 /// Makes the report, with the merges and gaps of forge branches.
@@ -116,20 +136,33 @@ pub(crate) fn audit_with_merges(
     repo: Repo,
     context: &Context,
     request: &Audit,
-    with_reviewers: bool,
+    scope: &Scope,
 ) -> Result<Answer<ReportWithMerges>> {
-    let session = Session::open_whole(repo, context)?;
-    let mut view = report_of(&session, request)?;
-    if with_reviewers {
-        add_reviewers(&session, request, &mut view.report)?;
+    let latest = Session::open_named(repo, context, scope.genesis.as_deref())?;
+    let earlier = match &scope.earlier {
+        Some(typed) => Some(Predecessor::find(&latest, typed)?),
+        None => None,
+    };
+    let session = earlier.as_ref().map_or(&latest, |it| &it.session);
+    let mut view = report_on(&latest, earlier.as_ref(), request)?;
+    view.earlier_ledgers = earlier_ledgers(session)?;
+    if scope.reviewers {
+        add_reviewers(session, request, &mut view.report)?;
     }
-    let has_violations = !view.report.violations.is_empty();
+    let violations = &view.report.violations;
+    let mut notes = Vec::from_iter(session.note_on_earlier_ledger()?);
+    notes.extend(latest.notes_on_forge()?);
+    let mut verify = NextStep::Verify;
+    if scope.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
+        notes.extend(note_on_published_copy(violations));
+        verify = NextStep::VerifyGenesis(latest.ledger());
+    }
     let next = view.forge.next_step();
-    let next = next.or(has_violations.then_some(NextStep::Verify));
-    let earlier = session.note_on_earlier_ledger()?;
-    let on_forge = session.notes_on_forge()?;
-    let notes = session.notes.into_iter().chain(earlier).chain(on_forge);
-    Ok(Answer::yes(view).next(next).notes(notes))
+    let next = next.or((!violations.is_empty()).then_some(verify));
+    Ok(Answer::yes(view)
+        .next(next)
+        .notes(latest.notes)
+        .notes(notes))
 }
 
 fn add_reviewers(session: &Session, request: &Audit, report: &mut Report) -> Result<()> {
@@ -146,6 +179,17 @@ fn add_reviewers(session: &Session, request: &Audit, report: &mut Report) -> Res
 
 /// Makes the report of a ledger that was read afresh.
 pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<ReportWithMerges> {
+    report_on(session, None, request)
+}
+
+/// Makes the report of the `latest` ledger, or of an `earlier` one up to its handover. Only the
+/// latest ledger can walk a branch that a forge merges, and its walk covers the earlier ones.
+fn report_on(
+    latest: &Session,
+    earlier: Option<&Predecessor>,
+    request: &Audit,
+) -> Result<ReportWithMerges> {
+    let session = earlier.map_or(latest, |it| &it.session);
     session.check_complete()?;
     let name = match &request.name {
         Some(asked) => Some(choose_ref(session, Some(asked))?),
@@ -156,7 +200,10 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<ReportWith
     let period = Period::read(&moments, request.from.as_deref(), request.to.as_deref())?;
     // The whole ledger and all known values, as `verify` checks them without arguments.
     let kept = session.kept_remotes(&session.loaded.tips)?;
-    let refs = audited_values(session, &[], None, &kept)?;
+    let refs = match earlier {
+        Some(earlier) => earlier.values(),
+        None => audited_values(session, &[], None, &kept)?,
+    };
     let verified = verify_with_progress(session, refs, Strictness::default());
 
     let all = decided(tally, &moments, &verified.decisions);
@@ -176,7 +223,7 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<ReportWith
         }
     }
 
-    let mut forge = ForgeReport::of(session, name.as_ref())?;
+    let mut forge = ForgeReport::of(latest, name.as_ref())?;
     mark_merged(&mut rows, &forge);
     let listed: Vec<_> = rows.iter().map(|row| row.dossier.proposal).collect();
     forge.keep_decisions(session, &listed);
@@ -243,7 +290,11 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<ReportWith
         not_shown,
         name,
     };
-    Ok(ReportWithMerges { report, forge })
+    Ok(ReportWithMerges {
+        report,
+        forge,
+        earlier_ledgers: Vec::new(),
+    })
 }
 
 /// Marks the clearances that back a merge as landed. The others have not failed to land: their

@@ -112,7 +112,7 @@ pub(crate) fn export_with_merges(
     check_whole(&repo)?;
     let mut folder = NewDirectory::begin(directory)?;
     let session = Session::open_afresh(repo, context, None)?;
-    let ReportWithMerges { report, forge } = report_of(&session, &Audit::default())?;
+    let ReportWithMerges { report, forge, .. } = report_of(&session, &Audit::default())?;
     let mut refs = refs_of(&session, &report)?;
     add_forge_refs(&session, &forge, &mut refs)?;
     let charters = charters_of(&session, &report)?;

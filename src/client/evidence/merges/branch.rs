@@ -263,7 +263,12 @@ impl BranchView {
                 counted(self.counts.open_gaps, "commit")
             ),
         };
-        violations.push(self.violation(ViolationKind::NotBacked, &what));
+        let kind = if self.lacks_only_objects() {
+            ViolationKind::DecisionUnreadable
+        } else {
+            ViolationKind::NotBacked
+        };
+        violations.push(self.violation(kind, &what));
         violations
     }
 
@@ -277,6 +282,15 @@ impl BranchView {
             text: format!("{} ({}) {what}.", self.name, self.place),
             content: None,
         }
+    }
+
+    /// Returns whether missing commits explain all open gaps.
+    pub fn lacks_only_objects(&self) -> bool {
+        let mut causes = self.causes.iter();
+        let is_whole = self.rewrite.is_none() && self.obstacle.is_none();
+        is_whole
+            && self.counts.open_gaps > 0
+            && causes.all(|it| it.cause == GapCause::MissingObjects)
     }
 
     fn has_cause(&self, cause: GapCause) -> bool {

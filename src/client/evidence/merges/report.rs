@@ -102,7 +102,7 @@ impl ForgeReport {
     /// passes.
     pub fn next_step(&self) -> Option<NextStep> {
         let mut present = self.forge_branches.iter().filter(|it| !it.has_ended);
-        let branch = present.find(|it| !it.passes)?;
+        let branch = present.find(|it| !it.passes && !it.lacks_only_objects())?;
         let name = shell_word(branch.name.short());
         Some(NextStep::Do(match branch.rewrite {
             Some(_) => format!(

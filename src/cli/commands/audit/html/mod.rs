@@ -18,6 +18,7 @@ use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use crate::client::evidence::audit::report::{LaneEnd, Report};
+use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::merges::report::ForgeReport;
 use crate::id::Digest;
 use parts::{Index, said, scrolling, section};
@@ -28,11 +29,11 @@ const SCRIPT: &str = include_str!("report.js");
 
 /// The page.
 pub fn page_without_merges(report: &Report) -> String {
-    page(report, &ForgeReport::default())
+    page(report, &ForgeReport::default(), &[])
 }
 
 /// The page, with the merges and gaps of branches in pull-request mode.
-pub(crate) fn page(report: &Report, forge: &ForgeReport) -> String {
+pub(crate) fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> String {
     let index = Index::new(report, forge);
     let axis = Axis::of(report);
     let page = html! {
@@ -55,7 +56,7 @@ pub(crate) fn page(report: &Report, forge: &ForgeReport) -> String {
                 }
                 (contents(report, forge))
                 main {
-                    (result::result(report, &forge.forge_branches, &index))
+                    (result::result(report, &forge.forge_branches, earlier, &index))
                     (merges::merges(&forge.forge_branches, &index))
                     (exceptions::exceptions(report, &index))
                     (timeline::timeline(report, &index, axis))

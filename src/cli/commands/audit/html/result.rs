@@ -8,6 +8,7 @@ use crate::cli::commands::audit::text::counts_by_subject;
 use crate::cli::commands::verify;
 use crate::cli::texts;
 use crate::client::evidence::audit::report::{Population, Report};
+use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::unexplained::MoveContent;
 use crate::wording::counted;
@@ -24,11 +25,17 @@ struct Aspect {
 }
 
 /// The aspects, and the counts.
-pub fn result(report: &Report, branches: &[BranchView], index: &Index<'_>) -> Markup {
+pub fn result(
+    report: &Report,
+    branches: &[BranchView],
+    earlier: &[EarlierLedger],
+    index: &Index<'_>,
+) -> Markup {
     let mut aspects = Vec::from(aspects(report, index));
     if !branches.is_empty() {
         aspects.push(merges_aspect(branches));
     }
+    aspects.extend(earlier.iter().map(earlier_aspect));
     let findings = aspects.iter().filter(|aspect| !aspect.is_good).count();
     html! {
         section aria-labelledby="result" {
@@ -90,12 +97,35 @@ fn merges_aspect(branches: &[BranchView]) -> Aspect {
     let is_clean = |it: &BranchView| {
         it.counts.gaps == 0 && it.rewrite.is_none() && it.starting_points.is_empty()
     };
+    let lacks_only_objects = branches
+        .iter()
+        .all(|it| is_clean(it) || it.lacks_only_objects());
     let summaries = branches.iter().map(texts::merges::summary);
     Aspect {
         is_good: branches.iter().all(is_clean),
         good: "A clearance explains every merge of the forge.",
-        bad: "A branch in pull-request mode has gaps, or was rewritten.",
+        bad: if lacks_only_objects {
+            "Evidence is missing, so some merges of the forge could not be checked."
+        } else {
+            "A branch in pull-request mode has gaps, or was rewritten."
+        },
         details: summaries.map(|text| said(&text)).collect(),
+    }
+}
+
+fn earlier_aspect(earlier: &EarlierLedger) -> Aspect {
+    let mut details = vec![said(&texts::earlier::summary(earlier))];
+    details.extend(earlier.values.iter().map(|it| said(&verify::ref_line(it))));
+    details.extend(texts::earlier::details(earlier).map(|line| said(&line)));
+    Aspect {
+        is_good: earlier.passes(),
+        good: "An earlier ledger backs the history up to the handover.",
+        bad: if earlier.findings.is_empty() {
+            "Evidence of an earlier ledger is missing."
+        } else {
+            "An earlier ledger has findings."
+        },
+        details,
     }
 }
 
@@ -136,7 +166,11 @@ fn aspects(report: &Report, index: &Index<'_>) -> [Aspect; 5] {
         Aspect {
             is_good: report.violations.is_empty(),
             good: "Protected refs hold what was decided, as far as this clone knows them.",
-            bad: "The repository does not hold what was decided.",
+            bad: if report.violations.iter().all(|it| it.is_missing_evidence()) {
+                "Evidence is missing, so not everything could be checked. That accuses nobody."
+            } else {
+                "The repository does not hold what was decided."
+            },
             details: violations.chain(values).collect(),
         },
         Aspect {

@@ -1,0 +1,186 @@
+//! Verifies the ledgers that a successor continues, each up to its handover
+//! (`ledger-spec/succession.md`).
+//!
+//! The genesis of a successor names its old ledger and the values at the handover. So the id of the
+//! latest ledger vouches for all earlier ones. Their results never change the verdict on the latest
+//! one, because a broken or lost ledger is a reason to create a successor.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::fault::FaultView;
+use super::unexplained::unexplained_moves;
+use super::verify::{verify_with_progress, view_violation};
+use crate::audit::cherry_picks::missing_first_version;
+use crate::audit::{Location, RefAudit, Strictness, audit_ref};
+use crate::client::session::{Session, find_id};
+use crate::client::{Code, Error, Result};
+use crate::consensus::NotASuccessor;
+use crate::id::EntryId;
+use crate::ledger::Succession;
+use crate::store::{LoadError, Trust, load};
+use crate::wording::counted;
+
+/// What a verification of an earlier ledger found.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct EarlierLedger {
+    /// The ledger.
+    pub ledger: EntryId,
+    /// How many of its decisions were checked.
+    pub decisions: usize,
+    /// The values of protected refs at the handover. Branches that a forge merges are left out.
+    pub values: Vec<RefAudit>,
+    /// The evidence that this clone lacks, a sentence each.
+    pub missing: Vec<String>,
+    /// Violations, faults of members and moves without a decision, a sentence each.
+    pub findings: Vec<String>,
+}
+
+impl EarlierLedger {
+    pub fn passes(&self) -> bool {
+        self.missing.is_empty() && self.findings.is_empty()
+    }
+
+    fn unchecked(ledger: EntryId) -> Self {
+        Self {
+            ledger,
+            decisions: 0,
+            values: Vec::new(),
+            missing: Vec::new(),
+            findings: Vec::new(),
+        }
+    }
+}
+
+/// A ledger that another one continues.
+pub(super) struct Predecessor {
+    pub session: Session,
+    /// What the genesis of its successor says about it.
+    succession: Succession,
+}
+
+impl Predecessor {
+    /// Reads the ledger that `later` continues. Returns `None` if this clone lacks it.
+    fn open(later: &Session, succession: Succession) -> Result<Option<Self>> {
+        let loaded = match load(&later.repo, succession.ledger, Trust::Nothing) {
+            Ok(loaded) => loaded,
+            Err(LoadError::Repo(error)) => return Err(error.into()),
+            Err(_) => return Ok(None),
+        };
+        let session = Session {
+            repo: later.repo.clone(),
+            loaded,
+            pinned: later.pinned,
+            notes: Vec::new(),
+        };
+        Ok(Some(Self {
+            session,
+            succession,
+        }))
+    }
+
+    /// Reads the ledgers before `latest` that this clone has, the latest first.
+    fn all(latest: &Session) -> Result<Vec<Self>> {
+        let mut all: Vec<Self> = Vec::new();
+        loop {
+            let later = all.last().map_or(latest, |it| &it.session);
+            let Some(succession) = later.succession()? else {
+                return Ok(all);
+            };
+            match Self::open(later, succession)? {
+                Some(earlier) => all.push(earlier),
+                None => return Ok(all),
+            }
+        }
+    }
+
+    /// Reads the ledger before `latest` whose id begins with these digits.
+    pub fn find(latest: &Session, typed: &str) -> Result<Self> {
+        let all = Self::all(latest)?;
+        let ids = all.iter().map(|it| it.session.ledger());
+        let ledger = find_id(typed, "earlier ledger", ids)?;
+        let found = all.into_iter().find(|it| it.session.ledger() == ledger);
+        found.ok_or_else(|| Error::new(Code::NotFound, "The earlier ledger is not here."))
+    }
+
+    /// Returns the values that the successor has taken over.
+    pub fn values(&self) -> Vec<RefAudit> {
+        let tally = &self.session.loaded.tally;
+        let mut values = Vec::new();
+        for last in &self.succession.decided {
+            if tally.period(&last.name).is_none() {
+                let place = Location::Named("at the handover".to_owned());
+                values.extend(audit_ref(tally, &last.name, place, last.value));
+            }
+        }
+        values
+    }
+
+    fn verify(&self, later: &Session) -> Result<EarlierLedger> {
+        let session = &self.session;
+        let tally = &session.loaded.tally;
+        let mut view = EarlierLedger::unchecked(session.ledger());
+        let first = later.loaded.tally.dag().charter(later.ledger());
+        let first = first.ok_or_else(|| Error::internal("The first charter is not known."))?;
+        match tally.check_successor(&self.succession, &first.charter) {
+            Ok(()) => {}
+            Err(NotASuccessor::UnknownDecision(id)) => {
+                let text = format!("Its entries end before {}, the handover.", id.short());
+                view.missing.push(text);
+                return Ok(view);
+            }
+            Err(NotASuccessor::OtherDecision(name)) => view.findings.push(format!(
+                "Its successor does not continue {name} from the last decision."
+            )),
+            Err(NotASuccessor::QuorumRemains(_) | NotASuccessor::OtherLedger) => {
+                let text = "The rules do not let its successor take its place.";
+                view.findings.push(text.to_owned());
+            }
+        }
+        let found = verify_with_progress(session, self.values(), Strictness::default());
+        for violation in &found.violations {
+            let violation = view_violation(session, violation);
+            if violation.is_missing_evidence() {
+                view.missing.push(violation.text);
+            } else {
+                view.findings.push(violation.text);
+            }
+        }
+        let objects = session.loaded.objects();
+        let decisions = found.decisions.iter();
+        let lacking = decisions.filter(|it| missing_first_version(tally, objects, it).is_some());
+        let lacking = lacking.count();
+        if lacking > 0 {
+            let count = counted(lacking, "decision");
+            let text = format!("The commits that reviewers read for {count} are not here.");
+            view.missing.push(text);
+        }
+        let faults = found.faults.iter().map(FaultView::new);
+        view.findings.extend(faults.map(|fault| fault.text));
+        for moved in unexplained_moves(session)? {
+            let before = moved.before.short();
+            let text = format!("{} moved without a decision before {before}.", moved.name);
+            view.findings.push(text);
+        }
+        view.decisions = found.decisions.len();
+        view.values = found.refs;
+        Ok(view)
+    }
+}
+
+/// Verifies the ledgers before this one, the latest first. The list is empty for most ledgers.
+pub(super) fn earlier_ledgers(latest: &Session) -> Result<Vec<EarlierLedger>> {
+    let all = Predecessor::all(latest)?;
+    let mut views = Vec::new();
+    let mut later = latest;
+    for earlier in &all {
+        views.push(earlier.verify(later)?);
+        later = &earlier.session;
+    }
+    if let Some(succession) = later.succession()? {
+        let mut absent = EarlierLedger::unchecked(succession.ledger);
+        absent.missing.push("Its entries are not here.".to_owned());
+        views.push(absent);
+    }
+    Ok(views)
+}

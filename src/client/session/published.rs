@@ -1,0 +1,199 @@
+//! Fetches a ledger that is published on a remote, together with the ledgers that it continues
+//! (`ledger-spec/steps.md`, "Published ledgers"). Changes no setting.
+//!
+//! Such a remote has no gate, so any ref there can hold anything.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Session, check_whole, find_id, pinned_ledger, usual_remote};
+use crate::client::{Code, Context, Error, NextStep, Note, Result};
+use crate::id::{EntryId, Oid};
+use crate::ledger::{GenesisPayload, LaneRef, LedgerRefs, parse};
+use crate::quote;
+use crate::repo::{RefEdit, Repo};
+use crate::store::{Loaded, Trust, exchange, find_ledgers, is_genesis_name, load};
+
+/// Where a successor's genesis waits until somebody accepts it. The gate takes such a ref like any
+/// other, and no tool follows it.
+pub(crate) const PROPOSED: &str = "refs/quorum-successor/";
+
+/// How many ledgers a message names.
+pub(crate) const LEDGERS_NAMED: usize = 5;
+
+/// A genesis that some ref leads to.
+pub(crate) struct Genesis {
+    pub commit: Oid,
+    pub payload: GenesisPayload,
+}
+
+/// The geneses that a repository and its remote show, by ledger id.
+pub(crate) struct Geneses(pub BTreeMap<EntryId, Genesis>);
+
+impl Geneses {
+    /// Reads the geneses, and moves no ref.
+    pub fn find(repo: &Repo, remote: Option<&str>) -> Result<Self> {
+        let mut refs = repo.list(&[PROPOSED, "refs/quorum/"])?;
+        refs.retain(|name, _| leads_to_genesis(name));
+        let mut commits = BTreeSet::from_iter(refs.into_values());
+        if let Some(remote) = remote {
+            let mut shown = repo.ls_remote(remote, &["refs/quorum*"])?;
+            shown.retain(|name, _| leads_to_genesis(name));
+            // Without a destination, a fetch moves no ref here.
+            repo.fetch(remote, &Vec::from_iter(shown.keys().cloned()))?;
+            commits.extend(shown.into_values());
+        }
+        let objects = repo.objects()?;
+        let mut found = BTreeMap::new();
+        for commit in commits {
+            let Some(object) = objects.read(commit)? else {
+                continue;
+            };
+            // Anybody can push something else under such a name.
+            let Ok(entry) = parse(&object.data) else {
+                continue;
+            };
+            if let Some(payload) = entry.genesis().cloned() {
+                found.insert(entry.id, Genesis { commit, payload });
+            }
+        }
+        Ok(Self(found))
+    }
+
+    pub fn ids(&self) -> impl Iterator<Item = EntryId> {
+        self.0.keys().copied()
+    }
+
+    /// Returns the ledgers that claim to continue this one. Anybody can create such a ledger.
+    pub fn successors(&self, ledger: EntryId) -> Vec<EntryId> {
+        let ids = self.ids();
+        ids.filter(|id| self.before(*id) == Some(ledger)).collect()
+    }
+
+    /// Returns the ledger that this one continues.
+    pub fn before(&self, ledger: EntryId) -> Option<EntryId> {
+        Some(self.0.get(&ledger)?.payload.succeeds.as_ref()?.ledger)
+    }
+
+    /// Fetches a ledger and the ledgers that it continues, as far as their geneses are known.
+    /// Returns them, the latest first, and notes on what the remote should explain.
+    pub fn fetch(&self, repo: &Repo, remote: &str, ledger: EntryId) -> Result<Fetched> {
+        let mut fetched = Fetched::default();
+        // An id is a hash over the id before it, so this chain has no circle.
+        for id in std::iter::successors(Some(ledger), |id| self.before(*id)) {
+            let Some(genesis) = self.0.get(&id) else {
+                break;
+            };
+            let name = LedgerRefs::of(id).genesis();
+            if !repo.list(&[&name])?.contains_key(&name) {
+                repo.transaction(&[RefEdit::create(name, genesis.commit)])?;
+            }
+            // A repository has one snapshot, which belongs to the ledger that it follows.
+            let mut loaded = load(repo, id, Trust::Nothing)?;
+            for event in exchange(repo, &mut loaded, remote)?.events {
+                let remote = remote.to_owned();
+                fetched.notes.push(Note::Remote { remote, event });
+            }
+            fetched.ledgers.push(loaded);
+        }
+        Ok(fetched)
+    }
+}
+
+/// What [`Geneses::fetch`] has brought.
+#[derive(Default)]
+pub(crate) struct Fetched {
+    pub ledgers: Vec<Loaded>,
+    pub notes: Vec<Note>,
+}
+
+fn leads_to_genesis(ref_name: &str) -> bool {
+    ref_name.starts_with(PROPOSED) || is_genesis_name(ref_name)
+}
+
+/// Returns the name of the ref under which a mirror publishes the commit that landed last. A forge
+/// may accept the lanes and refuse the branch, and a successor must start at that commit.
+pub(crate) fn landed_ref(ledger: EntryId) -> String {
+    format!("{}landed", LedgerRefs::of(ledger).prefix())
+}
+
+/// Fetches the ledger that an auditor names into a plain clone.
+///
+/// Uses no network in a repository that pins a ledger, or that has this ledger under the names of a
+/// server. If the fetch fails and an earlier one has brought the ledger, a note says so.
+pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Vec<Note>> {
+    let (Some(asked), Some(remote), None) = (asked, usual_remote(repo)?, pinned_ledger(repo)?)
+    else {
+        return Ok(Vec::new());
+    };
+    check_whole(repo)?;
+    let Ok(ledger) = find_id(asked, "ledger", find_ledgers(repo)?.into_iter()) else {
+        return fetch_named(repo, &remote, asked);
+    };
+    if has_own_lanes(repo, ledger)? {
+        return Ok(Vec::new());
+    }
+    fetch_named(repo, &remote, asked).or_else(|error| {
+        Ok(vec![Note::ToDo(format!(
+            "The ledger could not be fetched from {}, so its newest entries may be missing: {}",
+            quote::line(&remote),
+            quote::line(&error.message)
+        ))])
+    })
+}
+
+fn has_own_lanes(repo: &Repo, ledger: EntryId) -> Result<bool> {
+    let refs = LedgerRefs::of(ledger);
+    let mut names = repo.list(&[refs.prefix()])?.into_keys();
+    Ok(names.any(|name| matches!(refs.read(&name), Some(LaneRef::Lane(_)))))
+}
+
+fn fetch_named(repo: &Repo, remote: &str, asked: &str) -> Result<Vec<Note>> {
+    let geneses = Geneses::find(repo, Some(remote))?;
+    let ledger = match find_id(asked, "ledger", geneses.ids()) {
+        Err(error) if error.code == Code::NotFound => {
+            return Err(not_published(remote, asked, &geneses));
+        }
+        found => found?,
+    };
+    let mut notes = geneses.fetch(repo, remote, ledger)?.notes;
+    let successors = geneses.successors(ledger);
+    if !successors.is_empty() {
+        notes.push(Note::ToDo(format!(
+            "Another ledger claims to continue this one: {}. If a member confirms that id, give it \
+             to --genesis, because this ledger knows no later decision.",
+            quote::first_few(successors.iter().map(EntryId::to_string), LEDGERS_NAMED)
+        )));
+    }
+    Ok(notes)
+}
+
+fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Error {
+    let remote = quote::line(remote);
+    if geneses.0.is_empty() {
+        let message = format!("{remote} has no ledger, so there is no evidence to check.");
+        let next = "ask the owner to publish it: git quorum start --publish-ledger";
+        return Error::new(Code::NoLedger, message).next(NextStep::Do(next.to_owned()));
+    }
+    let others = quote::first_few(geneses.ids().map(|id| id.short()), LEDGERS_NAMED);
+    let message = format!("Neither {remote} nor this clone has ledger {asked}, only {others}.");
+    Error::new(Code::OtherLedger, message).next(NextStep::AskFounder)
+}
+
+impl Session {
+    /// Reads a whole clone's ledger afresh, and fails if it is not the one that the caller names.
+    /// The whole id counts as a pin for this session.
+    pub(crate) fn open_named(repo: Repo, context: &Context, asked: Option<&str>) -> Result<Self> {
+        check_whole(&repo)?;
+        let mut session = Self::open_afresh(repo, context, asked)?;
+        let Some(asked) = asked else {
+            return Ok(session);
+        };
+        let ledger = session.ledger();
+        if find_id(asked, "ledger", std::iter::once(ledger)).is_err() {
+            let message = format!("The ledger here is {ledger}, not {asked}.");
+            return Err(Error::new(Code::OtherLedger, message));
+        }
+        session.pinned |= asked == ledger.to_string();
+        Ok(session)
+    }
+}

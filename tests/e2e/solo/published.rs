@@ -1,0 +1,301 @@
+//! The ledger on the forge: what an auditor can prove with it, what it saves after the loss of the
+//! machine, and what people learn when the forge refuses a push.
+
+use std::fs;
+
+use serde_json::Value;
+
+use super::terminal::{PUBLISH, converse};
+use super::{PANEL, Solo};
+use crate::world::Seat;
+
+impl Solo {
+    /// Returns a repository whose panel polls and pushes every second.
+    fn with_quick_mirror(options: &[&str]) -> Self {
+        let solo = Self::unstarted();
+        solo.start(&[&PANEL[..1], options].concat());
+        solo.hurry_mirror();
+        solo
+    }
+
+    fn hurry_mirror(&self) {
+        let file = self.panel().join("panel.toml");
+        let quick = "[mirror]\npoll_interval = 1\npush_interval = 1\n";
+        let text = fs::read_to_string(&file).unwrap();
+        fs::write(file, text.replace("[mirror]\n", quick)).unwrap();
+        self.start(&[]);
+        self.wait_until_published();
+    }
+
+    fn ledger(&self) -> String {
+        self.app.git(&["config", "quorum.ledger"])
+    }
+
+    fn on_forge(&self, args: &[&str]) -> String {
+        self.world.git(&self.forge, args)
+    }
+
+    fn mirror(&self) -> Value {
+        self.app.ok(&["status"])["panel"]["mirror"].take()
+    }
+
+    fn wait_until_published(&self) {
+        self.wait_for_forge();
+        self.wait(|| self.mirror()["state"] == "current");
+    }
+
+    fn plain_clone(&self, name: &str) -> Seat {
+        self.world.seat(name, self.forge.to_str().unwrap())
+    }
+
+    fn approve_as_owner(&self, change: &str) {
+        let key = &self.owner_key;
+        self.app
+            .ok(&["approve", change, "--as=owner", "--key", key]);
+    }
+
+    /// Lands a change as a cherry-pick: it waits for the owner while another one overtakes it.
+    fn lands_renewed(&self, name: &str) {
+        let file = format!(".github/{name}");
+        self.write(&file, "fine\n");
+        let change = self.app.propose(name);
+        self.lands(name);
+        self.approve_as_owner(&change);
+        self.wait(|| self.has(&file));
+    }
+
+    /// Lets the forge refuse the refs that match a pattern of the shell.
+    fn refuse(&self, pattern: &str, words: &str) {
+        let hook = format!("case $1 in {pattern}) echo '{words}'; exit 1; esac");
+        self.world.script("app.git/hooks/update", &hook);
+    }
+
+    /// Deletes the panel with all keys, and continues in a new clone of the forge.
+    pub fn lose_the_machine(&mut self, url: &str, name: &str) {
+        self.app.ok(&["stop"]);
+        fs::remove_dir_all(self.home()).unwrap();
+        fs::remove_dir_all(&self.app.dir).unwrap();
+        self.app = self.world.seat(name, url);
+        self.owner_key = self.world.key(name).display().to_string();
+    }
+}
+
+/// Asserts that the clone has compared every decision with its commits, and returns the result.
+fn assert_verifies(auditor: &Seat, ledger: &str) -> Value {
+    let verified = auditor.ok(&["verify", "--backed", "--genesis", ledger]);
+    let decisions = verified["decisions"]["shown"].as_array().unwrap();
+    let is_whole = decisions.iter().all(|it| it["unchecked"].is_null());
+    assert!(is_whole, "{verified}");
+    verified
+}
+
+#[test]
+#[ignore = "takes long"]
+fn an_auditor_needs_one_command_and_is_told_what_is_missing() {
+    let solo = Solo::with_quick_mirror(&[]);
+    let ledger = solo.ledger();
+    let auditor = solo.plain_clone("auditor");
+    let none = auditor.run(&["verify", "--genesis", &ledger]);
+    assert!(none.err.contains("--publish-ledger"), "{none:?}");
+    solo.lands_renewed("one");
+    solo.start(&["--publish-ledger"]);
+    let genesis = ["for-each-ref", "refs/quorum/*/genesis"];
+    solo.wait(|| !solo.on_forge(&genesis).is_empty());
+    solo.wait_until_published();
+
+    // Earlier releases published no `kept/`.
+    solo.app.ok(&["stop"]);
+    let kept = [
+        "for-each-ref",
+        "--format=%(refname)",
+        "refs/quorum/*/kept/*",
+    ];
+    solo.on_forge(&["update-ref", "-d", &solo.on_forge(&kept)]);
+    let verify = ["verify", "--genesis", &ledger];
+    let failed = auditor.no(7, "VERIFICATION_FAILED", &verify).to_string();
+    assert!(failed.contains("evidence is missing"), "{failed}");
+    assert!(!failed.contains("who moved"), "{failed}");
+    let report = auditor.run(&["audit", "--genesis", &ledger]).out;
+    assert!(report.contains("MISSING") && !report.contains("VIOLATION"));
+
+    solo.app.ok(&["start"]);
+    solo.wait(|| !solo.on_forge(&kept).is_empty());
+    assert_verifies(&auditor, &ledger);
+    let fresh = solo.plain_clone("fresh");
+    let settings = fresh.git(&["config", "--local", "--list"]);
+    let page = fresh.run(&["audit", "--genesis", &ledger, "--format=html"]);
+    assert!(page.out.contains("no findings"), "{page:?}");
+    assert_eq!(fresh.git(&["config", "--local", "--list"]), settings);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn rubbish_on_the_forge_neither_stops_the_panel_nor_counts() {
+    let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    solo.lands_renewed("one");
+    solo.wait_until_published();
+    let ledger = solo.ledger();
+    let writer = solo.plain_clone("writer");
+    writer.commit("rubbish", "rubbish\n");
+    let prefix = format!("refs/quorum/{}", &ledger[..16]);
+    for name in ["genesis", "lane/a", "lane/nobody", "kept/author", "other"] {
+        writer.git(&["push", "-q", "origin", &format!("+HEAD:{prefix}/{name}")]);
+    }
+    let other_ledger = "HEAD:refs/quorum/0707070707070707/genesis";
+    writer.git(&["push", "-q", "origin", other_ledger]);
+
+    solo.lands_renewed("two");
+    solo.wait_until_published();
+    assert_verifies(&solo.plain_clone("auditor"), &ledger);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_finding_is_published_without_the_key_that_it_quotes() {
+    let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    let key = ["AKIA", "MADEUPMADEUPMADE"].concat();
+    let quote = format!("findings=$(echo \"$findings\" | sed 's/a bug/the key {key}/')");
+    fs::write(solo.panel().join("homes/a/before"), quote).unwrap();
+    solo.write("code", &format!("bug {key}\n"));
+    assert_ne!(solo.app.run(&["propose", "--wait"]).code, 0);
+    let all = ["log", "--all", "--patch"];
+    solo.wait(|| solo.on_forge(&all).contains("It is the key"));
+    assert!(!solo.on_forge(&all).contains(&key));
+}
+
+#[test]
+#[ignore = "takes long"]
+fn after_a_rewrite_the_ledger_brings_no_removed_commit_back() {
+    let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    solo.lands("clean");
+    let clean = solo.main();
+    solo.lands_renewed("leak");
+    solo.wait_until_published();
+    solo.on_forge(&["update-ref", "refs/heads/main", &clean]);
+    solo.wait(|| solo.mirror()["state"] == "rewritten");
+    let holders = [
+        "for-each-ref",
+        "--format=%(refname)",
+        "refs/quorum/*/kept/*",
+        "refs/quorum/*/landed",
+    ];
+    for name in solo.on_forge(&holders).lines() {
+        solo.on_forge(&["update-ref", "-d", name]);
+    }
+    let advice = solo.works("git quorum next || true");
+    assert!(advice.contains("DROPS the landed changes"), "{advice}");
+    let rewrite = solo
+        .app
+        .ok(&["propose", &clean, "--rewrite", "-m", "Follow"]);
+    solo.approve_as_owner(rewrite["id"].as_str().unwrap());
+    solo.wait(|| solo.main() == clean);
+
+    solo.lands_renewed("later");
+    solo.wait_until_published();
+    let files = solo.on_forge(&["log", "--all", "--format=", "--name-only"]);
+    assert!(!files.contains("leak"), "{files}");
+    let auditor = solo.plain_clone("auditor");
+    auditor.ok(&["verify", "--backed", "--genesis", &solo.ledger()]);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_new_clone_continues_from_the_forge_and_an_audit_covers_all_ledgers() {
+    let mut solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    let url = solo.forge.display().to_string();
+    let mut ledgers = Vec::new();
+    for name in ["second", "third"] {
+        solo.lands_renewed(name);
+        solo.wait_until_published();
+        ledgers.insert(0, solo.ledger());
+        solo.lose_the_machine(&url, name);
+        let refused = solo.app.run(&solo.start_args(&PANEL[..1]));
+        assert!(refused.err.contains("start --again"), "{refused:?}");
+        solo.start(&["--again", PANEL[0]]);
+        solo.hurry_mirror();
+    }
+    solo.lands("last");
+    solo.wait_until_published();
+
+    let (auditor, latest) = (solo.plain_clone("auditor"), solo.ledger());
+    let verified = assert_verifies(&auditor, &latest);
+    let text = auditor.run(&["verify", "--genesis", &latest]).out;
+    assert_eq!(text.matches("verified up to").count(), 2, "{text}");
+    for (index, ledger) in ledgers.iter().enumerate() {
+        assert_eq!(verified["earlier_ledgers"][index]["ledger"], *ledger);
+        let report = auditor.ok(&["audit", "--genesis", &latest, "--earlier", ledger]);
+        assert_eq!(report["ledger"], *ledger);
+        assert_eq!(report["violations"], serde_json::json!([]));
+    }
+    let page = auditor.run(&["audit", "--genesis", &latest, "--format=html"]);
+    assert!(page.out.contains("no findings"), "{page:?}");
+    let outdated = auditor.run(&["verify", "--genesis", &ledgers[0]]);
+    assert!(outdated.err.contains(&latest), "{outdated:?}");
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_landing_that_the_forge_refused_survives_the_machine() {
+    let mut solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    solo.refuse("refs/heads/main", "No.");
+    solo.lands("one");
+    solo.wait(|| solo.mirror()["state"] == "refused");
+    solo.lose_the_machine(&solo.forge.display().to_string(), "second");
+    solo.start(&["--again", PANEL[0]]);
+    assert!(solo.has("one"));
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_protected_branch_is_reported_to_the_author_and_a_push_ends_that() {
+    let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    let words = "Not allowed to push to protected branch main";
+    solo.refuse("refs/heads/main", words);
+    solo.lands("one");
+    solo.wait(|| solo.mirror()["state"] == "refused");
+    solo.write("two", "fine\n");
+    let landed = solo.works("git quorum propose --wait");
+    assert!(landed.contains("the forge refuses the push"), "{landed}");
+    let advice = solo.works("git quorum next || true");
+    assert!(advice.contains("allow list"), "{advice}");
+    assert!(!advice.contains("--rewrite"), "{advice}");
+
+    // With the usual interval, no poll comes to the rescue.
+    fs::remove_file(solo.forge.join("hooks/update")).unwrap();
+    let file = solo.panel().join("panel.toml");
+    let text = fs::read_to_string(&file).unwrap();
+    fs::write(file, text.replace("poll_interval = 1\n", "")).unwrap();
+    solo.start(&[]);
+    solo.wait_until_published();
+    assert_verifies(&solo.plain_clone("auditor"), &solo.ledger());
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_forge_that_refuses_only_the_ledger_still_gets_each_landing() {
+    let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    solo.refuse("refs/quorum/*", "Only branches and tags.");
+    for file in ["one", "two"] {
+        solo.lands(file);
+        solo.wait_for_forge();
+    }
+    solo.wait(|| {
+        let advice = solo.works("git quorum next || true");
+        advice.contains("--no-publish-ledger")
+    });
+}
+
+#[test]
+#[ignore = "takes long, and needs script and Landlock"]
+fn a_first_start_offers_to_publish_the_ledger() {
+    let solo = Solo::unstarted();
+    let line = "git quorum start --port 0 --reviewer a=../review.sh --check true";
+    let answers = [
+        (PUBLISH, "y"),
+        ("New passphrase: ", "sesame"),
+        ("The same again: ", "sesame"),
+    ];
+    let shown = converse(&solo, line, &answers);
+    assert!(!shown.contains("only copy"), "{shown}");
+    solo.wait(|| solo.on_forge(&["for-each-ref"]).contains("/genesis"));
+}
