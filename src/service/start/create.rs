@@ -26,6 +26,7 @@ use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::error::path_setting;
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::runtime::events::EventKind;
+use crate::client::session::configured_member;
 use crate::client::session::project::LEDGER_FILE;
 use crate::client::session::service::{PANEL_KEY, has_service};
 use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
@@ -159,7 +160,9 @@ pub(super) fn successor(
         signed.as_ref().map(SignedSettings::text),
     )?;
     let mut lines = vec!["A new ledger with new keys continues the old one.".to_owned()];
-    let is_new_clone = !panel.repository().exists() && !has_service(site.repo);
+    let is_new_clone = !panel.repository().exists()
+        && !has_service(site.repo)
+        && configured_member(site.repo)?.is_none();
     if is_new_clone {
         lines.push(format!(
             "Go on only if the panel of ledger {old} is gone, because two panels would compete."
