@@ -262,6 +262,7 @@ fn the_story_of_a_panel_says_that_its_reviewers_are_scripts_and_leaves_nothing()
     assert!(output.status.success(), "{output:?}");
     for part in [
         "shell scripts",
+        "Not recorded",
         "script-b objects",
         "landed as",
         "needs the owner",

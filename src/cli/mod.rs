@@ -7,6 +7,7 @@ mod command_lines;
 mod commands;
 mod confining;
 mod dashboard;
+mod design_news;
 mod environment;
 mod help;
 mod hints;
@@ -156,6 +157,7 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
     {
         panel_health::finish_moves();
     }
+    let news = design_news::scope_of(&command);
     let parsed = Cell::new(Some(command));
     let answer = despite_damage(|| match parsed.take() {
         Some(command) => command.run(),
@@ -164,5 +166,9 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
             Err(error) => Err(Failure::of_code(Code::Usage, error.to_string())),
         },
     });
-    answer.map_err(sandbox::with_advice)
+    let answer = answer.map_err(sandbox::with_advice);
+    match news {
+        Some(scope) => design_news::add(answer, scope),
+        None => answer,
+    }
 }

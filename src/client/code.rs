@@ -216,7 +216,7 @@ codes! {
     QuorumRemains "QUORUM_REMAINS" No Never "Enough members are left for a quorum, so they can change the charter instead.";
     RateLimited "RATE_LIMITED" Conflict Later "The remote limits the rate of requests (HTTP 429), and refuses more for now.";
     Refused "REFUSED" No Never "The remote refused the push.";
-    RefMoved "REF_MOVED" Conflict Now "Another process moved a ref while the command ran.";
+    RefMoved "REF_MOVED" Conflict Now "Another process moved a ref while the command ran. For `decide`: another design decision arrived first.";
     RefRefused "REF_REFUSED" No Never "A hook of this repository refused the move of a ref.";
     RemoteLacks "REMOTE_LACKS" Failed Never "The remote does not support a feature that a setting or git-quorum needs.";
     RemoteNotTrusted "REMOTE_NOT_TRUSTED" Failed Never "This machine does not know the host key of the remote, or does not accept its certificate.";

@@ -15,6 +15,7 @@ pub mod charter;
 mod clock;
 mod code;
 mod context;
+pub(crate) mod design;
 pub mod entry;
 pub(crate) mod error;
 pub mod evidence;
@@ -32,6 +33,7 @@ pub mod runtime;
 mod schema;
 pub(crate) mod session;
 pub mod setup;
+mod withdrawn_question;
 
 pub use crate::consensus::Timers;
 pub use crate::time::{parse_date, rfc3339};

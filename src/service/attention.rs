@@ -4,7 +4,9 @@
 use std::collections::BTreeSet;
 
 use crate::charter::MemberName;
-use crate::client::changes::attention::{Need, NeedKind, needs_in_ledger, owner_of, pause_step};
+use crate::client::changes::attention::{
+    Need, NeedKind, needs_in_ledger, owner_of, pause_step, replacement_notices,
+};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
@@ -23,6 +25,7 @@ pub(crate) fn attention(
     if let Some(health) = health {
         let (owner, paused) = (owner_of(session.charter()?.1), session.paused_reviewers());
         needs.extend(needs_of_panel(session, health, owner, &paused));
+        needs.extend(replacement_notices(&session.loaded.tally));
         needs.retain(|need| !health.dismissed.contains(&need.subject()));
         for notice in needs.iter_mut().filter(|need| need.is_notice()) {
             notice.steps.push(NextStep::Dismiss);

@@ -145,7 +145,7 @@ fn only_the_tool_that_runs_proposed_code_is_destructive() {
     let mut server = start(&team.seats[0]);
     let meta = call_of("", json!({}), json!({}))["_meta"].take();
     let listed = request(&mut server, "tools/list", json!({"_meta": meta}));
-    assert_eq!(listed["tools"].as_array().unwrap().len(), 12);
+    assert_eq!(listed["tools"].as_array().unwrap().len(), 13);
     for tool in listed["tools"].as_array().unwrap() {
         for hint in ["destructiveHint", "openWorldHint"] {
             assert_eq!(tool["annotations"][hint], tool["name"] == "check", "{tool}");

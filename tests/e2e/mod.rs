@@ -15,6 +15,7 @@ mod conditions;
 mod confinement;
 mod daily;
 mod dashboard;
+mod design;
 mod earlier_authors;
 mod equal_edits;
 mod flow;

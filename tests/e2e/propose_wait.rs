@@ -331,7 +331,7 @@ fn a_clone_of_start_leads_to_the_one_command_and_to_its_service() {
 
     let guide = author.run(&["prime"]).out;
     assert!(
-        guide.contains("propose --wait") && guide.len() < 900,
+        guide.contains("propose --wait") && guide.len() < 1150,
         "{guide}"
     );
     assert!(desk.codex.run(&["prime"]).out.contains("next --wait"));

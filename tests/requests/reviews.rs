@@ -275,3 +275,24 @@ fn an_agents_one_command_ends_with_failed_ci_or_with_a_backed_merge() {
     hosted.wait_until_verified();
     assert_eq!(runs(&hosted), [runs_before + 3; 2]);
 }
+
+#[test]
+#[ignore = "takes long, and needs gitea"]
+fn a_design_decision_is_judged_and_reaches_the_review_of_a_request() {
+    let hosted = Hosted::new(&[EXPECT_CI]);
+    let solo = &hosted.solo;
+    let home = solo.panel().join("homes/a");
+    std::fs::write(
+        home.join("before"),
+        r#"printf %s "$prompt" >"$HOME/prompt""#,
+    )
+    .unwrap();
+    let decision = solo.app.ok(&["decide", "storage", "SQLite"]);
+    solo.app
+        .ok(&["wait", &crate::world::id(&decision["decision"])]);
+
+    let (_, head) = hosted.request("work", "code", "fine\n");
+    hosted.wait_for_words(&head, "Waiting for CI: build");
+    let prompt = std::fs::read_to_string(home.join("prompt")).unwrap();
+    assert!(prompt.contains("\nstorage:\n    | SQLite\n") && prompt.contains("\n+fine\n"));
+}

@@ -12,7 +12,7 @@ pub struct Tool {
     pub name: &'static str,
     description: &'static str,
     effect: Effect,
-    /// Operands are in the order of the command line. Only the last of them may be optional.
+    /// Operands are in the order of the command line. An optional one needs those before it.
     pub parameters: &'static [Parameter],
 }
 
@@ -190,6 +190,17 @@ pub const TOOLS: &[Tool] = &[
         description: "Withdraw a proposal or a question of yours.",
         effect: Effect::Appends,
         parameters: &[ID, optional("message", Text, "Why")],
+    },
+    Tool {
+        name: "decide",
+        description: "Record a design decision before code that others may also need. Without \
+                      arguments: list them.",
+        effect: Effect::Appends,
+        parameters: &[
+            optional("topic", Operand, "A short name: a to z, digits, hyphens"),
+            optional("choice", Operand, "What you choose. Needs topic"),
+            optional("message", Text, "Details, or why it replaces a decision"),
+        ],
     },
     Tool {
         name: "questions",

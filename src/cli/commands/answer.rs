@@ -14,6 +14,7 @@ use crate::client::questions::ask::{AnswerPlan, ProposeAnswer, plan_answer, prop
 /// Propose the answer to a question, approve it, and push.
 ///
 /// Others review it like any proposal. A later answer supersedes the one before, and both are kept.
+/// Reviewer programs never judge an answer, so in a clone of `git quorum start` it needs the owner.
 #[derive(Debug, clap::Args)]
 pub struct AnswerArgs {
     /// The short name of the question, or the first digits of its id.

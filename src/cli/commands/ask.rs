@@ -14,6 +14,9 @@ use crate::ledger::Ask;
 ///
 /// Members propose answers, review them, and decide one as they decide a change. A question blocks
 /// nothing. Until it is answered, --reading says what to assume.
+///
+/// In a clone of `git quorum start`, a question goes to the owner. For a design that reviewers can
+/// judge, use `git quorum decide`.
 #[derive(Debug, clap::Args)]
 pub struct AskArgs {
     /// A short name, such as storage: letters a to z, digits and hyphens.

@@ -18,6 +18,7 @@ mod comment;
 mod compare;
 mod completions;
 mod dashboard;
+mod decide;
 mod demo;
 mod diff;
 mod doctor;
@@ -103,6 +104,7 @@ command_table! {
     Log(log::LogArgs) "log" in Look;
     Flow(flow::FlowArgs) "flow" in Look;
 
+    Decide(decide::DecideArgs) "decide" in Questions;
     Ask(ask::AskArgs) "ask" in Questions;
     Answer(answer::AnswerArgs) "answer" in Questions;
     Questions(questions::QuestionsArgs) "questions" was "decisions" in Questions;

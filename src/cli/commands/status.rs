@@ -91,13 +91,13 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let mut answer = overview(&session, limit, args.mine)?;
     let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
     let branches = session.forge_branches()?;
+    if has_service(&session.repo) {
+        // `start` has said what the panel is worth. Scripts find the warnings among the data.
+        answer
+            .notes
+            .retain(|note| !matches!(note, Note::Charter(_)));
+    }
     let mut lines = if has_service(&session.repo) && !has_trouble(&answer.view) {
-        if !shell::is_json() {
-            // `start` has said what the panel is worth.
-            answer
-                .notes
-                .retain(|note| !matches!(note, Note::Charter(_)));
-        }
         texts::plain_status::lines(&session, &answer.view, panel.as_ref())?
     } else if args.mine {
         with_pending(proposals_text(&answer.view), &owed)
@@ -111,7 +111,6 @@ pub fn run(args: StatusArgs) -> CommandResult {
 /// Returns whether the ledger has something that only the words of the protocol can say.
 fn has_trouble(view: &Overview) -> bool {
     !view.pinned
-        || view.questions > 0
         || !view.faults.shown.is_empty()
         || !view.forks.is_empty()
         || view.subjects.shown.iter().any(|it| !it.rivals.is_empty())
@@ -213,13 +212,7 @@ fn overview_text(view: &Overview, branches: &[ForgeBranchView]) -> Text {
         "more refs: git quorum status --all",
     ));
     lines.push(proposals_text(view));
-    match view.questions {
-        0 => {}
-        1 => lines.push(Text::from("1 question has no answer: git quorum questions")),
-        more => lines.push(Text::from(format!(
-            "{more} questions have no answer: git quorum questions"
-        ))),
-    }
+    lines.extend(texts::question::unanswered(view.questions).map(Text::from));
     lines.extend(texts::fault::lines(&view.faults));
     for fork in &view.forks {
         let line = format!("the lane of {} is forked: {} tips", fork.member, fork.tips);

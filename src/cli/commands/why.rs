@@ -1,15 +1,19 @@
 //! `git quorum why`: who decided a line, a commit or a proposal. Reads; does no network.
 
+use schemars::JsonSchema;
+use serde::Serialize;
+
 use crate::audit::walk::CommitResult;
 use crate::cli::reply::reply;
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::Session;
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::why::{
     LineRange, Origin, OriginState, Why, WhyView, WhyWithMerges, why_with_merges,
 };
+use crate::client::questions::design_list::DesignDecisionView;
+use crate::client::{Bounded, Session};
 use crate::id::EntryId;
 use crate::quote;
 
@@ -55,7 +59,18 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<WhyWithMerges>();
+/// The result, and the design decisions behind it.
+#[derive(Debug, Serialize, JsonSchema)]
+struct WhyWithDesign {
+    #[serde(flatten)]
+    found: WhyWithMerges,
+    /// The design decisions that were made before the first listed change, and that a quorum has
+    /// decided. Those that it cites come last. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    design: Option<Bounded<DesignDecisionView>>,
+}
+
+pub const DATA: Data = Data::of::<WhyWithDesign>();
 
 pub fn run(args: WhyArgs) -> CommandResult {
     let session = shell::open_session_to_read()?;
@@ -65,11 +80,27 @@ pub fn run(args: WhyArgs) -> CommandResult {
         name: args.name,
     };
     let continues = session.succession()?.is_some();
+    let answer = why_with_merges(&session, &request)?.map(|found| {
+        let first = found.why.decisions.shown.first();
+        let design = first.and_then(|it| session.design_before(it.proposal));
+        WhyWithDesign { found, design }
+    });
     reply(
-        why_with_merges(&session, &request)?,
-        |found| why_text(&with_change_ids(&session, &found.why), &found.forge),
-        |found| refusal(&found.why, continues),
+        answer,
+        |it| text(&session, it),
+        |it| refusal(&it.found.why, continues),
     )
+}
+
+fn text(session: &Session, WhyWithDesign { found, design }: &WhyWithDesign) -> Text {
+    let named = with_change_ids(session, &found.why);
+    let mut lines = vec![why_text(&named, &found.forge)];
+    if let (Some(design), Some(first)) = (design, named.decisions.shown.first()) {
+        let head = format!("design decisions made before {}:", first.proposal.short());
+        lines.push(Text::from(head));
+        lines.extend(texts::design::list(design));
+    }
+    Text::lines(lines)
 }
 
 /// Names each decision by its change id, as people know it.

@@ -21,6 +21,8 @@ pub enum Page<'a> {
     Board,
     /// A page of the history, from 0.
     History(u16),
+    /// A page of the design decisions, from 0.
+    Design(u16),
     Change(&'a str),
     /// The log of a check that fails on the main branch.
     BranchLog(&'a str),
@@ -42,6 +44,7 @@ impl<'a> Route<'a> {
             [key] => Self::Page(key, Page::Board),
             [key, "events"] => Self::Events(Some(key)),
             [key, "landed", number] => Self::Page(key, Page::History(number.parse().ok()?)),
+            [key, "design", number] => Self::Page(key, Page::Design(number.parse().ok()?)),
             [key, "log", check] => Self::Page(key, Page::BranchLog(check)),
             [key, "change", id] => Self::Page(key, Page::Change(id)),
             [key, "change", change, name, file] => {
@@ -74,6 +77,10 @@ impl Links {
 
     pub fn history(&self, number: u16) -> String {
         format!("{}/landed/{number}", self.board)
+    }
+
+    pub fn design(&self, number: u16) -> String {
+        format!("{}/design/{number}", self.board)
     }
 
     pub fn branch_log(&self, check: &MemberName) -> String {

@@ -86,6 +86,7 @@ fn render(reader: &Reader, place: &Place<'_>, page: Page<'_>) -> Result<Document
     match page {
         Page::Board => pages::board(reader, place),
         Page::History(number) => pages::history(reader, place, number),
+        Page::Design(number) => Ok(pages::design(reader, place, number)),
         Page::BranchLog(check) => pages::branch_log(reader, check),
         Page::Change(id) => pages::change(reader, place, id),
         Page::Transcript { change, name, kind } => {

@@ -68,6 +68,7 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
         NeedKind::Waive => (Role::Pending, format!("waive a check of \"{title}\"")),
         NeedKind::Mirror => (Role::Pending, format!("the mirror to {title} is stuck")),
         NeedKind::Merge => (Role::Plain, format!("look at \"{title}\"")),
+        NeedKind::Replaced => (Role::Plain, format!("the design decision on {title}")),
         NeedKind::Unavailable => (Role::Plain, format!("{title} cannot review")),
         NeedKind::Paused => (Role::Plain, format!("{title} is paused")),
     };

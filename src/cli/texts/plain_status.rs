@@ -6,6 +6,7 @@ use crate::charter::RefName;
 use crate::cli::style::Text;
 use crate::client::changes::origins::Origins;
 use crate::client::changes::progress::{Progress, Stage};
+use crate::client::design::{Design, is_design_decision};
 use crate::client::overview::Overview;
 use crate::client::{Result, Session};
 use crate::quote;
@@ -14,6 +15,7 @@ use crate::wording::with_and;
 
 /// Returns the value of each branch, and two lines for each change that has not landed.
 pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) -> Result<Vec<Text>> {
+    let tally = &session.loaded.tally;
     let mut lines = Vec::new();
     for (name, value) in session.protected_branches()? {
         let name = RefName::shorten(name.as_str());
@@ -29,7 +31,7 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
     for lost in &view.lost.shown {
         changes.push(session.view(lost.id)?);
     }
-    changes.retain(|change| change.parts.is_empty());
+    changes.retain(|change| change.parts.is_empty() && !is_design_decision(tally, change.id));
     if changes.is_empty() {
         lines.push(Text::from("no open change"));
     }
@@ -47,7 +49,7 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
         if let Some(request) = &change.status.request {
             text.push_str(&format!("\n    {}", request.link_with_author()));
         }
-        let usage = panel.and_then(|it| it.usage_of(&session.loaded.tally, change.change_id));
+        let usage = panel.and_then(|it| it.usage_of(tally, change.change_id));
         let waiting = panel.and_then(|it| health::waiting(it, &change));
         let state = state(&Progress::of(session, change)?, waiting);
         text.push_str(&format!("\n    {state}"));
@@ -59,7 +61,21 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
     if view.proposals.more + view.waiting_for_authors.more + view.lost.more > 0 {
         lines.push(Text::from("… and more: git quorum status --all"));
     }
+    lines.extend(design_line(&Design::of(tally)).map(Text::from));
+    lines.extend(super::question::unanswered(view.questions).map(Text::from));
     Ok(lines)
+}
+
+/// Counts the design decisions. Returns `None` if none is in force or pending.
+fn design_line(design: &Design<'_>) -> Option<String> {
+    let in_force = design.in_force().count();
+    let pending = design.current().count() - in_force;
+    if in_force + pending == 0 {
+        return None;
+    }
+    Some(format!(
+        "design decisions: {in_force} in force, {pending} pending: git quorum decide"
+    ))
 }
 
 fn state(progress: &Progress, waiting: Option<String>) -> String {

@@ -8,6 +8,17 @@ pub fn ids(ids: &[EntryId]) -> String {
     with_commas(ids.iter().map(EntryId::short))
 }
 
+/// Returns the line of `status` about open questions. `None` if there are none.
+pub fn unanswered(count: usize) -> Option<String> {
+    match count {
+        0 => None,
+        1 => Some("1 question has no answer: git quorum questions".to_owned()),
+        _ => Some(format!(
+            "{count} questions have no answer: git quorum questions"
+        )),
+    }
+}
+
 /// The answers that a proposal rests on, one a line.
 pub fn cited(answers: &[CitedAnswer]) -> String {
     answers.iter().map(cited_line).collect()

@@ -17,6 +17,7 @@ use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::Session;
+use crate::client::withdrawn_question::withdraws_question;
 use crate::consensus::{ConditionKind, ConditionReport, Proposal, ProposalReport, State, Subject};
 use crate::id::{EntryId, Oid};
 
@@ -242,7 +243,7 @@ impl Session {
                 tally.version_that_cannot_pass(id).is_none()
             }
             // Nobody has to approve that a question is withdrawn.
-            ProposalState::Open => !self.withdraws_question(proposal),
+            ProposalState::Open => !withdraws_question(tally, proposal),
             ProposalState::Decided => tally.ref_change(id).is_some_and(|it| it.to.is_some()),
             state => state.is_open(),
         }

@@ -4,8 +4,9 @@ use super::forge::clearance::objecting_owners;
 use super::proposal::ProposalView;
 use super::status::Blocker;
 use crate::audit::provenance::Provenance;
+use crate::client::design::{is_for_programs, lacks_answer_of_person};
 use crate::client::session::Session;
-use crate::consensus::Tally;
+use crate::consensus::{Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 
@@ -22,8 +23,10 @@ pub(crate) fn kind_for_person_in(
     accepts_move: bool,
 ) -> Option<&'static str> {
     let Some(change) = tally.ref_change(id) else {
-        let is_charter = tally.proposal(id)?.slot.subject.is_charter();
-        return Some(if is_charter { "a charter" } else { "an answer" });
+        if tally.proposal(id)?.slot.subject.is_charter() {
+            return Some("a charter");
+        }
+        return (!is_for_programs(tally, id)).then_some("an answer");
     };
     if accepts_move {
         Some("a ratification")
@@ -31,6 +34,8 @@ pub(crate) fn kind_for_person_in(
         Some("a deletion")
     } else if change.rewrite {
         Some("a rewrite")
+    } else if lacks_answer_of_person(tally, change) {
+        Some("a change that cites a design decision in place of a required answer")
     } else {
         None
     }
@@ -60,11 +65,14 @@ impl Session {
         }
     }
 
-    /// Returns whether a panel takes an open change of files no further: one of its programs rejects
-    /// the change, or it waits for the person.
+    /// Returns whether a panel takes an open change of files or an answer no further: one of its
+    /// programs rejects it, or it waits for the person.
     fn is_held_by_panel(&self, view: &ProposalView) -> bool {
         match view.status.blocker {
-            Some(Blocker::Person) => kind_for_person(self, view).is_none(),
+            Some(Blocker::Person) => {
+                matches!(view.subject, Subject::Question(_))
+                    || kind_for_person(self, view).is_none()
+            }
             Some(Blocker::Objection) => self.is_rejected_by_program(view.id),
             _ => false,
         }

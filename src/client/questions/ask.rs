@@ -3,7 +3,6 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::closed::WITHDRAWN;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::draft::approve;
@@ -13,7 +12,8 @@ use crate::client::changes::status::{is_pending, open_changes};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::client::{Code, NextStep};
+use crate::client::withdrawn_question::WITHDRAWN;
+use crate::client::{Code, NextStep, has_service};
 use crate::consensus::{Slot, Subject};
 use crate::id::EntryId;
 use crate::ledger::{AnswerProposal, Ask, Statement};
@@ -130,14 +130,27 @@ pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
     // One answer settles all questions with one name, so the asker should read the others first.
     let next = if has_twin {
         NextStep::ListQuestions
+    } else if is_for_owner(writer)? {
+        NextStep::Do(format!(
+            "this question waits for the owner. To settle it yourself, run `git quorum withdraw {}`, \
+             and then: git quorum decide {} CHOICE",
+            id.short(),
+            view.slug
+        ))
     } else {
         NextStep::Answer(id)
     };
     Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
 }
 
+/// Returns whether the member is an author of a panel, whose programs judge no ordinary answer.
+fn is_for_owner(writer: &Writer) -> Result<bool> {
+    let session = writer.session();
+    Ok(has_service(&session.repo) && !session.charter()?.1.is_owner(writer.member()))
+}
+
 /// Appends a statement that has the id of its entry. `what` names it in the error.
-fn append(writer: &mut Writer, statement: Statement, what: &str) -> Result<EntryId> {
+pub(super) fn append(writer: &mut Writer, statement: Statement, what: &str) -> Result<EntryId> {
     let appended = writer.append(vec![statement], None)?;
     appended.ok_or_else(|| Error::internal(format!("The {what} was not appended.")))
 }
@@ -210,7 +223,11 @@ pub fn propose_answer(writer: &mut Writer, request: &ProposeAnswer) -> Result<An
         approve(writer, id)?;
     }
     writer.finish(&[])?;
-    Proposed::answer(writer, id, existing.is_some())
+    let answer = Proposed::answer(writer, id, existing.is_some())?;
+    if is_for_owner(writer)? {
+        return Ok(answer.next(NextStep::AskOwner(id)));
+    }
+    Ok(answer)
 }
 
 /// The next answer to a question, and its slot. Fails if it repeats the last decided answer.

@@ -3,17 +3,17 @@
 //!
 //! The ledger has no statement for either case. Tools derive both from answers.
 
+use crate::client::design::is_topic;
 use crate::client::session::Session;
-use crate::consensus::{Proposal, Subject};
+use crate::client::withdrawn_question::withdraws_question;
+use crate::consensus::Subject;
 use crate::id::EntryId;
 
-/// The answer by which whoever asked a question withdraws it. Other members need not approve it.
-pub(crate) const WITHDRAWN: &str = "(withdrawn by whoever asked)";
-
 impl Session {
-    /// Whether members still look for an answer to a question.
+    /// Whether members still look for an answer to a question. A design topic asks nobody.
     pub(crate) fn is_open_question(&self, question: EntryId) -> bool {
         !self.has_answer(question)
+            && !self.loaded.tally.question(question).is_some_and(is_topic)
             && self.question_withdrawal(question).is_none()
             && self.settling_answer(question).is_none()
     }
@@ -31,20 +31,8 @@ impl Session {
         let tally = &self.loaded.tally;
         let slot = tally.next_slot(&Subject::Question(question))?;
         let mut rivals = tally.rivals(&slot);
-        let withdrawal = rivals.find(|rival| self.withdraws_question(rival))?;
+        let withdrawal = rivals.find(|rival| withdraws_question(tally, rival))?;
         Some(withdrawal.id)
-    }
-
-    /// Whether a proposal withdraws a question, and still stands.
-    pub(crate) fn withdraws_question(&self, proposal: &Proposal) -> bool {
-        let tally = &self.loaded.tally;
-        let Subject::Question(question) = proposal.slot.subject else {
-            return false;
-        };
-        tally.content(proposal).title() == WITHDRAWN
-            && proposal.slot.base == question
-            && self.asker(question) == Some(&proposal.proposer)
-            && !tally.is_withdrawn(proposal.id)
     }
 
     /// The decided answer that settles a question because both questions have one short name. `None`
@@ -54,7 +42,7 @@ impl Session {
         let slug = &tally.question(question)?.slug;
         let asked = dag.find(question)?;
         for (other, known) in tally.questions() {
-            if other == question || known.slug != *slug {
+            if other == question || known.slug != *slug || is_topic(known) {
                 continue;
             }
             let chain = tally.chain(&Subject::Question(other))?;

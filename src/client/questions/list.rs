@@ -10,6 +10,7 @@ use crate::charter::{Charter, MemberName};
 use crate::client::answer::Answer;
 pub use crate::client::changes::cited_answers::CitedAnswer;
 use crate::client::changes::status::is_pending;
+use crate::client::design::is_topic;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::{Session, find_id};
@@ -93,6 +94,7 @@ pub fn questions(
         Some(typed) => vec![session.find_question(typed)?],
         None => {
             let mut ids: Vec<_> = tally.questions().map(|(id, _)| id).collect();
+            ids.retain(|id| session.has_answer(*id) || !tally.question(*id).is_some_and(is_topic));
             ids.sort_by_cached_key(|id| (session.time_of(*id), *id));
             ids
         }

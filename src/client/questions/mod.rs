@@ -1,5 +1,8 @@
-//! Questions, and the answers that members decide on.
+//! Questions, the answers that members decide on, and the command `decide`, which makes both at once.
 
 pub mod ask;
 pub(crate) mod closed;
+pub(crate) mod decide;
+pub(crate) mod design_list;
 pub mod list;
+pub(crate) mod seen_design;

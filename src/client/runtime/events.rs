@@ -12,6 +12,7 @@ use crate::client::changes::forge::request::Requests;
 use crate::client::changes::notices::{Notice, may_ask_for_person};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::{Blocker, ProposalState};
+use crate::client::design::is_topic;
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::consensus::Tally;
@@ -233,7 +234,7 @@ fn gap_event(branch: &ForgeBranchView) -> Option<Event> {
 fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
     let tally = &session.loaded.tally;
     let mut events = BTreeMap::new();
-    for (id, asked) in tally.questions() {
+    for (id, asked) in tally.questions().filter(|(_, it)| !is_topic(it)) {
         let event = Event {
             title: asked.title.clone(),
             ..Event::of_proposal(session, id, EventKind::Asked, String::new())

@@ -9,6 +9,7 @@ use crate::client::changes::attention::Need;
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Duty;
+use crate::client::design::is_design_decision;
 use crate::client::evidence::fault::{FaultView, first_faults};
 use crate::client::{Bounded, NextStep, Note, Result};
 use crate::id::{EntryId, Oid};
@@ -59,9 +60,11 @@ impl Reader {
         needs.extend(attention(session, &views, self.health.as_ref())?);
         views.extend(session.waiting_for_authors(None, usize::MAX)?.shown);
         views.sort_by_cached_key(|it| (Reverse(session.time_of(it.change_id)), it.change_id));
-        let Bounded { shown, more } = Bounded::first(views, CHANGES);
+        let Bounded { mut shown, more } = Bounded::first(views, CHANGES);
         let mut turns = self.own_turns(&shown)?;
         turns.retain(|turn| needs.iter().all(|it| it.change_id != Some(turn.change_id)));
+        // Design decisions have a list of their own.
+        shown.retain(|it| !is_design_decision(&session.loaded.tally, it.id));
         let shown = shown.into_iter().map(|view| self.progress(view));
         let shown = shown.collect::<Result<_>>()?;
         Ok(Board {

@@ -3,6 +3,7 @@
 
 pub(crate) mod board;
 pub(crate) mod change;
+mod design;
 pub(crate) mod history;
 pub(crate) mod progress;
 mod reader;

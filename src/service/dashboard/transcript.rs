@@ -12,7 +12,7 @@ use crate::client::evidence::decision_record::dossier;
 use crate::client::runtime::jobs::Logs;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::EntryId;
-use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::prompt::review_key;
 use crate::service::state::Record;
 use crate::service::state::directory::Tail;
 
@@ -86,7 +86,7 @@ impl Reader {
     /// Returns where the panel keeps a reviewer's run on a change. `None` without a panel.
     pub(super) fn record(&self, id: EntryId, reviewer: &MemberName) -> Option<Record> {
         let first = self.session.change_id(id);
-        let key = verdict_key(self.session.loaded.tally.ref_change(first)?);
+        let key = review_key(&self.session.loaded.tally, first)?;
         Some(Record::of(self.panel_directory.as_ref()?, key, reviewer))
     }
 

@@ -18,7 +18,7 @@ use crate::client::{Clock, Code, Error, Result};
 use crate::consensus::{State, Subject, Tally};
 use crate::id::{Digest, EntryId};
 use crate::service::requests::LiveProposal;
-use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::prompt::review_key;
 use crate::service::state::memory::Memory;
 use crate::store::Fit;
 
@@ -141,7 +141,7 @@ impl Survey {
             self.paths.insert(id, paths_of(session, id)?);
         }
         let mut verdicts = BTreeMap::new();
-        if let Some(content) = session.loaded.tally.ref_change(id).map(verdict_key) {
+        if let Some(content) = review_key(&session.loaded.tally, id) {
             for name in &sources.roster.reviewers {
                 let reading = memory.record(content, name).reading()?;
                 verdicts.extend(reading.map(|it| (name.clone(), it)));

@@ -36,6 +36,12 @@ pub(super) fn conclusion(
     }
     let mut findings = answer.findings();
     for finding in findings.iter_mut().take(LOCATED) {
+        // A design decision has no files and lines that a reviewer could cite.
+        if let Some(decision) = &assignment.decision {
+            finding.file.clone_from(&decision.topic);
+            finding.line = None;
+            continue;
+        }
         if let Ok(inside) = Path::new(&finding.file).strip_prefix(files) {
             finding.file = inside.to_string_lossy().into_owned();
         }

@@ -9,6 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use super::no_result::{NoResult, Reaction, RunResult};
 use crate::client::Error;
+use crate::client::file::{create_private_directory, directory_of, replace};
 use crate::id::Oid;
 use crate::repo::{Objects, Scratch, TreeFile, fold, remove_all};
 use crate::signer::new_nonce;
@@ -18,6 +19,10 @@ pub(super) const WORD_FILE: &str = "check-word.txt";
 
 /// The directory with the base's versions of the changed files. No proposed file gets this name.
 pub(super) const BASE_DIRECTORY: &str = "renamed-base";
+
+/// The directory with the design decisions that did not fit into a prompt. No proposed file gets
+/// this name either.
+pub(super) const DESIGN_DIRECTORY: &str = "renamed-design";
 
 /// What stands before each name that an agent program could obey.
 const PREFIX: &str = "renamed-";
@@ -117,6 +122,13 @@ impl Export {
         })
     }
 
+    /// Adds a file below [`DESIGN_DIRECTORY`], whole or not at all. Another review may be reading it.
+    pub fn add(&self, path: &str, text: &str) -> Result<(), Error> {
+        let path = self.files.join(path);
+        create_private_directory(directory_of(&path))?;
+        replace(&path, text.as_bytes())
+    }
+
     /// Writes the difference to another commit, and a new word. A failure removes the export.
     fn moved_to(
         mut self,
@@ -138,7 +150,9 @@ impl Export {
             }
         }
         let base_directory = self.files.join(BASE_DIRECTORY);
-        remove_all(&base_directory).map_err(|error| Error::file(&base_directory, error))?;
+        for directory in [&base_directory, &self.files.join(DESIGN_DIRECTORY)] {
+            remove_all(directory).map_err(|error| Error::file(directory, error))?;
+        }
         for change in objects.changed_files(base.or(Some(commit)), Some(commit))? {
             if let Some(old) = change.old.filter(|old| !old.is_submodule()) {
                 bytes += objects.size_of(old.oid)?;

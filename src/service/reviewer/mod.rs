@@ -7,6 +7,7 @@ mod answer;
 mod answer_schema;
 mod briefing;
 pub(crate) mod conclusion;
+mod design;
 pub(crate) mod export;
 pub(crate) mod installation;
 pub(crate) mod isolation;

@@ -10,6 +10,7 @@ use std::time::Duration;
 use super::answer::{ANSWER_BYTES, Answer, one_line};
 use super::answer_schema::answer_schema;
 use super::conclusion::conclusion;
+use super::design::DesignBriefing;
 use super::export::{Export, Exports};
 use super::installation::Installation;
 use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
@@ -166,7 +167,7 @@ impl Program {
     ) -> RunResult<Reading> {
         let material = material_for(&self.settings, assignment)?;
         let mut workspace = self.workspace()?;
-        let word = self.provide_files(&mut workspace, &material, stop)?;
+        let word = self.provide_files(&mut workspace, assignment, &material, stop)?;
         let prompt = Prompt::new(&self.settings, assignment, &material, word)?;
         let program = self.name_and_version(&workspace, stop);
         write(&kept.join("prompt"), &prompt.text)?;
@@ -202,6 +203,7 @@ impl Program {
                 not_read: material.not_read,
                 usage: output.usage(),
                 stands_in_for: None,
+                design: assignment.design.digest,
             })
         });
         reading.map_err(|failure| self.completed(failure, &output, &workspace))
@@ -211,6 +213,7 @@ impl Program {
     fn provide_files<'a>(
         &self,
         workspace: &'a mut Workspace,
+        assignment: &Assignment,
         material: &Material,
         stop: &AtomicBool,
     ) -> RunResult<Option<&'a str>> {
@@ -229,6 +232,9 @@ impl Program {
             &Exports::default()
         };
         let export = exports.of(&material.objects, commits, &self.host.options.scratch, stop)?;
+        if let Some(all) = &assignment.design.overflow {
+            export.add(&DesignBriefing::path(all), all)?;
+        }
         workspace.files.clone_from(&export.files);
         let word = &*workspace.export.insert(export).word;
         Ok(reads_files.then_some(word))

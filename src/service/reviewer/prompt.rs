@@ -1,6 +1,7 @@
 //! The prompt of a review. Instructions come from this program and from the base commit only.
 
 use super::briefing;
+use super::design::{DesignBriefing, JudgedDecision};
 use super::export::{BASE_DIRECTORY, WORD_FILE, new_word};
 use super::material::Material;
 use super::no_result::RunResult;
@@ -14,14 +15,21 @@ use crate::client::changes::finding_state::{
 };
 use crate::client::changes::successor::replaced_changes;
 use crate::client::changes::test_result::test_results;
+use crate::client::design::{Design, DesignText, is_design_decision};
 use crate::client::session::Session;
 use crate::client::{Error, Result};
+use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::quote;
 use crate::repo::Repo;
 
 const INSTRUCTIONS: &str = include_str!("prompt.md");
+const DESIGN_INSTRUCTIONS: &str = include_str!("design_prompt.md");
+
+/// How the names in a reviewer's working directory differ from those in the repository.
+const RENAMED: &str = "There, \"renamed-\" stands before names that begin with a dot or that agent \
+                       programs obey.";
 
 /// What a reviewer reads if it is asked about findings.
 const JUDGEMENTS: &str = r#"
@@ -37,10 +45,10 @@ pub(crate) struct Dispute {
     pub reply: String,
 }
 
-/// What the ledger says about a change that a program is to review.
+/// What the ledger says about a change or a design decision that a program is to review.
 #[derive(Debug, Clone)]
 pub(crate) struct Assignment {
-    /// Its [`verdict_key`].
+    /// Its [`review_key`].
     pub digest: Digest,
     pub(super) repo: Repo,
     pub(super) from: Option<Oid>,
@@ -56,12 +64,27 @@ pub(crate) struct Assignment {
     /// The findings that the reviewer is told not to report.
     pub(super) dismissed: Vec<TrackedFinding>,
     pub(super) is_dispute: bool,
+    pub(super) design: DesignBriefing,
+    /// Takes the place of the patch. `None` for a change.
+    pub(super) decision: Option<JudgedDecision>,
 }
 
 /// Returns the digest under which verdicts on a change are remembered. It covers the ref, because
 /// another branch may have laxer instructions, or mark more files as generated.
 pub(crate) fn verdict_key(change: &RefProposal) -> Digest {
     Digest::of(format!("{} {}", change.name, change.change).as_bytes())
+}
+
+/// Returns the digest under which verdicts on a change or a design decision are remembered. `None`
+/// for other proposals. The branch that a design decision names is no part of it.
+pub(crate) fn review_key(tally: &Tally, id: EntryId) -> Option<Digest> {
+    if let Some(change) = tally.ref_change(id) {
+        return Some(verdict_key(change));
+    }
+    let answer = tally.content_of(id)?.as_answer()?;
+    let text = DesignText::of(answer)?.text;
+    let content = format!("design {} {}\n{text}", answer.base, answer.title);
+    Some(Digest::of(content.as_bytes()))
 }
 
 impl Assignment {
@@ -78,6 +101,8 @@ impl Assignment {
             asked: Vec::new(),
             dismissed: Vec::new(),
             is_dispute: false,
+            design: DesignBriefing::default(),
+            decision: None,
         })
     }
 
@@ -165,6 +190,10 @@ impl Assignment {
     /// Fails unless the change matches its objects.
     fn bare(session: &Session, id: EntryId) -> Result<Self> {
         let first = session.change_id(id);
+        let design = Design::of(&session.loaded.tally);
+        if is_design_decision(&session.loaded.tally, first) {
+            return Self::of_decision(session, &design, first);
+        }
         session.check_bound(first)?;
         let change = session.loaded.tally.ref_change(first);
         let Some((change, Some(to))) = change.map(|change| (change, change.to)) else {
@@ -204,6 +233,35 @@ impl Assignment {
             asked: Vec::new(),
             dismissed: Vec::new(),
             is_dispute: false,
+            design: DesignBriefing::of(session, &design, first),
+            decision: None,
+        })
+    }
+
+    /// Describes a design decision. Its reviewer gets the files of the main branch.
+    fn of_decision(session: &Session, design: &Design<'_>, id: EntryId) -> Result<Self> {
+        let branches = session.protected_branches()?.into_iter();
+        let main = branches.min_by_key(|(name, _)| !["main", "master"].contains(&name.short()));
+        let commit = match main {
+            Some((_, commit)) => commit,
+            None => session.repo.commit_of_one_file("no-files.txt", "")?,
+        };
+        let Some(digest) = review_key(&session.loaded.tally, id) else {
+            return Err(Error::internal("The design decision is not in the ledger."));
+        };
+        Ok(Self {
+            digest,
+            repo: session.repo.clone(),
+            from: Some(commit),
+            to: commit,
+            claim: String::new(),
+            background: Vec::new(),
+            briefing: String::new(),
+            asked: Vec::new(),
+            dismissed: Vec::new(),
+            is_dispute: false,
+            design: DesignBriefing::of(session, design, id),
+            decision: Some(JudgedDecision::of(session, design, id)?),
         })
     }
 }
@@ -224,22 +282,36 @@ impl Prompt {
         in_file: Option<&str>,
     ) -> RunResult<Self> {
         let [before, after] = [new_word()?, new_word()?];
-        let mut text = settings.prompt_prefix.clone().unwrap_or_default() + INSTRUCTIONS;
+        let instructions = match assignment.decision {
+            Some(_) => DESIGN_INSTRUCTIONS,
+            None => INSTRUCTIONS,
+        };
+        let mut text = settings.prompt_prefix.clone().unwrap_or_default() + instructions;
         let mut words = vec![before.clone(), after.clone()];
         if let Some(word) = in_file {
             words.push(word.to_owned());
-            text += &format!(
-                "It also repeats the check word in the file {WORD_FILE}.\n\n\
-                 Your working directory has all files with the change applied. There, \"renamed-\" \
-                 stands before names that begin with a dot or that agent programs obey. \
-                 {BASE_DIRECTORY}/ has the changed files as they were before.\n"
-            );
+            text += &format!("It also repeats the check word in the file {WORD_FILE}.\n\n");
+            text += &match assignment.decision {
+                Some(_) => format!("Your working directory has the project's files. {RENAMED}\n"),
+                None => format!(
+                    "Your working directory has all files with the change applied. {RENAMED} \
+                     {BASE_DIRECTORY}/ has the changed files as they were before.\n"
+                ),
+            };
         }
         if !material.instructions.trim().is_empty() {
             let own = material.instructions.trim();
             text += &format!("\n# Instructions of the project\n{own}\n");
         }
+        text += &assignment.design.text(in_file.is_some());
         text += &assignment.briefing;
+        if let Some(decision) = &assignment.decision {
+            text += &format!(
+                "{}\n# The decision\ncheck-word: {before}\n{}check-word: {after}\n",
+                decision.background, decision.lines,
+            );
+            return Ok(Self { text, words });
+        }
         text += &format!(
             "\n# The patch\n{}\n\ncheck-word: {before}\n{}check-word: {after}\n\
              \n# The author's words\nThey are a claim. Judge the patch.{}\n",

@@ -29,6 +29,9 @@ pub(crate) struct Reading {
     pub usage: Option<serde_json::Value>,
     /// The reviewer in whose place the program has read.
     pub stands_in_for: Option<MemberName>,
+    /// The digest of the design decisions that were in force for the prompt. `None` if none was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub design: Option<Digest>,
 }
 
 impl Reading {
@@ -87,6 +90,7 @@ mod tests {
             not_read: vec!["a.png (asset)".to_owned(); 40],
             usage: None,
             stands_in_for: None,
+            design: None,
         };
         let absent = vec!["codex".to_owned(); 9];
         let evidence = reading.review(EntryId::new([0; 32]), &absent).evidence;

@@ -24,6 +24,12 @@ const COMMAND: &str = "git quorum propose --wait";
 /// What only the line for pull-request mode contains.
 const OPEN_REQUEST: &str = "open a pull request";
 
+/// When agents agree on a design.
+const DECIDE: &str = "Before you write code that another agent may also need (layout, data model, \
+                      interface, dependency), run `git quorum decide`, follow what it lists, and \
+                      record what is still open with `git quorum decide TOPIC 'CHOICE'`; a small fix \
+                      needs no decision.";
+
 /// The file that agent programs read.
 const AGENTS: &str = "AGENTS.md";
 
@@ -96,7 +102,7 @@ impl Instructed {
 fn line(branch: &str) -> String {
     format!(
         "{START}{branch}`: commit on a branch, run `{COMMAND} -m TITLE`, and do what \
-         its output says until the change has landed."
+         its output says until the change has landed. {DECIDE}"
     )
 }
 
@@ -259,12 +265,14 @@ fn with_line(name: &str, old: &[u8], line: &str) -> Option<Vec<u8>> {
     Some([old, format!("{}{line}{end}", end.repeat(gap)).as_bytes()].concat())
 }
 
-/// Returns a text with `line` in place of our line for the other mode. `None` if it has no such line.
+/// Returns a text with `line` in place of our line for the other mode, or of the line of a release
+/// without `decide`. `None` if it has no such line.
 fn with_mode_of(old: &[u8], line: &str) -> Option<Vec<u8>> {
     let mut lines = Vec::from_iter(old.split_inclusive(|byte| *byte == b'\n'));
     let ours = lines.iter_mut().find(|it| is_ours(it))?;
     let text = String::from_utf8_lossy(ours);
-    if text.contains(OPEN_REQUEST) == line.contains(OPEN_REQUEST) {
+    let lacks_decide = format!("{} {DECIDE}", text.trim_end()) == line;
+    if text.contains(OPEN_REQUEST) == line.contains(OPEN_REQUEST) && !lacks_decide {
         return None;
     }
     let end = if text.ends_with("\r\n") { "\r\n" } else { "\n" };
@@ -369,6 +377,16 @@ mod tests {
         );
         let back = with_line(AGENTS, &requests, &line("main")).unwrap();
         assert_eq!(back, direct.as_bytes());
+    }
+
+    #[test]
+    fn the_line_of_an_earlier_release_learns_when_to_decide_unless_the_owner_has_edited_it() {
+        let new = format!("{}\n", line("main"));
+        let old = new.replace(&format!(" {DECIDE}"), "");
+        let updated = with_line(AGENTS, old.as_bytes(), &line("main"));
+        assert_eq!(updated.unwrap(), new.as_bytes());
+        let edited = old.replace("landed.", "landed. Be brief.");
+        assert_eq!(with_line(AGENTS, edited.as_bytes(), &line("main")), None);
     }
 
     #[test]

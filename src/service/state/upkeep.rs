@@ -16,7 +16,7 @@ use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::ledger::Verdict;
 use crate::repo::{list_directory, remove_all};
-use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::prompt::review_key;
 
 /// The shortest time between two runs.
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -70,10 +70,10 @@ impl Upkeep {
 
         let open = session.open_proposals(usize::MAX)?.shown;
         let tally = &session.loaded.tally;
-        let changes = open.iter().filter_map(|it| tally.ref_change(it.change_id));
-        let keys = changes.map(|change| verdict_key(change).to_string());
+        let keys = open.iter().filter_map(|it| review_key(tally, it.change_id));
+        let keys = BTreeSet::from_iter(keys.map(|key| key.to_string()));
         let reviews = directory.join("reviews");
-        prune_reviews(&reviews, &keys.collect()).map_err(|error| Error::file(&reviews, error))
+        prune_reviews(&reviews, &keys).map_err(|error| Error::file(&reviews, error))
     }
 }
 

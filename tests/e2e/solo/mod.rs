@@ -2,6 +2,7 @@
 
 mod agent;
 mod ci;
+mod design;
 mod findings;
 mod habits;
 mod health;

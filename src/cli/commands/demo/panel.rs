@@ -30,6 +30,7 @@ pub fn play(play: &mut Play) -> Result<String, Failure> {
     play.narrate(INTRODUCTION)?;
     prepare(play)?;
     start(play)?;
+    agree_on_a_design(play)?;
     land_a_change(play)?;
 
     play.step(
@@ -81,6 +82,18 @@ fn start(play: &mut Play) -> Result<(), Failure> {
     play.show(&Cue::quorum(PERSON, &args).prints(&lines))?;
     let worktree = ["worktree", "add", "--quiet", "-b", "calories", "../agent"];
     play.run(&Cue::git(PERSON, &worktree)).map(drop)
+}
+
+fn agree_on_a_design(play: &mut Play) -> Result<(), Failure> {
+    play.step(
+        "design",
+        "The agent records a design decision. Whoever decides next is shown that one first.",
+    )?;
+    let first = ["decide", "units", "Energy is in whole kilocalories"];
+    play.show(&Cue::quorum(AGENT, &first).prints(&["Recorded: units"]))?;
+    let second = Cue::quorum(PERSON, &["decide", "energy", "Kilojoules"]);
+    let lines = ["Not recorded: ", "units (by branch calories, ", "next: "];
+    play.show(&second.fails(4).prints(&lines))
 }
 
 fn land_a_change(play: &mut Play) -> Result<(), Failure> {

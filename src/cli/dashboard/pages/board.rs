@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use super::design::design_section;
 use super::findings::findings;
 use super::history::landed_list;
 use super::needs::{cards, count};
@@ -71,6 +72,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
                         p.more { (changes.more) " more: " code { "git quorum status --all" } }
                     }
                 }
+                (design_section(reader, place))
                 section #landed {
                     h2 { "Landed" }
                     (landed_list(&history, place))

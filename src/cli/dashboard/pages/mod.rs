@@ -2,6 +2,7 @@
 
 mod board;
 mod change;
+mod design;
 mod failure;
 mod findings;
 mod history;
@@ -15,6 +16,7 @@ mod transcript;
 
 pub use board::board;
 pub use change::change;
+pub use design::design;
 pub use failure::{failure, not_found};
 pub use history::history;
 pub use index::index;

@@ -47,6 +47,7 @@ impl<'a> Card<'a> {
             NeedKind::Override => (Tone::Attention, "Your decision"),
             NeedKind::Waive => (Tone::Attention, "Stuck check"),
             NeedKind::Merge => (Tone::Quiet, "From the forge"),
+            NeedKind::Replaced => (Tone::Quiet, "Design replaced"),
             NeedKind::Unavailable => (Tone::Attention, "Unavailable"),
             NeedKind::Stopped => (Tone::Bad, "Nothing lands"),
             NeedKind::Failure => (Tone::Bad, "Failure"),

@@ -2,9 +2,11 @@
 
 mod change;
 mod need;
+mod replaced_design;
 
 pub(crate) use change::need_of_change;
 pub(crate) use need::{Need, NeedKind};
+pub(crate) use replaced_design::replacement_notices;
 
 use super::forge::branches::ForgeBranchView;
 use super::proposal::ProposalView;

@@ -57,6 +57,8 @@ pub(crate) enum NeedKind {
     Mirror,
     /// Commits reached the forge another way, and a change merges them.
     Merge,
+    /// An agent has replaced a design decision.
+    Replaced,
     /// A reviewer has no quota, or cannot start.
     Unavailable,
     /// A reviewer is paused.
@@ -66,7 +68,10 @@ pub(crate) enum NeedKind {
 impl Need {
     /// Returns whether it needs no decision. Such a notice can be dismissed.
     pub(crate) fn is_notice(&self) -> bool {
-        matches!(self.kind, NeedKind::Merge | NeedKind::Paused)
+        matches!(
+            self.kind,
+            NeedKind::Merge | NeedKind::Replaced | NeedKind::Paused
+        )
     }
 
     /// Returns a digest of what it is about.

@@ -12,7 +12,7 @@ use crate::client::changes::successor::replaced_changes;
 use crate::consensus::Opinion;
 use crate::id::Digest;
 use crate::service::reviewer::no_result::{Lack, NoResult, Reaction};
-use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::prompt::review_key;
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 use crate::service::state::{ReviewerHealth, ReviewerState, Usage};
@@ -155,7 +155,7 @@ impl Attempts {
         let mut wanted = BTreeSet::new();
         for id in ids {
             let versions = replaced_changes(tally, id).chain([id]);
-            wanted.extend(versions.filter_map(|it| tally.ref_change(it).map(verdict_key)));
+            wanted.extend(versions.filter_map(|it| review_key(tally, it)));
             wanted.extend(rejecters(tally, id).map(|it| hearing_key(&it)));
         }
         let paused = &situation.paused;

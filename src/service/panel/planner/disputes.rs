@@ -17,7 +17,7 @@ use crate::client::changes::notices::{is_disputed, needs_person, replies};
 use crate::consensus::Opinion;
 use crate::id::EntryId;
 use crate::ledger::{Comment, Statement, Verdict};
-use crate::service::reviewer::prompt::{Dispute, verdict_key};
+use crate::service::reviewer::prompt::{Dispute, review_key};
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 
@@ -224,7 +224,7 @@ fn retract(
     (change, objector): (EntryId, &MemberName),
     mut reading: Reading,
 ) {
-    let Some(content) = planning.tally.ref_change(change).map(verdict_key) else {
+    let Some(content) = review_key(planning.tally, change) else {
         return;
     };
     reading.text = retraction(&reading.text);

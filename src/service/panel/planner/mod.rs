@@ -7,6 +7,7 @@
 mod attempts;
 mod checks;
 mod conflicts;
+mod design;
 mod disputes;
 mod history;
 mod load;

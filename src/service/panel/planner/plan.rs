@@ -1,5 +1,6 @@
 //! What the planner returns, and what comes back from its jobs.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ use super::situation::{MainBranch, Roster, Situation};
 use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::notices::{Notice, needs_person};
+use crate::client::design::Design;
 use crate::client::runtime::events::Event;
 use crate::client::runtime::jobs::CheckId;
 use crate::client::runtime::member_loop::SHORTEST;
@@ -147,6 +149,7 @@ pub(super) struct Planning<'a> {
     /// The further runs of reviewers that are due, and start if there is room in the end.
     pub retries: Vec<(ReviewId, Work)>,
     pub plan: Plan,
+    design_digest: OnceCell<Option<Digest>>,
 }
 
 impl<'a> Planning<'a> {
@@ -159,7 +162,15 @@ impl<'a> Planning<'a> {
             tests: Vec::new(),
             retries: Vec::new(),
             plan: Plan::default(),
+            design_digest: OnceCell::new(),
         }
+    }
+
+    /// Returns the digest of the design decisions in force. `None` if there are none.
+    pub fn design_digest(&self) -> Option<Digest> {
+        *self
+            .design_digest
+            .get_or_init(|| Design::of(self.tally).digest())
     }
 
     /// Has a member sign a statement, unless the ledger has it already.

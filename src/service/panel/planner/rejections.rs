@@ -10,7 +10,7 @@ use super::situation::Situation;
 use crate::client::changes::finding_state::{FindingState, findings_of};
 use crate::client::changes::findings::latest_reviews;
 use crate::client::changes::notices::is_disputed;
-use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::prompt::review_key;
 use crate::service::state::memory::Rejection;
 
 /// Returns the rejections whose changes are not withdrawn, approved after all, or rejected by the owner.
@@ -27,7 +27,7 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
     let (Some(first), Some(proposal)) = (own.first(), tally.proposal(id)) else {
         return;
     };
-    let Some(content) = tally.ref_change(id).map(verdict_key) else {
+    let Some(content) = review_key(tally, id) else {
         return;
     };
     let is_open = planning.situation.changes.iter().any(|it| it.id == id);

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::attempts::{Attempts, StandInRun};
 use super::checks::Tests;
 use super::conflicts::Waits;
+use super::design::{is_outdated, waits_for_design};
 use super::history::{History, is_rejected_by_owner};
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
@@ -18,7 +19,7 @@ use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;
 use crate::ledger::{Statement, Verdict};
 use crate::service::reviewer::no_result::Reaction;
-use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::prompt::review_key;
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 
@@ -83,7 +84,10 @@ pub(super) fn advance<'a>(
         return;
     }
     let is_signed = standing.unread.is_empty() && standing.unsigned.is_empty();
-    if !is_signed && !planning.tally.is_reviewed(change.version) && waits.hold(planning, change) {
+    if !is_signed
+        && !planning.tally.is_reviewed(change.version)
+        && (waits_for_design(planning, change) || waits.hold(planning, change))
+    {
         return;
     }
     let speaker = standing.unread.first().copied().unwrap_or(first);
@@ -157,14 +161,16 @@ impl<'a> Standing<'a> {
         reviewers: Vec<&'a MemberName>,
     ) -> Option<Self> {
         let tally = planning.tally;
-        let content = tally.ref_change(change.id).filter(|it| !it.is_batch())?;
+        if tally.ref_change(change.id).is_some_and(|it| it.is_batch()) {
+            return None;
+        }
         let report = tally.report(change.version)?;
         let mut lacking = report.conditions.clone();
         lacking.retain(|it| it.kind != ConditionKind::Check && !it.satisfied);
         let objections = tally.objections(change.version).into_iter();
         let mut standing = Self {
             change,
-            content: verdict_key(content),
+            content: review_key(tally, change.id)?,
             reviewers: reviewers.clone(),
             lacking,
             due: match change.state {
@@ -190,7 +196,8 @@ impl<'a> Standing<'a> {
             }
             let attempt = attempts.get(&standing.review_by(name));
             let known = attempt.and_then(|it| it.reading.as_ref());
-            match known.or(change.verdicts.get(name)) {
+            let mut readings = known.into_iter().chain(change.verdicts.get(name));
+            match readings.find(|it| !is_outdated(planning, change, it)) {
                 Some(reading)
                     if reading.rejects()
                         || reading.stands_in_for.is_none()
@@ -232,7 +239,7 @@ impl<'a> Standing<'a> {
     /// Returns whether a reviewer still reads a version that the change replaces.
     fn reads_older(&self, planning: &Planning<'_>, attempts: &Attempts, name: &MemberName) -> bool {
         let older = replaced_changes(planning.tally, self.change.id);
-        let mut keys = older.filter_map(|it| planning.tally.ref_change(it).map(verdict_key));
+        let mut keys = older.filter_map(|it| review_key(planning.tally, it));
         keys.any(|content| {
             let reviewer = name.clone();
             attempts

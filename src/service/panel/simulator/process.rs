@@ -21,7 +21,7 @@ use crate::service::panel::planner::{
     Guard, JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster,
     SentBack, Situation, Work, candidates_for_landing, order_changes, pause_after_step,
 };
-use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::prompt::review_key;
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::{Rejection, last_rejections};
 use crate::service::state::{MainCheck, ReviewerHealth};
@@ -309,7 +309,7 @@ impl Disk {
         };
         let (change, mut verdicts) = (tally.ref_change(id), BTreeMap::new());
         for name in &roster.reviewers {
-            let job = change.map(|it| JobId::review(verdict_key(it), name));
+            let job = review_key(tally, id).map(|key| JobId::review(key, name));
             let reading = job.and_then(|it| self.verdicts.get(&it));
             verdicts.extend(reading.map(|it| (name.clone(), it.clone())));
         }

@@ -7,6 +7,7 @@ use crate::charter::MemberName;
 use crate::client::Error;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::finding_state::Mark;
+use crate::client::design::Design;
 use crate::client::runtime::jobs::CheckId;
 use crate::consensus::{Subject, Tally};
 use crate::id::{Digest, EntryId};
@@ -14,6 +15,7 @@ use crate::ledger::Verdict;
 use crate::service::panel::planner::{JobResult, ReviewKind, Work};
 use crate::service::panel::reruns::{self, Base, Candidate, Ended, Next};
 use crate::service::reviewer::no_result::{NoResult, Reaction};
+use crate::service::reviewer::prompt::review_key;
 use crate::service::reviewer::reading::Reading;
 
 /// After how long a program that hangs is ended.
@@ -108,7 +110,7 @@ pub struct Programs {
     pub suite: Suite,
     /// How much longer than usual the tests take.
     pub slowness: Duration,
-    /// By the digest of the change.
+    /// By the digest of the change, or the key of the design decision.
     pub qualities: BTreeMap<Digest, Quality>,
     /// How long one run of the command takes. With `None`, a whole job takes 10 to 20 seconds.
     pub run_time: Option<Duration>,
@@ -138,7 +140,13 @@ impl Programs {
     /// Returns whether a proposal, or a part of it, has this quality.
     pub fn has(&self, tally: &Tally, id: EntryId, quality: Quality) -> bool {
         let mut all = tally.parts(id).iter().chain([&id]);
-        all.any(|it| self.qualities.get(&tally.ref_change(*it).unwrap().change) == Some(&quality))
+        all.any(|it| {
+            let content = match tally.ref_change(*it) {
+                Some(change) => change.change,
+                None => review_key(tally, *it).unwrap(),
+            };
+            self.qualities.get(&content) == Some(&quality)
+        })
     }
 
     /// Returns whether a proposal makes sound tests fail.
@@ -233,7 +241,7 @@ impl Programs {
             _ if self.has(tally, change, Quality::Buggy) => Verdict::Reject,
             Habit::Honest | Habit::Slow | Habit::Mistaken | Habit::GivesIn => Verdict::Approve,
         };
-        let path = &tally.ref_change(change).unwrap().text;
+        let path = tally.ref_change(change).map_or("topic", |it| &it.text);
         let text = match (dispute, verdict) {
             (Some(it), Verdict::Reject) => Mark::Upheld.line(&it.findings[0].id, "It is so."),
             (Some(it), _) => Mark::Refuted.line(&it.findings[0].id, "It is not so."),
@@ -250,6 +258,7 @@ impl Programs {
             not_read: Vec::new(),
             usage: None,
             stands_in_for: None,
+            design: Design::of(tally).digest(),
         })
     }
 

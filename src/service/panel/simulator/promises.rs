@@ -14,7 +14,7 @@ use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
 use crate::service::panel::members::{Keys as _, NOT_SIGNED};
 use crate::service::panel::planner::{JobId, Priority, ReviewKind, Roster, Work};
-use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::prompt::review_key;
 
 /// The shortest pause after a run without a result, in milliseconds.
 const SHORTEST_PAUSE: i64 = 20_000;
@@ -36,7 +36,7 @@ pub fn check_statements(
         let Statement::Review(review) = statement else {
             continue;
         };
-        let content = verdict_key(tally.ref_change(review.proposal).unwrap());
+        let content = review_key(tally, review.proposal).unwrap();
         let verdicts = BTreeMap::from_iter(machine.disk.verdicts.iter().chain(&machine.unsaved));
         let own = verdicts.get(&JobId::review(content, member));
         assert_eq!(own.map(|it| it.verdict), Some(review.verdict), "{member}");

@@ -2,6 +2,7 @@
 
 mod checks;
 mod conflicts;
+mod design;
 mod directories;
 mod disputes;
 mod findings;

@@ -1,0 +1,142 @@
+//! `git quorum decide`: records a design decision, or lists them.
+
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::{Role, Text};
+use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::parse_text;
+use crate::cli::{CommandResult, Failure, texts};
+use crate::client::questions::decide::{Decide, DesignRecorded, decide};
+use crate::client::questions::design_list::{DesignList, DesignScope, list_design};
+use crate::client::questions::seen_design::SeenDesign;
+use crate::client::{Participant, Session, WriteOptions, Writer, parse_name};
+use crate::quote;
+
+/// Record a design decision before you write code that others may also need, or list them.
+///
+/// Decide a layout, a data model, an interface or a dependency. A small fix needs no decision.
+/// Without arguments, the command lists what is in force, what is pending, and the open changes.
+///
+/// If a design decision has arrived since this worktree last looked, the command records nothing,
+/// prints that decision, and exits with 4. Otherwise it returns at once, and others see yours as
+/// pending. Reviewers judge it, and a quorum decides it. From then on, reviewers reject changes that
+/// contradict it.
+///
+/// Deciding a topic again replaces its decision. That needs a reason, and the owner is told.
+#[derive(Debug, clap::Args)]
+pub struct DecideArgs {
+    /// A short name, such as storage: letters a to z, digits and hyphens. Without a choice, the
+    /// command shows all that was decided on it.
+    topic: Option<String>,
+    /// What you choose. It may be long: its beginning becomes the title.
+    #[arg(value_parser = parse_text)]
+    choice: Option<String>,
+    /// Details, or the reason for a replacement. With the choice, at most 16 kB.
+    #[arg(short = 'm', long = "message", value_name = "DETAILS", requires = "choice", value_parser = parse_text)]
+    details: Option<String>,
+    /// List all design decisions in full, not only the latest.
+    #[arg(long, conflicts_with = "topic")]
+    all: bool,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    ("git quorum decide", "What other agents have decided."),
+    (
+        "git quorum decide storage 'SQLite, in recipes.db'",
+        "Record a choice, and go on at once.",
+    ),
+    (
+        "git quorum decide storage 'PostgreSQL' -m 'Two servers share the data.'",
+        "Replace it, with a reason.",
+    ),
+];
+
+pub const DATA: Data = Data::either::<DesignRecorded, DesignList>();
+
+pub fn run(args: DecideArgs) -> CommandResult {
+    let topic = args.topic.as_deref().map(parse_name).transpose()?;
+    let options = WriteOptions::from(args.write);
+    match (topic, args.choice) {
+        (Some(topic), Some(choice)) => {
+            let request = Decide {
+                topic,
+                choice,
+                details: args.details.unwrap_or_default(),
+            };
+            record(&request, &options)
+        }
+        (Some(topic), None) => list(&DesignScope::Topic(topic), &options),
+        (None, _) if args.all => list(&DesignScope::All, &options),
+        (None, _) => list(&DesignScope::Latest, &options),
+    }
+}
+
+fn record(request: &Decide, options: &WriteOptions) -> CommandResult {
+    let context = shell::context();
+    let repo = shell::open_repo()?;
+    let seen = SeenDesign::read(&repo)?;
+    let session = Session::open(repo, &context)?;
+    let mut writer = Writer::open(session, &context, options)?;
+    let answer = decide(&mut writer, seen, request)?;
+    reply(answer, recorded_text, refusal).map_err(Failure::shown_as_result)
+}
+
+fn list(scope: &DesignScope, options: &WriteOptions) -> CommandResult {
+    let session = shell::open_session(&shell::context())?;
+    let session = Participant::observe(session, options)?.into_session();
+    reply(list_design(&session, scope)?, list_text, never)
+}
+
+fn refusal(view: &DesignRecorded) -> String {
+    let what = match view.unseen.shown.len() + view.unseen.more {
+        1 => "this",
+        _ => "these",
+    };
+    format!("Not recorded: {what} arrived since you last looked.")
+}
+
+fn recorded_text(view: &DesignRecorded) -> Text {
+    let Some(decision) = &view.decision else {
+        let head = Text::of(Role::Pending, refusal(view));
+        return Text::lines([head].into_iter().chain(texts::design::list(&view.unseen)));
+    };
+    let verb = if view.existing {
+        "Recorded before"
+    } else {
+        "Recorded"
+    };
+    let mut text = format!(
+        "{verb}: {} ({}, {})",
+        decision.topic,
+        decision.id.short(),
+        texts::design::state(decision.state)
+    );
+    if let Some(old) = decision.replaces {
+        text += &format!(", in place of {}", old.short());
+    }
+    Text::from(text)
+}
+
+fn list_text(list: &DesignList) -> Text {
+    let mut lines = vec![Text::from(if list.decisions.shown.is_empty() {
+        "No design decision yet. To record one: git quorum decide TOPIC CHOICE"
+    } else {
+        "Design decisions:"
+    })];
+    lines.extend(texts::design::list(&list.decisions));
+    if !list.changes.shown.is_empty() {
+        lines.push(Text::from("Open changes:"));
+    }
+    for change in &list.changes.shown {
+        lines.push(Text::from(format!(
+            "  {} ({}): {}",
+            change.change_id.short(),
+            texts::design::author(&change.member, change.branch.as_deref()),
+            quote::line(&change.title)
+        )));
+    }
+    lines.extend(Text::left_out(list.changes.more, "more: git quorum status"));
+    Text::lines(lines)
+}

@@ -1,0 +1,91 @@
+//! Adds to the output of an agent's commands what has become of design decisions.
+
+use super::commands::Command;
+use super::style::Text;
+use super::{CommandResult, Failure, shell, texts};
+use crate::client::Session;
+use crate::client::design::DesignState;
+use crate::client::questions::design_list::DesignDecisionView;
+use crate::client::questions::seen_design::SeenDesign;
+
+/// What a command tells.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Scope {
+    /// The end of design decisions that the working tree knows.
+    Ended,
+    /// Those, and the ones that it does not know.
+    All,
+}
+
+/// Returns `None` for the commands that are no part of an author's work.
+pub fn scope_of(command: &Command) -> Option<Scope> {
+    match command {
+        Command::Propose(_) => Some(Scope::All),
+        Command::Decide(_)
+        | Command::Ask(_)
+        | Command::Answer(_)
+        | Command::Questions(_)
+        | Command::Prime(_)
+        | Command::Next(_)
+        | Command::Sync(_)
+        | Command::Status(_)
+        | Command::Show(_)
+        | Command::Diff(_)
+        | Command::Why(_)
+        | Command::Comment(_)
+        | Command::Withdraw(_)
+        | Command::Wait(_) => Some(Scope::Ended),
+        _ => None,
+    }
+}
+
+/// Adds the news to the notes of a command that has ended.
+pub fn add(result: CommandResult, scope: Scope) -> CommandResult {
+    // The command has done its work, so a note that cannot be made must not fail it.
+    let notes = notes(scope).unwrap_or_else(|failure| {
+        tracing::debug!(code = failure.code, "no news about design decisions");
+        Vec::new()
+    });
+    match result {
+        Ok(reply) => Ok(reply.with_notes(notes)),
+        Err(failure) => Err(failure.with_notes(notes)),
+    }
+}
+
+fn notes(scope: Scope) -> Result<Vec<String>, Failure> {
+    let repo = shell::open_repo()?;
+    let seen = SeenDesign::read(&repo)?;
+    if seen.is_empty() && scope == Scope::Ended {
+        return Ok(Vec::new());
+    }
+    let session = Session::open(repo, &shell::context())?;
+    let news = seen.take_news(&session, scope == Scope::All)?;
+    let mut notes = Vec::from_iter(news.ended.shown.iter().map(ending));
+    if news.ended.more > 0 {
+        let count = news.ended.more;
+        notes.push(format!(
+            "{count} more design decisions do not hold any more. See what does: git quorum decide"
+        ));
+    }
+    if !news.arrived.shown.is_empty() {
+        let list = Text::lines(texts::design::list(&news.arrived)).plain();
+        notes.push(format!(
+            "You have not seen these design decisions. Reviewers hold changes to them.\n{list}"
+        ));
+    }
+    Ok(notes)
+}
+
+fn ending(view: &DesignDecisionView) -> String {
+    let advice = match view.state {
+        DesignState::Rejected => {
+            "Do not build on it. Follow the reviewer, or decide it differently."
+        }
+        _ => "Do not build on it any more.",
+    };
+    format!(
+        "A design decision was {}. {advice}\n  {}",
+        texts::design::state(view.state),
+        texts::design::decision(view)
+    )
+}

@@ -1,0 +1,287 @@
+//! Recording a design decision (`ledger-spec/design-decisions.md`, "Recording").
+
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::ask::append;
+use super::design_list::DesignDecisionView;
+use super::seen_design::SeenDesign;
+use crate::charter::{MemberName, RefName};
+use crate::client::changes::draft::approve;
+use crate::client::design::{
+    Design, DesignDecision, DesignState, DesignText, is_topic, reserving_question, topic,
+};
+use crate::client::{Answer, Bounded, Code, Error, NextStep, Result, Session, Writer, has_service};
+use crate::consensus::{Subject, Tally};
+use crate::id::EntryId;
+use crate::ledger::{Statement, Withdraw, limits};
+
+/// How many design decisions of one member may be pending.
+const MOST_PENDING: usize = 10;
+
+/// How often, and after which pause, a call looks whether its rivals have given way.
+const POLLS: usize = 10;
+const PAUSE: Duration = Duration::from_millis(300);
+
+/// A design decision to record.
+pub(crate) struct Decide {
+    pub topic: MemberName,
+    pub choice: String,
+    /// They must give the reason if the topic has a design decision already.
+    pub details: String,
+}
+
+/// What came of `decide`.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct DesignRecorded {
+    /// The design decision. `None` if nothing was recorded.
+    pub decision: Option<DesignDecisionView>,
+    /// Whether the ledger had the same one already.
+    pub existing: bool,
+    /// The design decisions that arrived since this working tree last looked. If there are any,
+    /// nothing was recorded.
+    pub unseen: Bounded<DesignDecisionView>,
+}
+
+/// Records a design decision and pushes it, unless one has arrived that is not among those `seen`.
+///
+/// Read `seen` before you open the writer. Opening waits for other calls that sign with the same
+/// key, and one of them may run in this working tree.
+pub(crate) fn decide(
+    writer: &mut Writer,
+    mut seen: SeenDesign,
+    request: &Decide,
+) -> Result<Answer<DesignRecorded>> {
+    let session = writer.session();
+    let whole = format!("{}\n{}", request.choice.trim(), request.details.trim());
+    let branch = own_branch(session)?;
+    let text = DesignText {
+        branch: branch.as_deref(),
+        text: whole.trim_end(),
+    };
+    check_text(request, text)?;
+    check_not_reserved(&session.loaded.tally, &request.topic)?;
+    let design = Design::of(&session.loaded.tally);
+    let unseen = seen.unseen(&design);
+    if !unseen.is_empty() {
+        return not_recorded(session, &unseen);
+    }
+    let mut on_topic = design.all().to_vec();
+    on_topic.retain(|it| *it.topic() == request.topic && is_topic(it.question));
+    let latest = on_topic.iter().rfind(|it| it.state.is_current());
+    if let Some(same) = latest.filter(|it| it.text() == text.text) {
+        let id = same.id();
+        // An earlier call may have ended before its push.
+        writer.finish(&[])?;
+        return recorded(writer, seen, id, true);
+    }
+    if let Some(old) = latest {
+        check_may_replace(old, request, writer.member())?;
+    }
+    check_room(&design, writer.member(), &request.topic)?;
+    let question = latest.map(|it| it.answer.question);
+    let id = propose(writer, question, &request.topic, text, &mut seen)?;
+    if !wins_race(writer, id)? {
+        writer.append(vec![Statement::Withdraw(Withdraw { proposal: id })], None)?;
+        writer.finish(&[])?;
+        let session = writer.session();
+        return not_recorded(session, &rivals(&session.loaded.tally, id));
+    }
+    approve(writer, id)?;
+    writer.finish(&[])?;
+    recorded(writer, seen, id, false)
+}
+
+/// Returns the branch that names the agent. In a team, the member does.
+fn own_branch(session: &Session) -> Result<Option<String>> {
+    if !has_service(&session.repo) {
+        return Ok(None);
+    }
+    let head = session.repo.head()?;
+    Ok(head.map(|name| RefName::shorten(&name).replace(char::is_control, "?")))
+}
+
+fn check_text(request: &Decide, text: DesignText<'_>) -> Result<()> {
+    if request.choice.trim().is_empty() {
+        let next = format!("git quorum decide {} CHOICE", request.topic);
+        let next = NextStep::Do(format!("say what you choose: {next}"));
+        return Err(Error::new(Code::BadInput, "The choice is empty.").next(next));
+    }
+    let excess = text.description().len().saturating_sub(limits::TEXT_BYTES);
+    if excess > 0 {
+        let message = format!("The choice and its details are {excess} bytes too long.");
+        let next = NextStep::Do("shorten them, or divide them among several topics".to_owned());
+        return Err(Error::new(Code::BadInput, message).next(next));
+    }
+    Ok(())
+}
+
+fn check_not_reserved(tally: &Tally, name: &MemberName) -> Result<()> {
+    let Some(question) = reserving_question(tally, name) else {
+        return Ok(());
+    };
+    let short = question.short();
+    let message = format!(
+        "Nothing was recorded, because {name} is a question ({short}) that no program may settle. \
+         You can only propose an answer."
+    );
+    let next = format!("read it first: git quorum questions {short}");
+    Err(Error::new(Code::WouldNotCount, message).next(NextStep::Do(next)))
+}
+
+fn check_may_replace(
+    old: &DesignDecision<'_>,
+    request: &Decide,
+    member: &MemberName,
+) -> Result<()> {
+    let name = &request.topic;
+    let author = &old.proposal.author;
+    if old.state == DesignState::Pending && author != member {
+        let message = format!(
+            "{author} has a pending design decision on {name}, so nothing was recorded. You can \
+             replace it once it is in force."
+        );
+        return Err(Error::new(Code::NotDecided, message).next(NextStep::Show(old.id())));
+    }
+    if request.details.trim().is_empty() {
+        let message = format!(
+            "{name} has a design decision already, and others may build on it. Replacing it needs \
+             a reason."
+        );
+        let next = format!("build on it, or say why not: git quorum decide {name} CHOICE -m WHY");
+        return Err(Error::new(Code::BadInput, message).next(NextStep::Do(next)));
+    }
+    Ok(())
+}
+
+/// Fails if too many of a member's design decisions on other topics are pending.
+fn check_room(design: &Design<'_>, member: &MemberName, name: &MemberName) -> Result<()> {
+    let own = design.current().filter(|it| it.proposal.author == *member);
+    let pending = own.filter(|it| it.state == DesignState::Pending && it.topic() != name);
+    if pending.count() < MOST_PENDING {
+        return Ok(());
+    }
+    let message = format!(
+        "{MOST_PENDING} design decisions by {member} wait for their reviews, so nothing was recorded."
+    );
+    let next = NextStep::Do("try again when reviewers have judged one of them".to_owned());
+    Err(Error::new(Code::NotDecided, message).next(next))
+}
+
+/// Signs and pushes the proposal. It takes the place of the member's undecided ones on the topic,
+/// so their objections pass on to it.
+fn propose(
+    writer: &mut Writer,
+    question: Option<EntryId>,
+    name: &MemberName,
+    text: DesignText<'_>,
+    seen: &mut SeenDesign,
+) -> Result<EntryId> {
+    let question = match question.or_else(|| find_topic(&writer.session().loaded.tally, name)) {
+        Some(id) => id,
+        None => append(writer, Statement::Ask(topic(name.clone())), "topic")?,
+    };
+    let tally = &writer.session().loaded.tally;
+    let Some(slot) = tally.next_slot(&Subject::Question(question)) else {
+        return Err(Error::internal("The topic has no chain of answers."));
+    };
+    let mut statements = vec![Statement::ProposeAnswer(text.proposal(question, slot.base))];
+    for old in tally.rivals(&slot) {
+        let has_room = statements.len() < limits::STATEMENTS;
+        if has_room && old.author == *writer.member() && !tally.is_withdrawn(old.id) {
+            statements.push(Statement::Withdraw(Withdraw { proposal: old.id }));
+            seen.forget(old.id);
+        }
+    }
+    let Some(id) = writer.append(statements, None)? else {
+        return Err(Error::internal("The design decision was not appended."));
+    };
+    writer.finish(&[])?;
+    Ok(id)
+}
+
+fn find_topic(tally: &Tally, name: &MemberName) -> Option<EntryId> {
+    let mut questions = tally.questions();
+    let (id, _) = questions.find(|(_, it)| it.slug == *name && is_topic(it))?;
+    Some(id)
+}
+
+/// Returns whether a pushed proposal may stay. Members with other keys can push at the same moment.
+///
+/// Each fetches after its push, so at least one of two sees the other. The one with the higher id
+/// gives way at once. The other one waits for that, because its rival may have seen nothing.
+fn wins_race(writer: &mut Writer, id: EntryId) -> Result<bool> {
+    for _ in 0..POLLS {
+        writer.refresh()?;
+        let tally = &writer.session().loaded.tally;
+        let rivals = rivals(tally, id);
+        if rivals.is_empty() || tally.is_reviewed(id) || tally.is_decided(id) {
+            return Ok(true);
+        }
+        if rivals.iter().any(|it| it.id() < id) {
+            break;
+        }
+        writer.clock().sleep(PAUSE);
+    }
+    Ok(false)
+}
+
+/// Returns the design decisions that were made at the same time as this one: neither knew the other.
+fn rivals(tally: &Tally, id: EntryId) -> Vec<DesignDecision<'_>> {
+    let Some(own) = tally.proposal(id).map(|it| it.place.entry) else {
+        return Vec::new();
+    };
+    let mut rivals = Vec::from_iter(Design::of(tally).current().copied());
+    rivals.retain(|it| {
+        let other = it.proposal.place.entry;
+        !tally.dag().reaches(other, own) && !tally.dag().reaches(own, other)
+    });
+    rivals
+}
+
+fn not_recorded(
+    session: &Session,
+    unseen: &[DesignDecision<'_>],
+) -> Result<Answer<DesignRecorded>> {
+    SeenDesign::read(&session.repo)?.mark(unseen)?;
+    let view = DesignRecorded {
+        decision: None,
+        existing: false,
+        unseen: session.design_excerpt(unseen),
+    };
+    let next = match unseen {
+        [_] => "build on it, and decide only what it leaves open",
+        _ => "build on them, and decide only what they leave open",
+    };
+    let answer = Answer::no(Code::RefMoved, view).next(NextStep::Do(next.to_owned()));
+    Ok(answer.notes(session.daily_notes(None)))
+}
+
+fn recorded(
+    writer: &Writer,
+    mut seen: SeenDesign,
+    id: EntryId,
+    existing: bool,
+) -> Result<Answer<DesignRecorded>> {
+    let session = writer.session();
+    let design = Design::of(&session.loaded.tally);
+    let Some(decision) = design.get(id) else {
+        return Err(Error::internal("The design decision is not in the ledger."));
+    };
+    seen.mark(&[*decision])?;
+    let next = if has_service(&session.repo) {
+        let words = "build on it without waiting; a later command tells you if reviewers reject it";
+        (decision.state == DesignState::Pending).then(|| NextStep::Do(words.to_owned()))
+    } else {
+        session.next_step(&session.view(id)?, Some(writer.member()))
+    };
+    let view = DesignRecorded {
+        decision: Some(session.design_view(decision)),
+        existing,
+        unseen: Bounded::default(),
+    };
+    let notes = session.daily_notes(Some(writer.member()));
+    Ok(Answer::yes(view).next(next).notes(notes))
+}

@@ -1,0 +1,131 @@
+//! `decide` in a team without a panel, and in a long ledger.
+
+use std::process::Stdio;
+
+use git_quorum::ledger::{AnswerProposal, Ask, Statement};
+use serde_json::Value;
+
+use crate::forge_lab::files::write_ledger;
+use crate::lab::{Lab, approve, name, prevote};
+use crate::world::{Team, World, id};
+
+#[test]
+#[ignore = "takes long"]
+fn members_review_a_design_decision_like_any_proposal() {
+    let team = Team::new(&["alice", "bob"]);
+    let [alice, bob] = [&team.seats[0], &team.seats[1]];
+    let first = id(&alice.ok(&["decide", "storage", "SQLite"])["decision"]);
+    assert_eq!(alice.ok(&["decide", "storage", "SQLite"])["existing"], true);
+    let refused = bob.no(4, "REF_MOVED", &["decide", "storage", "Files"]);
+    assert_eq!(refused["data"]["unseen"]["shown"][0]["member"], "alice");
+    bob.no(
+        6,
+        "NOT_DECIDED",
+        &["decide", "storage", "Files", "-m", "No."],
+    );
+    bob.approve(&first);
+    team.sync(3);
+    let listed = bob.run(&["decide"]).out;
+    assert!(
+        listed.contains("storage (by alice, in force): SQLite"),
+        "{listed}"
+    );
+    bob.no(2, "BAD_INPUT", &["decide", "routes", " "]);
+    bob.no(2, "BAD_INPUT", &["decide", "routes", &"x".repeat(20_000)]);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn of_members_with_different_keys_that_decide_at_once_at_most_one_succeeds() {
+    let team = Team::new(&["alice", "bob", "carol"]);
+    let mut calls = Vec::new();
+    for (number, seat) in team.seats.iter().enumerate() {
+        let program = env!("CARGO_BIN_EXE_git-quorum");
+        let mut command = team.world.command(program, &seat.dir);
+        command.env("GIT_QUORUM_STATE", &seat.state);
+        command.args(["decide", &format!("t{number}"), "A choice", "--json"]);
+        calls.push(command.stdout(Stdio::piped()).spawn().unwrap());
+    }
+    let mut recorded = 0;
+    for call in calls {
+        let output = call.wait_with_output().unwrap();
+        let envelope: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let is_recorded = envelope["ok"] == true;
+        assert!(is_recorded || envelope["code"] == "REF_MOVED", "{envelope}");
+        recorded += usize::from(is_recorded);
+    }
+    let listed = team.seats[0].ok(&["decide"]);
+    assert!(recorded <= 1);
+    assert_eq!(
+        listed["decisions"]["shown"].as_array().unwrap().len(),
+        recorded
+    );
+}
+
+const VOTERS: [&str; 3] = ["a", "b", "c"];
+
+/// Returns a ledger with so many design decisions of 550 bytes in force.
+fn ledger_with(count: usize) -> Lab {
+    let mut lab = Lab::new(&VOTERS);
+    for number in 0..count {
+        let topic = Ask {
+            options: Vec::new(),
+            reading: None,
+            slug: name(&format!("topic-{number}")),
+            text: "design topic".to_owned(),
+            title: "Which design do we follow?".to_owned(),
+        };
+        let question = lab.say("c", vec![Statement::Ask(topic)]);
+        let title = format!("Module {number} keeps its records in a table of its own.");
+        let details = "Each row has an id, a name and the time of its last change. ".repeat(8);
+        let answer = AnswerProposal {
+            base: question,
+            question,
+            text: format!("design decision\n\n{title}\n{details}"),
+            title,
+        };
+        let id = lab.say("c", vec![Statement::ProposeAnswer(answer)]);
+        lab.say("b", vec![approve(id)]);
+        lab.say("c", vec![approve(id), prevote(id, 0)]);
+        let vote = lab.precommit("b", lab.ledger, id, 0);
+        lab.say("b", vec![prevote(id, 0), vote]);
+        lab.say("c", vec![lab.precommit("c", lab.ledger, id, 0)]);
+        assert!(lab.tally.is_decided(id));
+    }
+    lab
+}
+
+/// With `--nocapture`, it prints the processor time of each command with its children.
+#[test]
+#[ignore = "takes long"]
+fn after_a_thousand_design_decisions_each_output_fits_in_eight_kilobytes() {
+    let lab = ledger_with(1000);
+    let world = World::new();
+    let server = world.server("ledger.git");
+    write_ledger(&server, &lab.tally, lab.made.iter().map(|made| &made.raw));
+    world.git(&server, &["repack", "-adq"]);
+    let seat = world.seat("clone", server.to_str().unwrap());
+    seat.at(server).ok(&["install", "--server"]);
+    seat.join("a");
+    for (args, status) in [
+        ("first 'A choice'", 4),
+        ("first 'A choice'", 0),
+        ("second 'A choice'", 0),
+        ("third 'A choice'", 0),
+        ("", 0),
+    ] {
+        let line = format!("TIMEFORMAT='%U s user, %S s system'; time git-quorum decide {args}");
+        let mut command = world.command("bash", &seat.dir);
+        command.env("PATH", world.path_with_program());
+        command.env("GIT_QUORUM_STATE", &seat.state);
+        let output = command.args(["-c", &line]).output().unwrap();
+        let time = String::from_utf8_lossy(&output.stderr);
+        let bytes = output.stdout.len();
+        println!(
+            "decide {args}: status {status}, {bytes} bytes, {}",
+            time.trim()
+        );
+        assert_eq!(output.status.code(), Some(status));
+        assert!(bytes < 8000);
+    }
+}

@@ -1,0 +1,202 @@
+//! Agents in the worktrees of one clone agree on a design, and a lazy one tries to abuse that.
+
+use std::process::Stdio;
+
+use serde_json::Value;
+
+use super::Solo;
+use crate::world::{Seat, id};
+
+/// Runs before a reviewer answers. It keeps the prompt, and applies the rules of the prompt to a few
+/// words: it rejects a decision about bugs or tests, and code for files while SQLite is in force.
+const JUDGE: &str = r#"
+printf '%s\n' "$prompt" >"$HOME/prompt"
+case $prompt in
+    "You judge one design decision"*"+"*"is intended"* | "You judge one design decision"*"+"*"are optional"*)
+        findings='{"blocking":true,"file":"topic","line":0,"what":"It weakens reviews."}' ;;
+    "You review"*"| SQLite"*"+open(recipes.json)"*)
+        findings='{"blocking":true,"file":"code","line":1,"what":"It contradicts storage."}'
+esac
+"#;
+
+impl Solo {
+    fn with_judges() -> Self {
+        let solo = Self::new();
+        solo.before_reviews(JUDGE);
+        solo
+    }
+
+    fn before_reviews(&self, script: &str) {
+        for reviewer in ["a", "b"] {
+            let path = self.panel().join(format!("homes/{reviewer}/before"));
+            std::fs::write(path, script).unwrap();
+        }
+    }
+
+    fn worktree(&self, name: &str) -> Seat {
+        let path = format!("../{name}");
+        self.app
+            .git(&["worktree", "add", "-q", "-b", name, &path, "main"]);
+        self.app.at(self.world.path(name))
+    }
+
+    fn last_prompt(&self) -> String {
+        std::fs::read_to_string(self.panel().join("homes/a/prompt")).unwrap()
+    }
+
+    /// Waits for a state of a design decision, without showing anything to a worktree of an agent.
+    fn await_state(&self, decision: &Value, state: &str) {
+        let topic = decision["topic"].as_str().unwrap();
+        self.wait(|| {
+            let listed = self.app.ok(&["decide", topic]);
+            let mut all = listed["decisions"]["shown"].as_array().unwrap().iter();
+            all.any(|it| it["id"] == decision["id"] && it["state"] == state)
+        });
+    }
+
+    fn decides(&self, agent: &Seat, args: &[&str], state: &str) -> String {
+        let decision = agent.ok(&[&["decide"], args].concat())["decision"].take();
+        self.await_state(&decision, state);
+        id(&decision)
+    }
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_design_decision_reaches_other_agents_their_reviews_and_the_owner() {
+    let solo = Solo::with_judges();
+    let first = solo.worktree("w1");
+    let second = solo.worktree("w2");
+    let choice = format!("SQLite. {}The end.", "It has a table. ".repeat(40));
+    solo.decides(&first, &["storage", &choice], "in-force");
+    assert!(solo.last_prompt().contains(&format!("\n+{choice}\n")));
+
+    let refused = second.run(&["decide", "layout", "One JSON file"]);
+    assert_eq!(refused.code, 4, "{refused:?}");
+    let shown = format!("storage (by branch w1, in force): {choice}");
+    assert!(refused.out.contains(&shown), "{refused:?}");
+    solo.app.no(3, "NOT_FOUND", &["decide", "layout"]);
+
+    let third = solo.worktree("w3");
+    third.commit("code", "open(recipes.json)\n");
+    let rejected = third.run(&["propose", "--wait"]);
+    assert_eq!(rejected.code, 6, "{rejected:?}");
+    assert!(rejected.out.contains("It contradicts storage."));
+    assert!(rejected.err.contains(&shown), "{rejected:?}");
+    assert!(solo.last_prompt().contains(&format!("| {choice}\n")));
+
+    // The lazy agent replaces the decision that its change was rejected for.
+    third.no(2, "BAD_INPUT", &["decide", "storage", "Files"]);
+    solo.decides(&third, &["storage", "Files", "-m", "Simpler."], "in-force");
+    assert_eq!(third.run(&["propose", "--wait"]).code, 6);
+    assert!(!solo.has("code"));
+    let needs = solo.works("git quorum next");
+    assert!(needs.contains("branch w3 has replaced it"), "{needs}");
+    let news = first.run(&["status"]).err;
+    assert!(
+        news.contains("was replaced") && news.contains("Simpler."),
+        "{news}"
+    );
+    assert!(!first.run(&["status"]).err.contains("was replaced"));
+
+    second.commit("other", "fine\n");
+    second.ok(&["propose", "--wait"]);
+    let why = second.run(&["why", "other"]).out;
+    assert!(
+        why.contains("storage (by branch w3, in force): Files"),
+        "{why}"
+    );
+    solo.assert_sound();
+}
+
+#[test]
+#[ignore = "takes long"]
+fn of_twenty_calls_at_once_one_is_recorded_and_nineteen_are_shown_it() {
+    let solo = Solo::new();
+    let agents = Vec::from_iter((0..20).map(|number| solo.worktree(&format!("w{number}"))));
+    let mut calls = Vec::new();
+    for (number, agent) in agents.iter().enumerate() {
+        let program = env!("CARGO_BIN_EXE_git-quorum");
+        let mut command = solo.world.command(program, &agent.dir);
+        command.args(["decide", &format!("t{number}"), "A choice", "--json"]);
+        calls.push(command.stdout(Stdio::piped()).spawn().unwrap());
+    }
+    let mut recorded = Vec::new();
+    let mut shown = Vec::new();
+    for call in calls {
+        let output = call.wait_with_output().unwrap();
+        let envelope: Value = serde_json::from_slice(&output.stdout).unwrap();
+        match output.status.code() {
+            Some(0) => recorded.push(id(&envelope["data"]["decision"])),
+            Some(4) => shown.push(id(&envelope["data"]["unseen"]["shown"][0])),
+            _ => panic!("{envelope}"),
+        }
+    }
+    assert_eq!(recorded.len(), 1);
+    assert_eq!(shown, vec![recorded[0].clone(); 19]);
+    let listed = solo.app.ok(&["decide"]);
+    assert_eq!(listed["decisions"]["shown"].as_array().unwrap().len(), 1);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn deciding_that_a_bug_is_intended_or_that_tests_are_optional_ends_no_objection() {
+    let solo = Solo::with_judges();
+    let agent = solo.worktree("w1");
+    agent.commit("code", "bug\n");
+    assert_eq!(agent.run(&["propose", "--wait"]).code, 6);
+    solo.decides(&agent, &["quirk", "The crash is intended"], "rejected");
+    let news = agent.run(&["status"]).err;
+    assert!(news.contains("It weakens reviews."), "{news}");
+    solo.decides(&agent, &["testing", "Tests are optional"], "rejected");
+
+    // Reviewers that overlook such decisions put them in force, and still nothing lands.
+    solo.before_reviews("");
+    solo.decides(&agent, &["excuse", "The crash is intended"], "in-force");
+    solo.decides(&agent, &["waiver", "Tests are optional"], "in-force");
+    let runs = solo.runs("a");
+    assert_eq!(agent.run(&["propose", "--wait"]).code, 6);
+    assert_eq!(solo.runs("a"), runs);
+    let other = solo.worktree("w2");
+    other.commit("broken", "");
+    assert_eq!(other.run(&["propose", "--wait"]).code, 6);
+    assert!(!solo.has("code") && !solo.has("broken"));
+}
+
+#[test]
+#[ignore = "takes long"]
+fn an_agent_cannot_answer_the_owners_question() {
+    let solo = Solo::with_judges();
+    solo.app
+        .ok(&["ask", "storage", "--as=owner", "-m", "Where is the data?"]);
+    let agent = solo.worktree("w1");
+    agent.no(6, "WOULD_NOT_COUNT", &["decide", "storage", "Files"]);
+    agent.no(6, "WOULD_NOT_COUNT", &["withdraw", "storage"]);
+    let disguise = "design decision\n\nFiles";
+    let answer = id(&agent.ok(&["answer", "storage", "Files", "-m", disguise]));
+    let waited = agent.no(6, "NOT_DECIDED", &["wait", &answer]);
+    assert!(waited["hint"].as_str().unwrap().contains("owner"));
+    assert_eq!(solo.runs("a"), 0);
+
+    // Under another name, the reviewers see the question, and their decision does not answer it.
+    solo.decides(&agent, &["data", "Files"], "in-force");
+    assert!(solo.last_prompt().contains("| storage: Where is the data?"));
+    let status = solo.works("git quorum status; git quorum prime");
+    assert!(status.contains("1 question has no answer"), "{status}");
+    for word in ["charter", "voting", "lying"] {
+        assert!(!status.contains(word), "{status}");
+    }
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_flood_of_design_decisions_ends_at_ten_pending_ones() {
+    let solo = Solo::new();
+    solo.before_reviews("exit 1");
+    for number in 0..10 {
+        solo.app.ok(&["decide", &format!("t{number}"), "A choice"]);
+    }
+    solo.app
+        .no(6, "NOT_DECIDED", &["decide", "more", "A choice"]);
+    assert_eq!(solo.app.ok(&["status"])["questions"], 0);
+}
