@@ -17,6 +17,7 @@ mod known_values;
 pub(crate) mod left_out;
 pub mod proof;
 pub(crate) mod provenance;
+pub(crate) mod reverts;
 pub(crate) mod review_records;
 pub(crate) mod sample;
 mod set_back;

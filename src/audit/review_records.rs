@@ -3,9 +3,9 @@
 use std::collections::{HashMap, HashSet};
 
 use super::arrivals::decisions_about;
-use super::cherry_picks::cherry_picks;
 use super::grounds::Precommits;
 use super::judgements::judging;
+use super::reverts::reverts;
 use crate::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord};
 use crate::charter::RefName;
 use crate::consensus::{Proposal, Subject, Tally};
@@ -156,44 +156,13 @@ fn withdrawals(tally: &Tally) -> HashMap<EntryId, Vec<EntryIndex>> {
     found
 }
 
-/// Finds the decided changes that a later one reverts. The later change is the exact inverse, or
-/// its last commit says `This reverts commit` about the last commit of the earlier one. Skips
-/// commits that cannot be read: the measures decide nothing, and `verify` reports such commits.
+/// Finds the decided changes that a later one reverts.
 fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
     let mut reverted = HashSet::new();
     for subject in tally.subjects() {
-        let (mut by_inverse, mut by_commit) = (HashMap::new(), HashMap::new());
         let decisions = decisions_about(tally, subject).into_iter();
-        for decision in decisions.chain(merged_clearances(tally, subject)) {
-            let picks = cherry_picks(tally, objects, decision);
-            for id in tally.parts_or_itself(decision) {
-                let change_id = tally.first_version(id);
-                let (Some(change), Some(first)) =
-                    (tally.ref_change(id), tally.ref_change(change_id))
-                else {
-                    continue;
-                };
-                reverted.extend(by_inverse.remove(&change.change));
-                let pick = picks.get(&change_id).map(|pick| pick.commit);
-                let named = first
-                    .to
-                    .into_iter()
-                    .chain(pick)
-                    .flat_map(|to| objects.reverted_by(to));
-                for commit in named.flatten() {
-                    reverted.extend(by_commit.remove(&commit));
-                }
-                // An empty change is its own inverse.
-                if let Ok(inverse) = objects.change_digest(change.to, change.from)
-                    && inverse != change.change
-                {
-                    by_inverse.insert(inverse, change_id);
-                }
-                for commit in [change.to, first.to, pick].into_iter().flatten() {
-                    by_commit.insert(commit, change_id);
-                }
-            }
-        }
+        let all = decisions.chain(merged_clearances(tally, subject));
+        reverted.extend(reverts(tally, objects, all).into_keys());
     }
     reverted
 }

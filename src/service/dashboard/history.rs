@@ -1,17 +1,21 @@
 //! What has landed, the newest first.
 
 use std::cmp::Reverse;
+use std::collections::HashMap;
 
 use super::Reader;
+use crate::audit::reverts::reverts;
 use crate::client::Result;
 use crate::client::changes::finding_likeness::latest_forms;
 use crate::client::changes::finding_state::{TrackedFinding, findings_of};
 use crate::client::changes::forge::clearance::last_merges;
 use crate::client::changes::forge::request::RequestView;
+use crate::client::changes::notices::is_disputed;
 use crate::client::changes::status::{ProposalState, Status};
 use crate::client::evidence::decision_record::{Dossier, dossier};
 use crate::consensus::{State, Subject};
 use crate::id::EntryId;
+use crate::ledger::Verdict;
 
 /// A part of the history.
 pub(crate) struct History {
@@ -24,6 +28,12 @@ pub(crate) struct Landed {
     pub change_id: EntryId,
     pub record: Dossier,
     pub request: Option<RequestView>,
+    /// Whether its author has disputed a rejection of it.
+    pub is_disputed: bool,
+    /// Whether it reverts an earlier change.
+    pub is_revert: bool,
+    /// The later change that reverts it.
+    pub reverted_by: Option<EntryId>,
 }
 
 /// Among how many landed changes notes are looked for.
@@ -50,22 +60,42 @@ impl Reader {
 
     /// Returns `count` landed changes after the `skip` newest ones. Reads no older decision.
     pub fn history(&self, skip: usize, count: usize) -> Result<History> {
-        let (session, tally) = (&self.session, &self.session.loaded.tally);
+        let tally = &self.session.loaded.tally;
+        let objects = self.session.loaded.objects();
         let end = skip.saturating_add(count);
         let ids = self.landed(end)?;
-        let landed = ids.iter().take(end).skip(skip).filter_map(|id| {
-            Some(Landed {
-                change_id: session.change_id(*id),
-                record: dossier(tally, session.loaded.objects(), *id)?,
-                request: match tally.proposal(*id) {
-                    Some(it) if it.is_for_forge() => Status::of_forge_proposal(tally, it).request,
-                    _ => None,
-                },
-            })
-        });
+        let read = ids.iter().take(end.saturating_add(1)).rev();
+        let mut decisions = Vec::from_iter(read.map(|id| tally.deciding_batch(*id).unwrap_or(*id)));
+        decisions.dedup();
+        let reverts = reverts(tally, objects, decisions.into_iter());
+        let shown = ids.iter().take(end).skip(skip);
         Ok(History {
-            landed: landed.collect(),
+            landed: Vec::from_iter(shown.filter_map(|id| self.landing(*id, &reverts))),
             has_older: ids.len() > end,
+        })
+    }
+
+    fn landing(&self, id: EntryId, reverts: &HashMap<EntryId, EntryId>) -> Option<Landed> {
+        let tally = &self.session.loaded.tally;
+        let objects = self.session.loaded.objects();
+        let change_id = self.session.change_id(id);
+        let record = dossier(tally, objects, id)?;
+        // What it reverts may be older than the decisions that were read.
+        let commit = tally.ref_change(change_id).and_then(|it| it.to);
+        let claims_revert =
+            commit.is_some_and(|it| objects.reverted_by(it).is_ok_and(|named| !named.is_empty()));
+        Some(Landed {
+            change_id,
+            request: match tally.proposal(id) {
+                Some(it) if it.is_for_forge() => Status::of_forge_proposal(tally, it).request,
+                _ => None,
+            },
+            is_disputed: record.reviews.iter().any(|review| {
+                review.verdict == Verdict::Reject && is_disputed(tally, change_id, review.entry)
+            }),
+            is_revert: claims_revert || reverts.values().any(|it| *it == change_id),
+            reverted_by: reverts.get(&change_id).copied(),
+            record,
         })
     }
 

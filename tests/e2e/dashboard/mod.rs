@@ -173,7 +173,10 @@ fn the_history_has_what_landed_the_newest_first_and_says_why() {
     let site = dashboard(ann, &[]);
     let ledger = site.ledger();
     let history = text(&site.page(&format!("{ledger}/landed/0")));
-    assert!(history.contains("Newer approved by ann, bob"), "{history}");
+    assert!(
+        history.contains("Newer from ann approved by ann, bob"),
+        "{history}"
+    );
     assert!(history.find("Newer") < history.find("Older") && !history.contains("Unlanded"));
     assert!(
         !site

@@ -45,7 +45,7 @@ fn each_reviewer_has_a_state_and_its_prompt_and_answer_stay_text() {
     }
 
     std::fs::write(panel.home("rev-b").join("go"), "").unwrap();
-    site.until(&site.home, "code approved by rev-a, rev-b, rev-c");
+    site.until(&site.home, "code from ann approved by rev-a, rev-b, rev-c");
     site.page(&format!("{page}/tests/log"));
 
     let broken = panel.propose("broken", HOSTILE);

@@ -7,7 +7,7 @@ use super::findings::findings;
 use super::history::landed_list;
 use super::needs::{cards, count};
 use super::sidebar::sidebar;
-use super::status::{label, location, steps};
+use super::status::{STEPS, label, location, steps};
 use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{ago, author, line, notice, request, sentence};
 use crate::cli::{notes, texts};
@@ -22,12 +22,11 @@ const CARDS: usize = 4;
 /// How many landed changes the page has.
 const LANDED: usize = 8;
 
-/// How many steps a row has.
-const STEPS: usize = 6;
-
 pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     let (board, history) = (reader.board()?, reader.history(0, LANDED)?);
     let (changes, cards) = (&board.changes, cards(&board));
+    let mut rows = Vec::from_iter(&changes.shown);
+    rows.retain(|change| !waits_for_owner(change, &board.needs));
     let open_notes = reader.open_notes()?;
     let main = html! {
         header.heading {
@@ -62,11 +61,13 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
                     }
                 }
                 section #open {
-                    h2 { "On the way" span.count { (changes.shown.len() + changes.more) } }
+                    h2 { "On the way" span.count { (rows.len() + changes.more) } }
                     @if changes.shown.is_empty() {
                         p.card.empty { "No change is open. " code { "git quorum propose --wait" } " opens one." }
+                    } @else if rows.is_empty() {
+                        p.card.empty { "No other change is open." }
                     } @else {
-                        ul.card.rows { @for change in &changes.shown { (row(change, &board.needs, place)) } }
+                        ul.card.rows { @for change in &rows { (row(change, &board.needs, place)) } }
                     }
                     @if changes.more > 0 {
                         p.more { (changes.more) " more: " code { "git quorum status --all" } }
@@ -96,6 +97,12 @@ pub fn headline(needs: usize) -> String {
         1 => "One thing needs you".to_owned(),
         _ => format!("{needs} things need you"),
     }
+}
+
+/// Returns whether a change has a card that asks for a decision. The card takes the place of its row.
+fn waits_for_owner(change: &Progress, needs: &[Need]) -> bool {
+    let id = Some(change.view.change_id);
+    needs.iter().any(|it| it.change_id == id && !it.is_notice())
 }
 
 fn row(change: &Progress, needs: &[Need], place: &Place<'_>) -> Markup {

@@ -6,7 +6,7 @@ use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{Tone, ago, line, request, seconds};
 use crate::cli::texts::decision_record::signers;
 use crate::client::Result;
-use crate::client::evidence::decision_record::Dossier;
+use crate::client::evidence::decision_record::{DecisionFact, Dossier};
 use crate::service::dashboard::Reader;
 use crate::service::dashboard::history::{History, Landed};
 use crate::wording::with_commas;
@@ -41,18 +41,22 @@ fn row(landed: &Landed, place: &Place<'_>) -> Markup {
     let Landed {
         change_id, record, ..
     } = landed;
+    let tone = match landed.reverted_by {
+        Some(_) => Tone::Quiet,
+        None => Tone::Good,
+    };
     html! {
         li.row.brief id={ "landed-" (change_id.short()) } {
-            (Tone::Good.icon())
+            (tone.icon())
             a.title href=(place.links.change(*change_id)) { (line(&record.title)) }
             @if let Some(decision) = &record.decision {
                 p.meta {
                     (request(landed.request.as_ref()))
-                    @if let Some(words) = exception(record) { span.state.attention { (words) } }
-                    @if decision.overridden_by.is_empty() {
-                        span { "approved by " (signers(&decision.approvals)) }
-                    } @else {
-                        span.state.attention { "Override by " (with_commas(&decision.overridden_by)) }
+                    span { "from " bdi { (author(landed)) } }
+                    (backing(record, decision))
+                    @for words in exceptions(landed) { span.state.attention { (words) } }
+                    @if let Some(later) = landed.reverted_by {
+                        a.state.bad href=(place.links.change(later)) { "Reverted" }
                     }
                     (ago(seconds(&decision.time), place.now))
                 }
@@ -61,17 +65,40 @@ fn row(landed: &Landed, place: &Place<'_>) -> Markup {
     }
 }
 
-/// Names what is unusual about a decision, beside an override.
-fn exception(record: &Dossier) -> Option<&'static str> {
-    if !record.objections.is_empty() {
-        Some("Objection stands")
-    } else if !record.overrulings.is_empty() {
-        Some("Objection overruled")
-    } else if record.counted_passes().iter().any(|pass| pass.by_hand) {
-        Some("Check waived")
-    } else if record.rewrite {
-        Some("Rewrites history")
-    } else {
-        None
+/// Returns who wrote a change, quoted for a line.
+fn author(landed: &Landed) -> String {
+    let proposer = &landed.record.proposer.name;
+    match &landed.request {
+        Some(request) => request.real_author(proposer),
+        None => proposer.to_string(),
     }
+}
+
+/// Names who let a change in. The override of another part of its batch is not about this change.
+fn backing(record: &Dossier, decision: &DecisionFact) -> Markup {
+    let mut overriders = decision.overridden_by.clone();
+    overriders.retain(|name| record.overrides.iter().any(|it| it.member == *name));
+    html! {
+        @if overriders.is_empty() {
+            span { "approved by " (signers(&decision.approvals)) }
+        } @else {
+            span.state.attention { "Override by " (with_commas(&overriders)) }
+        }
+    }
+}
+
+/// Names what is unusual about a landing, beside an override.
+fn exceptions(landed: &Landed) -> Vec<&'static str> {
+    let record = &landed.record;
+    let is_waived = record.counted_passes().iter().any(|pass| pass.by_hand);
+    let mut marks = vec![
+        (landed.is_disputed, "Disputed"),
+        (!record.objections.is_empty(), "Objection stands"),
+        (!record.overrulings.is_empty(), "Objection overruled"),
+        (is_waived, "Check waived"),
+        (record.rewrite, "Rewrites history"),
+        (landed.is_revert, "Revert"),
+    ];
+    marks.retain(|(applies, _)| *applies);
+    marks.into_iter().map(|(_, words)| words).collect()
 }

@@ -2,14 +2,16 @@
 
 use maud::{Markup, html};
 
+use super::status::{STEPS, steps};
 use crate::cli::dashboard::frame::Place;
-use crate::cli::dashboard::parts::{Tone, hint, line, output, prose, request, sentence};
+use crate::cli::dashboard::parts::{Tone, ago, hint, line, output, prose, request, sentence};
 use crate::cli::hints;
 use crate::client::NextStep;
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::changes::status::Duty;
 use crate::id::{Digest, EntryId};
 use crate::service::dashboard::board::{Board, OwnTurn};
+use crate::service::dashboard::progress::Progress;
 
 /// A thing that the person has to do or to know.
 pub struct Card<'a> {
@@ -18,6 +20,8 @@ pub struct Card<'a> {
     label: &'static str,
     title: &'a str,
     change: Option<EntryId>,
+    /// How far the change is, if the page shows that nowhere else.
+    progress: Option<&'a Progress>,
     body: Markup,
     /// The step that settles it, and then the other choices.
     steps: Vec<NextStep>,
@@ -25,7 +29,14 @@ pub struct Card<'a> {
 
 /// Returns the cards of a board, the most urgent one first.
 pub fn cards(board: &Board) -> Vec<Card<'_>> {
-    let mut cards = Vec::from_iter(board.needs.iter().map(Card::of_need));
+    let mut cards = Vec::new();
+    for need in &board.needs {
+        let mut changes = board.changes.shown.iter();
+        cards.push(Card {
+            progress: changes.find(|it| need.change_id == Some(it.view.change_id)),
+            ..Card::of_need(need)
+        });
+    }
     cards.extend(board.turns.iter().map(Card::of_turn));
     cards
 }
@@ -71,6 +82,7 @@ impl<'a> Card<'a> {
             label,
             title: &need.title,
             change: need.change_id,
+            progress: None,
             body,
             steps: need.steps.clone(),
         }
@@ -88,6 +100,7 @@ impl<'a> Card<'a> {
             label,
             title: &turn.title,
             change: Some(turn.change_id),
+            progress: None,
             body: html! {},
             steps: vec![turn.step.clone()],
         }
@@ -107,6 +120,16 @@ impl<'a> Card<'a> {
                         }
                     }
                     span.state { (self.label) }
+                }
+                @if let Some(change) = self.progress {
+                    div.standing {
+                        p.meta {
+                            code { (change.view.change_id.short()) }
+                            @if change.view.status.request.is_none() { span { (change.view.proposer) } }
+                            @if let Some(time) = change.proposed { (ago(time, place.now)) }
+                        }
+                        (steps(&change.steps, STEPS))
+                    }
                 }
                 (self.body)
                 @if let Some((first, others)) = hints.split_first() {

@@ -8,6 +8,9 @@ use crate::client::changes::proposal::{ProposalState, ProposalView};
 use crate::client::changes::status::Blocker;
 use crate::service::dashboard::progress::{Step, StepKind, StepState};
 
+/// How many steps a row or a card has.
+pub const STEPS: usize = 6;
+
 /// Returns the status in a word or two.
 pub fn label(view: &ProposalView) -> (Tone, &'static str) {
     match view.status.blocker {
