@@ -5,9 +5,11 @@
 //! runs no command in them.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
 use crate::charter::MemberName;
@@ -138,6 +140,11 @@ fn take_in(panel: &PanelHome, repo: &Repo, clone: &Path, context: &Context) -> R
     let listed = match repo.ls_remote(&path, &[&format!("{}*", refs.prefix())]) {
         Ok(listed) => listed,
         Err(error) => {
+            if let Err(cause) = clone.read_dir()
+                && let Some(denial) = denial_of_access(clone, &cause)
+            {
+                return Err(denial);
+            }
             // People move and delete clones.
             tracing::debug!("{error}");
             return Ok(None);
@@ -193,6 +200,24 @@ fn take_in(panel: &PanelHome, repo: &Repo, clone: &Path, context: &Context) -> R
     add(&mut known, &private)
 }
 
+/// Returns the error for a clone that the system keeps from the service, as macOS does in Documents
+/// and Desktop. That clone still exists, and may have entries that the panel lacks.
+///
+/// Returns `None` for a clone that is gone, and for `EACCES`: a panel that has moved to another
+/// account still knows the clones of the old one.
+fn denial_of_access(clone: &Path, cause: &io::Error) -> Option<Error> {
+    if Errno::from_io_error(cause) != Some(Errno::PERM) {
+        return None;
+    }
+    let message = format!(
+        "The system does not let the service read the clone {}, so the panel signs nothing. On \
+         macOS, move the clone out of Documents, Desktop and Downloads, or give git-quorum Full \
+         Disk Access in System Settings. Then run `git quorum start` in the clone.",
+        quote::path(clone)
+    );
+    Some(Error::new(Code::BadConfig, message))
+}
+
 /// Reads the ledger as the repository with the gate has it now.
 fn at_home(repo: &Repo, context: &Context) -> Result<Session> {
     let mut session = Session::open(repo.clone(), context)?;
@@ -216,5 +241,20 @@ impl Gap {
             quote::path(clone)
         );
         Error::new(Code::SignStateAhead, message)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_clone_that_the_system_withholds_does_not_count_as_deleted() {
+        let clone = Path::new("/Users/ann/Documents/app/.git");
+        let denial = denial_of_access(clone, &Errno::PERM.into()).unwrap();
+        assert!(denial.message.contains("Full Disk Access"), "{denial}");
+        for other in [Errno::NOENT, Errno::NOTDIR, Errno::ACCESS] {
+            assert!(denial_of_access(clone, &other.into()).is_none());
+        }
     }
 }

@@ -13,7 +13,7 @@ use super::contents::{
     Content, Contents, Entry, FILES, Key, SAVED, Stamp, modified, path_in_commit,
 };
 use super::{WarmDirectory, Warmth, plan, sweep};
-use crate::repo::objects::export::files::path_below;
+use crate::repo::objects::export::files::{create_or_share_directory, path_below};
 use crate::repo::objects::export::listing::Listing;
 use crate::repo::text::clean_bytes;
 use crate::repo::{Lacking, Objects, RepoError};
@@ -148,12 +148,12 @@ impl WarmDirectory {
     /// Creates a file, link or directory. A tracked file comes from `exported`.
     fn create(&self, path: &Path, entry: &Entry, exported: &Path) -> io::Result<()> {
         // Some file systems take two names for one. Nothing may be written through the other.
-        if path.symlink_metadata().is_ok() {
+        if !entry.is_directory() && path.symlink_metadata().is_ok() {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
         match &entry.content {
             Content::Directory { mode } => {
-                fs::create_dir(path)?;
+                create_or_share_directory(path)?;
                 fs::set_permissions(path, Permissions::from_mode(*mode))
             }
             Content::Tracked { .. } => fs::rename(exported, path),

@@ -53,6 +53,8 @@ pub(super) fn launchd(program: &str, variables: &[(&str, String)], log: &str) ->
             key { "EnvironmentVariables" } dict {
                 @for (name, value) in variables { key { (name) } string { (value) } }
             }
+            // Otherwise launchd throttles the processor and the disk, also for the tests.
+            key { "ProcessType" } string { "Interactive" }
             key { "RunAtLoad" } (maud::PreEscaped("<true/>"))
             key { "KeepAlive" } dict { key { "SuccessfulExit" } (maud::PreEscaped("<false/>")) }
             key { "StandardErrorPath" } string { (log) }
@@ -112,6 +114,7 @@ mod tests {
         let found: serde_json::Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
         assert_eq!(found["ProgramArguments"], serde_json::json!([ODD, "serve"]));
         assert_eq!(found["EnvironmentVariables"]["PATH"], ODD);
+        assert_eq!(found["ProcessType"], "Interactive");
         assert_eq!(found["KeepAlive"]["SuccessfulExit"], false);
     }
 }

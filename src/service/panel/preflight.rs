@@ -79,7 +79,8 @@ pub(crate) fn log_in(
         prepare_home(&home, &mut variables)?;
         announce(name);
         let mut login = Command::new(&program);
-        login.args(args).current_dir(&home).env("HOME", &home);
+        login.args(args).current_dir(&home);
+        login.env("HOME", host.home_of(reviewer, &home));
         for variable in OWN_LOGIN {
             login.env_remove(variable);
         }

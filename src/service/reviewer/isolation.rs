@@ -4,6 +4,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
+use super::settings::ReviewerSettings;
 use crate::client::file::create_private_directory;
 use crate::client::runtime::jobs::{RunOptions, runner};
 use crate::client::{Code, Error, NextStep, Result};
@@ -31,6 +32,12 @@ impl Host {
         Some(&variables.find(|(known, _)| known == name)?.1)
     }
 
+    /// Returns the `HOME` of a reviewer whose own home is `own`, for its runs and for its login.
+    pub fn home_of<'a>(&'a self, reviewer: &ReviewerSettings, own: &'a Path) -> &'a Path {
+        let of_user = self.variable("HOME").map(Path::new);
+        reviewer_home(reviewer, own, of_user, cfg!(target_os = "macos"))
+    }
+
     /// Returns the variables of a job. Each of `asked` is `NAME` or `NAME=VALUE`.
     pub fn variables(&self, asked: &[String]) -> Vec<(OsString, OsString)> {
         let mut variables = self.options.environment.clone();
@@ -41,6 +48,19 @@ impl Host {
             }
         }
         variables
+    }
+}
+
+/// macOS finds the Keychain through `HOME`, so another one would hide a login that is stored there.
+fn reviewer_home<'a>(
+    reviewer: &ReviewerSettings,
+    own: &'a Path,
+    of_user: Option<&'a Path>,
+    is_macos: bool,
+) -> &'a Path {
+    match of_user {
+        Some(home) if is_macos && reviewer.uses_keychain == Some(true) => home,
+        _ => own,
     }
 }
 
@@ -195,6 +215,20 @@ impl Isolation {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_login_in_the_keychain_of_macos_keeps_the_home_of_the_user() {
+        for (preset, is_macos, home) in [
+            ("claude", true, "/Users/ann"),
+            ("claude", false, "/own"),
+            ("codex", true, "/own"),
+        ] {
+            let reviewer = ReviewerSettings::default().with_preset(preset).unwrap();
+            let of_user = Some(Path::new("/Users/ann"));
+            let found = reviewer_home(&reviewer, Path::new("/own"), of_user, is_macos);
+            assert_eq!(found, Path::new(home), "{preset}");
+        }
+    }
 
     #[test]
     fn only_a_secret_of_one_line_loses_its_line_break() {

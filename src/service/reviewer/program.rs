@@ -332,7 +332,10 @@ impl Program {
     ) -> RunResult<Filtered> {
         let mut environment = self.environment.clone();
         environment.extend([
-            ("HOME".into(), self.home.clone().into()),
+            (
+                "HOME".into(),
+                self.host.home_of(&self.settings, &self.home).into(),
+            ),
             ("TMPDIR".into(), workspace.temporary.clone().into()),
             (
                 "GIT_CEILING_DIRECTORIES".into(),

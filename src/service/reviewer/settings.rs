@@ -127,6 +127,8 @@ reviewer_settings! {
     model_option: String,
     version_args: Vec<String>,
     login_args: Vec<String>,
+    /// Whether the login is in the Keychain on macOS. The program then keeps the user's `HOME` there.
+    uses_keychain: bool,
     /// JSON pointers into the objects that the program prints.
     answer_at: String,
     model_at: String,

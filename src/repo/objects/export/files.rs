@@ -5,7 +5,7 @@
 
 use std::collections::HashSet;
 use std::fs::{self, OpenOptions};
-use std::io::Write as _;
+use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::{OpenOptionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
@@ -63,8 +63,8 @@ impl Objects {
     ///
     /// # Errors
     /// If an object is missing, or a file cannot be written. Two names that are the same file on
-    /// this file system, such as `a` and `A` on macOS, are an error too. So no file is ever written
-    /// through a link. A commit with more files or bytes than the limits is an error
+    /// this file system, such as `a` and `A` on macOS, are an error too, unless both are directories.
+    /// So no file is ever written through a link. A commit with more files or bytes than the limits is an error
     /// ([`RepoError::TooLarge`]).
     pub fn export(&self, commit: Oid, directory: &Path) -> Result<(), RepoError> {
         self.export_with(commit, directory, &mut Special::new(Budget::new(commit)))
@@ -96,14 +96,13 @@ impl Objects {
                 continue;
             }
             special.budget.take_path()?;
-            if entry.is_tree() || entry.mode == GITLINK {
-                fs::create_dir(&path).map_err(RepoError::io(&path))?;
-            }
             if entry.is_tree() {
+                create_or_share_directory(&path).map_err(RepoError::io(&path))?;
                 self.export_tree(entry.oid, &path, depth + 1, special)?;
                 // A checkout has no directory without files, and no patch shows one.
                 let _ = fs::remove_dir(&path);
             } else if entry.mode == GITLINK {
+                fs::create_dir(&path).map_err(RepoError::io(&path))?;
                 special.budget.take_submodule()?;
                 special.submodules.push((path, entry.oid));
             } else {
@@ -145,6 +144,47 @@ impl Objects {
     }
 }
 
+/// Creates a directory. Where the file system takes `Docs` and `docs` for one name, they share one
+/// directory, as in a checkout by Git. A file or link of that name is an error.
+pub(in crate::repo) fn create_or_share_directory(path: &Path) -> io::Result<()> {
+    match fs::create_dir(path) {
+        Err(error)
+            if error.kind() == ErrorKind::AlreadyExists && path.symlink_metadata()?.is_dir() =>
+        {
+            Ok(())
+        }
+        created => created,
+    }
+}
+
 pub(in crate::repo) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
     directory.join(os_string(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::repo::testing::Sandbox;
+
+    /// A file system that folds names shows the second spelling what the first one has written. So
+    /// does a second export into one directory.
+    #[test]
+    fn two_directories_of_one_name_are_joined_and_nothing_else_is() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let objects = repo.objects().unwrap();
+        let second = sandbox.commit_text(&repo, &[], &[("docs/b", "second")]);
+        for (path, mode, is_joined) in [
+            ("docs/a", "100644", true),
+            ("docs/b", "100644", false),
+            ("docs", "100644", false),
+            ("docs", "120000", false),
+        ] {
+            let first = sandbox.commit(&repo, &[], &[(path.as_bytes(), mode, b".")]);
+            let top = tempfile::tempdir().unwrap();
+            objects.export(first, top.path()).unwrap();
+            let exported = objects.export(second, top.path());
+            assert_eq!(exported.is_ok(), is_joined, "{path} {mode}");
+            assert!(!top.path().join("b").exists());
+        }
+    }
 }
