@@ -125,6 +125,9 @@ fn parse_timeout(text: &str) -> Option<Duration> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs::Permissions;
+    use std::os::unix::fs::PermissionsExt as _;
+
     use super::*;
     use crate::repo::testing::Sandbox;
     use crate::repo::{Expect, RefPush, Timeout, TransportError};
@@ -153,6 +156,30 @@ mod tests {
         assert_eq!(seconds(quick.listing_limit("origin")), 10);
         quick.set_config(SYNC_TIMEOUT, "60").unwrap();
         assert_eq!(seconds(quick.listing_limit("origin")), 60);
+    }
+
+    #[test]
+    fn the_time_of_each_hook_moves_the_deadline_of_all_copies() {
+        const SLEEP: Duration = Duration::from_millis(200);
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("here");
+        repo.set_config("remote.origin.url", "../there").unwrap();
+        let hooks = repo.git_dir().join("hooks");
+        std::fs::create_dir_all(&hooks).unwrap();
+        for name in ["pre-push", "commit-msg"] {
+            std::fs::write(hooks.join(name), "#!/bin/sh\nsleep 0.2\n").unwrap();
+            std::fs::set_permissions(hooks.join(name), Permissions::from_mode(0o755)).unwrap();
+        }
+        let commit = sandbox.commit_text(&repo, &[], &[("f", "1")]);
+        let deadline = Instant::now();
+        let limited = repo.with_deadline(deadline);
+        let copy = limited.clone();
+        let refusal = limited.refusal_of_push("origin", &format!("{commit}:refs/heads/a"));
+        assert_eq!(refusal.unwrap(), None);
+        let after_push = copy.end().unwrap();
+        assert!(after_push >= deadline + SLEEP);
+        limited.message_after_hooks("Title\n").unwrap().unwrap();
+        assert!(copy.end().unwrap() >= after_push + SLEEP);
     }
 
     #[test]

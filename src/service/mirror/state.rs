@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::condition::MirrorCondition;
 use super::removal::ForgeMemory;
 use crate::charter::RefName;
+use crate::client::changes::guards::lock_file_recipe;
 use crate::client::{ForgeAction, ForgeStep, NextStep, Result};
 use crate::id::{EntryId, Oid};
 use crate::quote;
@@ -143,7 +144,11 @@ impl MirrorState {
                 format!("{foreign}, and their merge {} is rejected", change.short())
             }
             MirrorCondition::Conflict { paths, .. } => {
-                format!("{foreign}, and they conflict in {}", quote::paths(paths))
+                let conflict = format!("{foreign}, and they conflict in {}", quote::paths(paths));
+                match lock_file_recipe(paths) {
+                    Some(recipe) => format!("{conflict}. {recipe}"),
+                    None => conflict,
+                }
             }
             MirrorCondition::Unrelated { .. } => {
                 format!("{branch} on the forge shares no history with {branch} here")

@@ -4,6 +4,7 @@ mod agent;
 mod ci;
 mod design;
 mod findings;
+mod guards;
 mod habits;
 mod health;
 mod job_environment;
@@ -20,6 +21,7 @@ mod sources;
 mod start;
 mod takeover;
 pub mod terminal;
+mod waiting;
 mod warm;
 mod week;
 
