@@ -9,6 +9,7 @@ use crate::client::changes::draft::approve;
 use crate::client::changes::propose::{Proposed, check_title};
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::status::{is_pending, open_changes};
+use crate::client::design::is_topic;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
@@ -185,6 +186,20 @@ pub(crate) fn withdraw_question_because(
     {
         let message = format!("Question {short} is by {asker}, so only {asker} can withdraw it.");
         return Err(Error::new(Code::WouldNotCount, message).next(NextStep::ListQuestions));
+    }
+    if session
+        .loaded
+        .tally
+        .question(question)
+        .is_some_and(is_topic)
+    {
+        let message = "This is a topic of design decisions. You can withdraw a pending one by its id, \
+                       and replace one that is in force.";
+        let next = match session.answer_under_way(question) {
+            Some(pending) => NextStep::Withdraw(pending),
+            None => NextStep::Do("replace it: git quorum decide TOPIC CHOICE -m WHY".to_owned()),
+        };
+        return Err(Error::new(Code::WouldNotCount, message).next(next));
     }
     if session.has_answer(question) {
         let message = format!("Question {short} has a decided answer.");

@@ -228,3 +228,22 @@ fn a_flood_of_design_decisions_holds_no_earlier_change_and_ends_at_the_daily_lim
     let why = "r1: ann has had the 12 reviews of a day";
     assert_eq!(world.fate(flood[11]), owner(why));
 }
+
+#[test]
+fn only_a_design_decision_that_the_owner_has_approved_is_the_answer_that_a_requirement_asks_for() {
+    let refusal = "r1: programs never judge a change that cites a design decision in place of a \
+                   required answer";
+    for (has_approved, why) in [(false, refusal), (true, "r1: owner must approve it")] {
+        let mut world = panel_without_tests(3);
+        world.edit_charter(CharterEdit::AskForAnswer(name(OWNER)));
+        let decision = world.decide("ann", "pipeline", "Deploy each push", Quality::Good);
+        if has_approved {
+            world.approve_with_override(decision);
+        }
+        world.settle(decision);
+        let mut change = world.draft("Deploy", ".github/deploy", Quality::ForOwner);
+        change.because = vec![decision];
+        let id = world.submit("ann", change, None);
+        assert_eq!(world.settle(id), owner(why));
+    }
+}
