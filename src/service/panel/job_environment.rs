@@ -56,6 +56,7 @@ impl TesterSettings {
 #[cfg(test)]
 mod tests {
     use std::fs;
+    use std::os::unix::fs::PermissionsExt as _;
     use std::process::Command;
 
     use super::*;
@@ -95,6 +96,19 @@ mod tests {
              TOP/cache/maven/repository\n"
         );
         assert_eq!(printed("", &[], "echo $PNPM_HOME$JAVA_TOOL_OPTIONS"), "\n");
+    }
+
+    #[test]
+    fn the_caches_of_macos_lead_to_the_cache_of_the_job() {
+        for (system, expected) in [("Darwin", "TOP/cache\n"), ("Linux", "")] {
+            let bin = tempfile::tempdir().unwrap();
+            let uname = bin.path().join("uname");
+            fs::write(&uname, format!("#!/bin/sh\necho {system}\n")).unwrap();
+            fs::set_permissions(&uname, fs::Permissions::from_mode(0o755)).unwrap();
+            let path = format!("{}:/usr/bin:/bin", bin.path().display());
+            let line = "readlink ~/Library/Caches || true";
+            assert_eq!(printed("ci = true", &[("PATH", &path)], line), expected);
+        }
     }
 
     #[test]

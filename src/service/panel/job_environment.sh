@@ -39,6 +39,11 @@ UV_PYTHON_INSTALL_DIR=$XDG_CACHE_HOME/uv-python
 # Some tools download to `~/.cache` while they are installed, which `warm = true` may skip.
 mkdir -p "$HOME"
 [ -e "$HOME/.cache" ] || ln -s "$XDG_CACHE_HOME" "$HOME/.cache"
+# On macOS they use this directory instead. The same list decides what stays of it.
+if [ "$(uname)" = Darwin ] && [ ! -e "$HOME/Library/Caches" ]; then
+    mkdir -p "$HOME/Library"
+    ln -s "$XDG_CACHE_HOME" "$HOME/Library/Caches"
+fi
 # Tests that commit need a name.
 printf '[user]\n\tname = git-quorum\n\temail = tests@git-quorum.invalid\n' >"$HOME/.gitconfig"
 
