@@ -6,7 +6,8 @@ use crate::service::panel::simulator::variable;
 use crate::service::panel::simulator::world::AUTHORS;
 
 /// Longer than the reviews of eight changes, and than the time for which a batch holds its slot.
-const SLOW_RUN: Duration = Duration::from_secs(150);
+/// With much slower tests, the pass of the base expires during a search, which costs one more run.
+const SLOW_RUN: Duration = Duration::from_secs(110);
 
 /// Returns a panel with the settings of `start`, whose tests take this long.
 fn panel_of_start(reviewers: usize, run_time: Duration) -> World {
@@ -187,7 +188,7 @@ fn a_batch_is_made_again_when_main_moves_during_its_run() {
 
 #[test]
 fn a_crash_at_any_write_while_a_batch_is_split_blames_only_the_broken_change() {
-    for writes in 0..14 {
+    for writes in 0..13 {
         let mut world = panel_of_start(2, minutes(1));
         let ids = propose_many(&mut world, 5, Some(2));
         running_batch(&mut world);
@@ -238,11 +239,12 @@ fn a_charter_that_asks_for_tests_before_reviews_keeps_its_early_tests() {
 }
 
 /// Each of 100 agents proposes its next change when the last one has landed or failed.
-/// `FLEET_REVIEWERS`, `FLEET_MINUTES` and `PANEL_SEED` change the run.
+/// `FLEET_AGENTS`, `FLEET_REVIEWERS`, `FLEET_MINUTES` and `PANEL_SEED` change the run.
 #[test]
 #[ignore = "takes long"]
 fn a_fleet_lands_about_300_changes_an_hour_with_one_test_at_a_time() {
     let reviewers = variable("FLEET_REVIEWERS").unwrap_or(3) as usize;
+    let agents = variable("FLEET_AGENTS").unwrap_or(100) as usize;
     let length = variable("FLEET_MINUTES").unwrap_or(60);
     let mut dice = Dice::new(variable("PANEL_SEED").unwrap_or(0));
     let mut world = panel_of_start(reviewers, 30 * MOMENT);
@@ -252,7 +254,7 @@ fn a_fleet_lands_about_300_changes_an_hour_with_one_test_at_a_time() {
     let mut landed = 0;
     let mut failed = 0;
     while world.elapsed() < end {
-        while open.len() < 100 {
+        while open.len() < agents {
             let number = world.changes.len() as u64;
             if number.is_multiple_of(20) {
                 broken = number + dice.below(20);

@@ -15,6 +15,7 @@ fn failed_by_chance(world: &mut World) -> EntryId {
         .programs
         .qualities
         .insert(digest, Quality::Good);
+    world.machine.programs.has_failed_wrongly = true;
     id
 }
 
@@ -78,7 +79,8 @@ fn the_same_files_in_a_new_proposal_use_the_retry_and_then_get_the_remembered_fa
     assert!(world.checks(third).is_empty() && world.reviews(third).is_empty());
     assert!(test_results(world.tally(), third)[0].remembered);
     world.waive(third);
-    assert_eq!(world.settle(third), Fate::Landed);
+    world.run_for(minutes(1));
+    assert_eq!(world.fate(third), Fate::Landed);
 }
 
 #[test]
