@@ -47,6 +47,14 @@ impl ForgeRemote {
         listed.map_err(|error| self.condition_of(&error))
     }
 
+    /// Returns the values of the refs below a prefix. After [`Repo::polling`], a forge that has no
+    /// news sends no other refs.
+    pub fn poll(&self, prefix: &str) -> Result<BTreeMap<String, Oid>> {
+        let mut listed = self.repo.poll_remote(&self.url, &[&format!("{prefix}*")])?;
+        listed.retain(|name, _| name.starts_with(prefix));
+        Ok(listed)
+    }
+
     /// Fetches the commits of the branch. No ref gets them, so a crash leaves no lock behind.
     pub fn fetch(&self, branch: &RefName) -> ForgeResult<()> {
         self.fetch_refs(&[branch.to_string()])

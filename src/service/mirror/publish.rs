@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use super::intake::proposals_for_owners;
 use crate::client::Result;
 use crate::client::session::published::{Geneses, landed_ref};
 use crate::client::session::{Session, usual_remote};
@@ -64,7 +65,7 @@ impl Publisher {
         let mut copies = vec![LedgerCopy {
             ledger: session.ledger(),
             trust: Trust::Cache,
-            refs: refs_to_publish(loaded, false)?,
+            refs: present_refs(session)?,
         }];
         // Earlier ledgers are read-only, and take long to read.
         if self.had_rewrite == Some(has_rewrite) {
@@ -77,6 +78,13 @@ impl Publisher {
         self.had_rewrite = Some(has_rewrite);
         Ok(())
     }
+}
+
+/// Returns the refs of the present ledger, with the commits that an owner must read.
+pub(super) fn present_refs(session: &Session) -> Result<BTreeMap<String, Oid>> {
+    let mut refs = refs_to_publish(&session.loaded, false)?;
+    refs.extend(proposals_for_owners(session)?);
+    Ok(refs)
 }
 
 /// Fetches the earlier ledgers from the home, because a panel's clone follows only the latest.

@@ -24,7 +24,7 @@ use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glan
 use crate::client::runtime::tick::{Tick, Ticker};
 use crate::client::{Code, Context, Error, Result, Session, WriteOptions};
 use crate::id::{EntryId, Oid};
-use crate::service::mirror::Mirror;
+use crate::service::mirror::{Mirror, Relay};
 use crate::service::requests::{LiveProposal, Orders, Requests, Step};
 use crate::service::state::Health;
 use crate::service::state::directory::Directory;
@@ -66,6 +66,8 @@ pub(crate) struct Panel<'a> {
     mirror: Option<Mirror<'a>>,
     /// Takes the place of the mirror while the branch is in pull-request mode.
     requests: Option<Requests>,
+    /// Brings what members push to the forge, in both modes.
+    relay: Option<Relay>,
     publisher: Publisher<'a>,
     /// The proposed commits whose files of Git LFS were copied from the sources.
     copied: BTreeSet<Oid>,
@@ -127,6 +129,12 @@ impl<'a> Panel<'a> {
         let requests = requests.map(|(requests, mirror)| {
             Requests::new(requests, mirror, settings.keys.keys().cloned().collect())
         });
+        let mut relay = None;
+        if let Some(mirror) = mirror {
+            let home = (&session, settings.remote.as_deref());
+            let own = settings.keys.keys().cloned().collect();
+            relay = Relay::start(mirror, home, own, context, link.queue.waker.push_alarm())?;
+        }
         let mirror = mirror.map(|it| (it, settings.options_of(&it.member)));
         let duties = LoopOptions {
             lander: settings.land.then(Lander::default),
@@ -147,6 +155,7 @@ impl<'a> Panel<'a> {
             members: Members::new(settings.keys.keys().cloned()),
             mirror: Mirror::of(mirror, &settings.directory, context),
             requests,
+            relay,
             publisher,
             copied: BTreeSet::new(),
             opened: Instant::now(),
@@ -256,6 +265,10 @@ impl<'a> Panel<'a> {
             self.publisher.publish_notes(link, notes);
         }
         self.directory.keep_scratch()?;
+        if let Some(relay) = &mut self.relay {
+            let failures = relay.collect_failures().iter();
+            errors.extend(failures.map(|why| Error::new(Code::Refused, why)));
+        }
         let is_direct = self.step_requests(link, errors)?;
         let (plan, health) = self.plan_and_start(link, errors)?;
         self.publisher.publish(link, plan.events);

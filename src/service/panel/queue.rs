@@ -71,6 +71,12 @@ impl Waker {
         let waker = self.clone();
         Arc::new(move || waker.send(Wake::JobEnded))
     }
+
+    /// Returns what a thread calls after it has pushed to the panel's repository.
+    pub(super) fn push_alarm(&self) -> Alarm {
+        let waker = self.clone();
+        Arc::new(move || waker.send(Wake::Pushed))
+    }
 }
 
 #[cfg(test)]
