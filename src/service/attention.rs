@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::charter::MemberName;
 use crate::client::changes::attention::{
-    Need, NeedKind, needs_in_ledger, owner_of, pause_step, replacement_notices,
+    Need, NeedKind, needs_in_ledger, owner_here, pause_step, replacement_notices,
 };
 use crate::client::changes::proposal::ProposalView;
 use crate::client::session::Session;
@@ -23,7 +23,7 @@ pub(crate) fn attention(
 ) -> Result<Vec<Need>> {
     let mut needs = needs_in_ledger(session, open)?;
     if let Some(health) = health {
-        let (owner, paused) = (owner_of(session.charter()?.1), session.paused_reviewers());
+        let (owner, paused) = (owner_here(session)?, session.paused_reviewers());
         needs.extend(needs_of_panel(session, health, owner, &paused));
         needs.extend(replacement_notices(&session.loaded.tally));
         needs.retain(|need| !health.dismissed.contains(&need.subject()));

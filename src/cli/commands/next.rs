@@ -201,7 +201,8 @@ pub fn run(args: NextArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
     let owner = configured_owner(&session.repo)?;
     let mut panel = panel_health::read(&session.repo);
-    if owner.is_some() {
+    let is_elsewhere = panel_health::catch_up_from_forge(&mut session, panel.as_ref())?;
+    if owner.is_some() && !is_elsewhere {
         panel_health::catch_up(&mut session, panel.as_ref())?;
     }
     if args.dismiss

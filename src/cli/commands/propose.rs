@@ -18,7 +18,9 @@ use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target,
 use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
-use crate::client::{Answer, Code, Context, NextStep, Outcome, WriteOptions, Writer, has_service};
+use crate::client::{
+    Answer, Code, Context, NextStep, Outcome, Session, WriteOptions, Writer, has_service,
+};
 use crate::quote;
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
@@ -247,6 +249,10 @@ fn run_and_wait(
         && answer.view.progress.stage == Stage::Pending
     {
         blame_panel(&mut answer, health);
+    }
+    if panel.is_none() && !depends_on_panel && answer.view.progress.stage == Stage::Pending {
+        let session = Session::open(repo.clone(), writing.0)?;
+        answer.notes.extend(session.note_on_panel_elsewhere()?);
     }
     // Only the panel knows which checks fail on a protected branch itself.
     let red = panel.iter().flat_map(|health| health.work.red_checks());

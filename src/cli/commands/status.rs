@@ -78,6 +78,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
     let mut session = shell::open_session_to_read()?;
     let panel = panel_health::read(&session.repo);
+    panel_health::catch_up_from_forge(&mut session, panel.as_ref())?;
     if has_service(&session.repo) {
         panel_health::catch_up(&mut session, panel.as_ref())?;
     }

@@ -4,7 +4,7 @@
 
 use super::proposal::ProposalView;
 use super::proposed_value::override_own;
-use crate::client::session::Session;
+use crate::client::session::{Session, configured_member};
 use crate::client::{
     Code, Context, Error, NextStep, Result, WriteOptions, Writer, configured_owner,
 };
@@ -19,7 +19,8 @@ impl OwnersOverride {
     /// Returns `None` if the clone has no owner, or if she is the one who proposes.
     pub fn open(repo: &Repo, context: &Context, author: &WriteOptions) -> Result<Option<Self>> {
         let owner = configured_owner(repo)?.map(|name| name.to_string());
-        if owner.is_none() || owner == author.member {
+        let proposer = author.member.clone().or(configured_member(repo)?);
+        if owner.is_none() || owner == proposer {
             return Ok(None);
         }
         let options = WriteOptions {

@@ -173,10 +173,10 @@ impl Session {
     }
 
     /// Whether the user of this clone may land. Where a landing account lands, the host refuses
-    /// everybody else.
+    /// everybody else. A panel elsewhere lands behind its own gate.
     pub(crate) fn may_land(&self) -> bool {
         // If the setting cannot be read, a landing is tried, and the host has the last word.
-        !self.repo.is_on(LANDING_ACCOUNT_KEY).unwrap_or(false)
+        !self.repo.is_on(LANDING_ACCOUNT_KEY).unwrap_or(false) && !self.has_panel_elsewhere()
     }
 
     /// What to do about an objection that a new version of the proposal has to answer. `member` is

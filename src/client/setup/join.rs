@@ -6,8 +6,9 @@ use serde::Serialize;
 use super::settings::{Membership, remember, remember_remote};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
-use crate::client::error::{Error, Result};
-use crate::client::session::identity::Identity;
+use crate::client::error::{Error, Result, path_setting};
+use crate::client::session::identity::{Identity, OWNER_KEY_SETTING, OWNER_SETTING};
+use crate::client::session::project::named_ledger;
 use crate::client::session::{Session, choose_remote, find_id, pinned_ledger};
 use crate::client::{Code, Context, NextStep, Note, WriteOptions};
 use crate::id::EntryId;
@@ -91,13 +92,20 @@ fn choose_ledger(
         (Some(typed), _) => typed.to_owned(),
         (None, Some(pin)) => pin.to_string(),
         (None, None) => {
-            return match here.as_slice() {
-                [one] => Ok((*one, Pinned::FirstUse)),
-                [] => Err(no_ledger(remote)),
+            return match (here.as_slice(), named_ledger(repo)?) {
+                (_, Some(named)) if here.contains(&named) => Ok((named, Pinned::FirstUse)),
+                ([one], _) => Ok((*one, Pinned::FirstUse)),
+                ([], Some(named)) => Err(not_published(named)),
+                ([], None) => Err(no_ledger(remote)),
                 _ => Err(LoadError::Several(here).into()),
             };
         }
     };
+    if here.is_empty()
+        && let Some(named) = named_ledger(repo)?
+    {
+        return Err(not_published(named));
+    }
     let ledger = find_id(&typed, "ledger", here.into_iter()).map_err(|error| {
         if error.code == Code::NotFound {
             error.next(NextStep::AskFounder)
@@ -128,6 +136,16 @@ fn no_ledger(remote: Option<&str>) -> Error {
     Error::new(Code::NoLedger, message).next(NextStep::Found)
 }
 
+fn not_published(named: EntryId) -> Error {
+    let message = format!(
+        "This project names the ledger {}, but its panel has not published it on the remote.",
+        named.short()
+    );
+    let next = "on the panel's machine, `git quorum start` connects a clone; for other machines, \
+                the owner runs there: git quorum start --publish-ledger";
+    Error::new(Code::NoLedger, message).next(NextStep::Do(next.to_owned()))
+}
+
 fn fetch_and_join(
     repo: &Repo,
     context: &Context,
@@ -146,6 +164,9 @@ fn fetch_and_join(
         Some(_) => Some(check_member(&mut session, context, options)?),
         None => session.member()?,
     };
+    if options.member.is_some() {
+        session.notes.extend(session.note_on_panel_elsewhere()?);
+    }
     let threshold = session.charter()?.1.threshold();
     let view = Joined {
         ledger,
@@ -185,6 +206,19 @@ fn check_member(
     };
     let ledger = session.ledger();
     remember(&session.repo, ledger, Some(membership))?;
+    if let Some(file) = &options.key
+        && !options.agent
+        && session.has_panel_elsewhere()
+        && session.charter()?.1.may_override(&identity.member)
+    {
+        // From here on her passphrase comes only from a terminal, as on the panel's machine.
+        session
+            .repo
+            .set_config(OWNER_KEY_SETTING, &path_setting(file)?)?;
+        session
+            .repo
+            .set_config(OWNER_SETTING, identity.member.as_str())?;
+    }
     let mut entries = session.loaded.tally.dag().entries();
     let has_entries = entries.any(|(_, e)| e.member == identity.member && e.id != ledger);
     let state = identity.sign_state_root(&session.repo, context);

@@ -6,7 +6,7 @@ use super::charter::key_in;
 use super::detect::forge_remote;
 use super::forge_address::push_addresses;
 use super::locate::DRAFT_KEY;
-use super::names::{AUTHOR, OWNER, REMOTE};
+use super::names::{AUTHOR, REMOTE};
 use super::owner;
 use super::request::{Site, usage};
 use crate::charter::{Charter, MemberName, PublicKey, RefName};
@@ -133,6 +133,8 @@ pub(super) struct Link<'a> {
     pub ledger: EntryId,
     pub address: &'a Address,
     pub author: &'a MemberName,
+    /// The owner who works in this clone.
+    pub owner: &'a MemberName,
     /// The full name of the protected branch.
     pub branch: &'a str,
     pub has_mirror: bool,
@@ -248,7 +250,7 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
         (MEMBER_KEY, link.author.to_string()),
         ("quorum.key", key),
         (SIGN_STATE_KEY, format!("{AUTHORS}/state")),
-        (OWNER_SETTING, OWNER.to_owned()),
+        (OWNER_SETTING, link.owner.to_string()),
         (
             OWNER_KEY_SETTING,
             path_setting(&owner::file_of(site, &panel)?)?,

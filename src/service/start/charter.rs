@@ -3,6 +3,7 @@
 use super::document::{Document, PULL_REQUESTS, TESTER};
 use super::links::cover_targets;
 use super::names::{AUTHOR, OWNER};
+use super::owners::{self, owners_of};
 use super::request::usage;
 use crate::charter::{
     Charter, Condition, History, Holders, Member, MemberKind, MemberName, PathPattern, Policy,
@@ -57,6 +58,8 @@ pub(super) struct Wishes<'a> {
     pub panel: &'a PanelHome,
     pub document: &'a Document,
     pub authors: Vec<(MemberName, PublicKey)>,
+    /// The owners beside the first one.
+    pub owners: &'a [(MemberName, PublicKey)],
     /// `None` leaves the check as it is.
     pub check: Option<&'a str>,
     /// Whether the check for the forge's CI follows the settings. Otherwise it stays as it is.
@@ -186,6 +189,7 @@ impl Wishes<'_> {
             self.add_ci_edits(charter, &mut edits)?;
         }
         edits.extend(self.link_edit(charter)?);
+        owners::add_edits(charter, self.owners, &mut edits)?;
         Ok(edits)
     }
 
@@ -207,9 +211,10 @@ impl Wishes<'_> {
                 return Err(usage(message, &next));
             }
             None if is_wanted => {
-                for holder in [OWNER, FORGE_MEMBER] {
-                    give_role(charter, &parse_name(holder)?, &role, edits);
+                for owner in owners_of(charter) {
+                    give_role(charter, &owner.name, &role, edits);
                 }
+                give_role(charter, &parse_name(FORGE_MEMBER)?, &role, edits);
                 edits.push(CharterEdit::Check(check));
             }
             _ => {}
@@ -268,7 +273,7 @@ impl Wishes<'_> {
 }
 
 /// Gives a role to a member that the edits add, or else to one of the charter.
-fn give_role(
+pub(super) fn give_role(
     charter: &Charter,
     name: &MemberName,
     role: &MemberName,
@@ -278,7 +283,9 @@ fn give_role(
         if let CharterEdit::AddMember(added) = edit
             && added.name == *name
         {
-            added.roles.push(role.clone());
+            if !added.roles.contains(role) {
+                added.roles.push(role.clone());
+            }
             return;
         }
     }

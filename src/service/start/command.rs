@@ -66,6 +66,8 @@ pub(crate) struct Started {
     pub check: Option<String>,
     /// The authors that `--author` names.
     pub authors: Vec<Author>,
+    /// The owners that `--owner` names.
+    pub owners: Vec<MemberName>,
     /// The address of the forge. `None` without a mirror.
     pub mirror: Option<String>,
     /// How the panel handles pull requests. `None` in direct mode.
@@ -282,6 +284,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         f: charter.threshold().f,
         check: check_of(&charter).map(str::to_owned),
         authors: authors.collect(),
+        owners: request.owners.iter().map(|it| it.0.clone()).collect(),
         mirror: document.mirror().map(str::to_owned),
         pull_requests,
         deploy_key,
@@ -355,7 +358,7 @@ fn find_or_create(
         }
         Situation::Lost(ledger) => {
             let message = format!(
-                "{} has no panel for the ledger {}. The panel may be another user's, or XDG_DATA_HOME may \
+                "{} has no panel for the ledger {}. The panel may run on another machine or be another user's, or XDG_DATA_HOME may \
                  have had another value.",
                 quote::path(&site.home.0),
                 ledger.short()

@@ -15,6 +15,7 @@ use super::locate::DRAFT_KEY;
 use super::lost_entries::recover;
 use super::names::OWNER;
 use super::owner::{Owner, require_key_or_word};
+use super::owners::further_owners;
 use super::request::{Site, Start, require_yes, usage};
 use super::request_mode::RequestMode;
 use super::running::{rule_text, save_settings};
@@ -145,6 +146,9 @@ pub(super) fn successor(
     }
 
     let mut request = request.clone();
+    let mut kept = further_owners(charter);
+    kept.retain(|(name, _)| request.owners.iter().all(|(given, _)| given != name));
+    request.owners.extend(kept);
     request.check = request.check.or(check_of(charter).map(str::to_owned));
     let signed = for_repair(SignedSettings::read(&panel.settings()))?;
     if signed.is_none() && request.reviewers.is_empty() {
@@ -360,6 +364,9 @@ impl<'a> Plan<'a> {
             ));
             lines.extend(self.unpushed.clone());
         }
+        for (name, key) in &request.owners {
+            lines.push(format!("{name} is an owner too, with the key {key}."));
+        }
         lines.push(
             "A service of your user runs the reviewers. Each review uses your quota.".to_owned(),
         );
@@ -408,7 +415,11 @@ impl<'a> Plan<'a> {
     /// `start`.
     fn charter(&self, site: &Site<'_>, commit: (&Repo, Oid), start: Oid) -> Result<(Owner, Init)> {
         let (owner, key) = Owner::create(site, &self.draft)?;
+        let mut owners = self.request.owners.clone();
+        // A further owner who creates the ledger with her key becomes its first owner.
+        owners.retain(|(_, other)| *other != key);
         let wishes = Wishes {
+            owners: &owners,
             panel: &self.draft,
             document: &self.document,
             authors: authors(site.repo, None, &self.request.authors)?,

@@ -45,7 +45,14 @@ impl Situation {
         let session = Session::open(site.repo.clone(), site.context)?;
         let has_owner = session.charter()?.1.may_override(&parse_name(OWNER)?);
         let has_left = Move::read(&site.home.panel(ledger))?.is_some();
-        if has_owner && (has_left || named.is_some() || session.member()?.is_none()) {
+        // Only a member who is no owner runs reviewers for a panel elsewhere.
+        let is_team_member = match session.member()? {
+            Some(member) => {
+                !session.has_panel_elsewhere() || !session.charter()?.1.may_override(&member)
+            }
+            None => false,
+        };
+        if has_owner && (has_left || named.is_some() || !is_team_member) {
             return Ok(Self::Lost(ledger));
         }
         Ok(Self::Team(ledger))

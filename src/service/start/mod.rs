@@ -42,6 +42,7 @@ mod offer;
 mod own_clone;
 mod own_request;
 mod owner;
+mod owners;
 mod patterns;
 mod rename;
 mod request;

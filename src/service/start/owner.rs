@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use super::names::OWNER;
+use super::owners::owners_of;
 use super::request::Site;
-use crate::charter::{Charter, PublicKey};
+use crate::charter::{Charter, MemberName, PublicKey};
 use crate::client::file::directory_of;
 use crate::client::session::identity::{OWNER_KEY_SETTING, owner_signer};
 use crate::client::{Code, Error, NextStep, Result, WriteOptions, parse_name, public_key};
@@ -15,6 +16,7 @@ use crate::signer::{Signer, SignerError, keygen};
 
 /// The owner, who has unlocked her key.
 pub(super) struct Owner {
+    name: MemberName,
     pub file: PathBuf,
     pub signer: Signer,
 }
@@ -32,25 +34,26 @@ impl Owner {
         let file = site.owner_key.map_or(own, PathBuf::from);
         let signer = open(site, &file)?;
         let key = public_key(&file)?;
-        Ok((Self { file, signer }, key))
+        let name = parse_name(OWNER)?;
+        Ok((Self { name, file, signer }, key))
     }
 
-    /// Unlocks the key that a charter lists for the owner.
+    /// Unlocks the key that a charter lists for one of its owners.
     pub fn unlock(site: &Site<'_>, panel: &PanelHome, charter: &Charter) -> Result<Self> {
         let file = file_of(site, panel)?;
         let signer = open(site, &file)?;
-        let owner = charter.member(&parse_name(OWNER)?);
-        if owner.is_none_or(|owner| *owner.key.bytes() != signer.public()) {
+        let Some(owner) = owners_of(charter).find(|it| *it.key.bytes() == signer.public()) else {
             let message = format!("{} is not the owner's key.", quote::path(&file));
             let next = "only the owner can do this, on her terminal and without --owner-key";
             return Err(Error::new(Code::WrongKey, message).next(NextStep::Do(next.to_owned())));
-        }
-        Ok(Self { file, signer })
+        };
+        let name = owner.name.clone();
+        Ok(Self { name, file, signer })
     }
 
     pub fn options(&self) -> WriteOptions {
         WriteOptions {
-            member: Some(OWNER.to_owned()),
+            member: Some(self.name.to_string()),
             key: Some(self.file.clone()),
             ..WriteOptions::default()
         }
@@ -73,6 +76,15 @@ pub(super) fn file_of(site: &Site<'_>, panel: &PanelHome) -> Result<PathBuf> {
     let configured = site.repo.config_path(OWNER_KEY_SETTING)?;
     let given = site.owner_key.map(PathBuf::from);
     Ok(given.or(configured).unwrap_or(panel.owner_key()))
+}
+
+/// Returns the owner whose key [`file_of`] finds. If that key is lost, returns the first owner.
+pub(super) fn name_in(site: &Site<'_>, panel: &PanelHome, charter: &Charter) -> Result<MemberName> {
+    let key = public_key(&file_of(site, panel)?).ok();
+    match owners_of(charter).find(|it| Some(it.key) == key) {
+        Some(owner) => Ok(owner.name.clone()),
+        None => parse_name(OWNER),
+    }
 }
 
 /// Fails without the owner's key or her word. Her word is enough, because her key may be lost.

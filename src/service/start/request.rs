@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
 use super::names::OWNER;
-use crate::charter::MemberName;
+use crate::charter::{MemberName, PublicKey};
 use crate::client::session::Session;
 use crate::client::session::participant::Participant;
 use crate::client::setup::join::{Join, join};
@@ -32,6 +32,8 @@ pub(crate) struct Start {
     /// Each is `NAME` or `NAME=VALUE`. The values may be secrets.
     pub env: Vec<String>,
     pub authors: Vec<MemberName>,
+    /// Further owners, with their public keys.
+    pub owners: Vec<(MemberName, PublicKey)>,
     pub protect: Option<String>,
     pub notify: Option<String>,
     pub mirror: Option<bool>,

@@ -45,6 +45,11 @@ pub(super) fn apply(
                        and this panel handles none.";
         return Err(usage(message, "add --pull-requests"));
     }
+    let has_mirror = request.mirror.unwrap_or(document.mirror().is_some());
+    if has_mirror && !request.owners.is_empty() {
+        // An owner on another machine reads the ledger on the forge.
+        rest.publish_ledger.get_or_insert(true);
+    }
     document.apply(site, &rest, has_check)
 }
 

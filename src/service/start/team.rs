@@ -23,7 +23,8 @@ pub(super) fn update(
     request: &Start,
     ledger: EntryId,
 ) -> Result<(Updated, Option<EntryId>)> {
-    let is_about_ledger = request.check.is_some() || !request.authors.is_empty();
+    let is_about_ledger =
+        request.check.is_some() || !request.authors.is_empty() || !request.owners.is_empty();
     let is_about_forge = request.mirror.is_some()
         || request.pull_requests.is_some()
         || request.requests != RequestOptions::default();
@@ -83,6 +84,7 @@ pub(super) fn update(
         panel: &panel,
         document: &document,
         authors: Vec::new(),
+        owners: &[],
         check: None,
         updates_ci: false,
     };

@@ -10,8 +10,7 @@ use super::forge_token::TOKEN_FILE;
 use super::lost_entries::recover;
 use super::mode::{ModeChange, check_same_mode};
 use super::moved_settings::lacks_owner_key;
-use super::names::OWNER;
-use super::owner::Owner;
+use super::owner::{self, Owner};
 use super::rename::Rename;
 use super::request::{Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
@@ -123,6 +122,7 @@ pub(super) fn update(
         panel: &panel,
         document: &document,
         authors: new_authors,
+        owners: &request.owners,
         check,
         updates_ci: is_edited || forge.is_some(),
         commit: landed.map(|commit| (&session.repo, commit)),
@@ -266,12 +266,14 @@ pub(super) fn connect(
     install(&site.open(&panel.repository())?, &gate)?;
     panel.ensure_token()?;
     put_in_use(site, &panel, branch)?;
+    let owner = owner::name_in(site, &panel, charter)?;
     let author = match authors(site.repo, Some(charter), &[])?.into_iter().next() {
         Some((name, _)) if charter.member(&name).is_some() => name,
         // The clone on a server shows what needs the owner, and has no key to sign with.
-        _ => parse_name(OWNER)?,
+        _ => owner.clone(),
     };
     let link = Link {
+        owner: &owner,
         ledger,
         address,
         author: &author,

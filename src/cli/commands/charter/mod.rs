@@ -18,6 +18,8 @@ mod unprotect;
 mod unrequire;
 mod upgrade;
 
+pub(super) use edit_args::key_of;
+
 use crate::cli::CommandResult;
 use crate::cli::table::{Commands as _, Data, Examples, command_table};
 

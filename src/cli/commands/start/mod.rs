@@ -5,13 +5,15 @@ mod text;
 
 use std::path::PathBuf;
 
+use super::charter::key_of;
+use crate::charter::{MemberName, PublicKey};
 use crate::cli::hints::Hint;
 use crate::cli::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::charter::workflow::parse_names;
-use crate::client::{Error, Outcome};
+use crate::client::{Code, Error, Outcome, parse_name};
 use crate::service::start::{Coverage, RequestOptions, Start, Started, show_ci, start};
 
 const FORGE: &str = "The forge";
@@ -108,6 +110,10 @@ pub struct StartArgs {
     /// Add an author with a key of its own, for a fleet of agents. Repeat for each.
     #[arg(long = "author", value_name = "NAME", help_heading = RARE)]
     authors: Vec<String>,
+    /// Add an owner, who can approve from any clone of the forge. KEY is her public key, or its
+    /// file. Publishes the ledger. Repeat for each.
+    #[arg(long = "owner", value_name = "NAME=KEY", help_heading = RARE)]
+    owners: Vec<String>,
     /// A command that gets each event as JSON on standard input.
     #[arg(long, value_name = "COMMAND", help_heading = RARE)]
     notify: Option<String>,
@@ -182,6 +188,11 @@ impl StartArgs {
             readable: Vec::from_iter(self.readable.iter().map(|it| directory.join(it))),
             env: self.env,
             authors: parse_names(&self.authors)?,
+            owners: self
+                .owners
+                .iter()
+                .map(|it| owner(it))
+                .collect::<Result<_, _>>()?,
             protect: self.protect,
             notify: self.notify,
             mirror: switch(self.mirror, self.no_mirror),
@@ -208,6 +219,15 @@ impl StartArgs {
             directory,
         })
     }
+}
+
+/// Parses `NAME=KEY`.
+fn owner(text: &str) -> Result<(MemberName, PublicKey), Failure> {
+    let Some((name, key)) = text.split_once('=') else {
+        let failure = Failure::of_code(Code::Usage, "--owner needs a name and a public key.");
+        return Err(failure.hint("git quorum start --owner NAME=FILE.pub"));
+    };
+    Ok((parse_name(name)?, key_of(key)?))
 }
 
 /// Returns `None` if neither of two opposite options was given.

@@ -51,6 +51,12 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
             "In the worktree of {name}, run: git quorum join --as {name} --key {key}"
         ));
     }
+    for name in &view.owners {
+        lines.push(format!(
+            "In her clone of the forge, {name} runs: git quorum join --as {name} --key FILE --genesis {}",
+            view.ledger
+        ));
+    }
     if view.created {
         lines.extend(worth(view));
     }

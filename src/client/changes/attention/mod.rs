@@ -12,18 +12,29 @@ use super::forge::branches::ForgeBranchView;
 use super::proposal::ProposalView;
 use crate::charter::{Charter, MemberName};
 use crate::client::session::Session;
-use crate::client::{NextStep, Result};
+use crate::client::{NextStep, Result, configured_owner};
 
-/// Returns the owner of a ledger: a holder of `override`, preferably one without a vote.
+/// Returns the owner of a ledger: a holder of `override`, preferably one without a vote. Among
+/// several, it is the member `owner`.
 pub(crate) fn owner_of(charter: &Charter) -> Option<&MemberName> {
     let names = charter.members().iter().map(|member| &member.name);
     let holders = names.filter(|name| charter.may_override(name));
-    holders.min_by_key(|name| charter.votes(name))
+    holders.min_by_key(|name| (charter.votes(name), name.as_str() != "owner"))
+}
+
+/// Returns the owner who works in this clone, or else [`owner_of`] its charter.
+pub(crate) fn owner_here(session: &Session) -> Result<Option<&MemberName>> {
+    let (_, charter) = session.charter()?;
+    let configured = configured_owner(&session.repo)?.and_then(|name| charter.member(&name));
+    Ok(match configured {
+        Some(owner) if charter.may_override(&owner.name) => Some(&owner.name),
+        _ => owner_of(charter),
+    })
 }
 
 /// Returns what the ledger needs from the owner. `open` has all open proposals.
 pub(crate) fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Result<Vec<Need>> {
-    let Some(owner) = owner_of(session.charter()?.1) else {
+    let Some(owner) = owner_here(session)? else {
         return Ok(Vec::new());
     };
     let mut needs = Vec::new();
