@@ -16,5 +16,6 @@ mod recovery;
 mod reviews;
 mod screenshot;
 mod start;
+mod team;
 
 pub use hosted::Hosted;

@@ -22,7 +22,7 @@ use crate::client::error::path_setting;
 use crate::client::file::remove_if_present;
 use crate::client::session::Session;
 use crate::client::setup::install::{Install, install};
-use crate::client::{Code, Error, Note, Result, parse_name};
+use crate::client::{Code, Error, Note, Result};
 use crate::id::EntryId;
 use crate::quote;
 use crate::reader::read_text;

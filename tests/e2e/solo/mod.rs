@@ -2,6 +2,7 @@
 
 mod agent;
 mod ci;
+pub mod colleagues;
 mod design;
 mod findings;
 mod guards;
