@@ -112,7 +112,9 @@ fn line_for_requests(branch: &str) -> String {
         "commit on a branch, push it, {OPEN_REQUEST}, and fix what its review finds. Only if the \
          clone has a remote `quorum`, do this instead: commit on a branch"
     );
-    line(branch).replacen("commit on a branch", &first, 1)
+    line(branch)
+        .replacen("commit on a branch", &first, 1)
+        .replacen("Before you write", "In such a clone, before you write", 1)
 }
 
 fn is_ours(line: &[u8]) -> bool {
