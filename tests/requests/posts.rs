@@ -64,10 +64,19 @@ impl Hosted {
 
     /// Waits until the panel has merged a request, or closed it because Gitea lost track of its
     /// merge. Shows Gitea's view if neither happens.
+    ///
+    /// Gitea refuses a request while it looks for conflicts, so others may be merged first. The time
+    /// limit therefore begins again with each merge.
     pub fn wait_for_merge(&self, number: u64) {
-        let deadline = Instant::now() + Duration::from_secs(120);
+        let mut main = None;
+        let mut moved_at = Instant::now();
         while self.is_open(number) {
-            if Instant::now() > deadline {
+            let value = self.project.tip("main");
+            if value != main {
+                main = value;
+                moved_at = Instant::now();
+            }
+            if moved_at.elapsed() > Duration::from_secs(120) {
                 let request = self.forge().request(number).unwrap();
                 let statuses = self.posted_statuses(&request.head);
                 let by_hand = self.project.try_merge(&self.ann, number, "squash");
