@@ -83,6 +83,7 @@ fn hurried() -> Solo {
     let solo = Solo::unstarted();
     solo.works("cp ../review.sh inside.sh");
     solo.start(&[PANEL[0], "--reviewer=b=./inside.sh", PANEL[2]]);
+    solo.works("rm inside.sh");
     let file = solo.panel().join("panel.toml");
     let quick = "[mirror]\npoll_interval = 1\npush_interval = 1\n";
     let text = fs::read_to_string(&file).unwrap();
