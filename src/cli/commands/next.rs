@@ -215,7 +215,12 @@ pub fn run(args: NextArgs) -> CommandResult {
     } else {
         (TASKS_SHOWN, ROOM)
     };
-    let found = next(&session, args.member.as_deref(), limit)?;
+    let member = match (args.member, &owner) {
+        // The clone on a server has no member of its own.
+        (None, Some(owner)) if session.member()?.is_none() => Some(owner.to_string()),
+        (asked, _) => asked,
+    };
+    let found = next(&session, member.as_deref(), limit)?;
     let requests = session.requests_of(&found.view)?;
     let mut answer = found.map(Listed::of);
     answer.view.add_requests(&requests);

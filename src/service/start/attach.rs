@@ -132,7 +132,8 @@ pub(super) fn check_remote_is_free(repo: &Repo) -> Result<()> {
 pub(super) struct Link<'a> {
     pub ledger: EntryId,
     pub address: &'a Address,
-    pub author: &'a MemberName,
+    /// `None` for the clone on a server, which only reads.
+    pub author: Option<&'a MemberName>,
     /// The owner who works in this clone.
     pub owner: &'a MemberName,
     /// The full name of the protected branch.
@@ -247,7 +248,6 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
         (&format!("remote.{REMOTE}.pruneTags"), "false".to_owned()),
         (&url_key(), url),
         (REMOTE_KEY, REMOTE.to_owned()),
-        (MEMBER_KEY, link.author.to_string()),
         ("quorum.key", key),
         (SIGN_STATE_KEY, format!("{AUTHORS}/state")),
         (OWNER_SETTING, link.owner.to_string()),
@@ -256,7 +256,8 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
             path_setting(&owner::file_of(site, &panel)?)?,
         ),
     ];
-    for (name, value) in settings {
+    let member = link.author.map(|name| (MEMBER_KEY, name.to_string()));
+    for (name, value) in settings.into_iter().chain(member) {
         if repo.local_config(name)?.as_ref() != Some(&value) {
             repo.set_config(name, &value)?;
         }
@@ -317,6 +318,11 @@ pub(super) fn attach_to_forge(site: &Site<'_>, branch: &str) -> Result<()> {
     }
     if tracked_remote(repo, branch)?.is_none() {
         track(repo, branch, &forge)?;
+    }
+    // An old value of the forge would make landed changes look pending.
+    let tracking = format!("refs/remotes/{forge}/{}", RefName::shorten(branch));
+    if let Err(error) = repo.fetch(&forge, &[format!("+{branch}:{tracking}")]) {
+        tracing::debug!(%error, "the branch stays old until the next fetch");
     }
     let hooks = Install::Clone {
         program: site.home.program(),

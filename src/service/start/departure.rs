@@ -24,12 +24,13 @@ use crate::service::takeover::latest;
 const DEADLINE: Duration = Duration::from_secs(5);
 
 /// What the old machine removes. The owner's key and the reviewers' logins stay.
-const REMOVED: [&str; 8] = [
+const REMOVED: [&str; 9] = [
     "keys",
     "forge",
     "clone",
     "warm",
     "caches",
+    "cache-copies",
     StateFile::SIGNED_SETTINGS.name,
     StateFile::CLONES.name,
     StateFile::REPORT.name,

@@ -95,7 +95,18 @@ fn import(site: &Site<'_>, file: &Path) -> Result<()> {
     Ok(site.repo.set_config(PANEL_KEY, &ledger.to_string())?)
 }
 
-/// Builds the panel, claims it, and puts it in its place. The draft holds keys, so it never stays.
+/// A draft that is removed in any case, because it holds keys.
+struct Discarded<'a>(&'a PanelHome);
+
+impl Drop for Discarded<'_> {
+    fn drop(&mut self) {
+        if let Err(error) = remove_all(&self.0.0) {
+            tracing::warn!(%error, "the draft of the import stays");
+        }
+    }
+}
+
+/// Builds the panel, claims it, and puts it in its place.
 fn take_over(
     site: &Site<'_>,
     (export, file): (Export, &Path),
@@ -103,11 +114,10 @@ fn take_over(
     record: Move,
 ) -> Result<()> {
     let panel = site.home.panel(export.header.ledger);
-    let result = build(site, (export, file), draft)
-        .and_then(|mut session| claim(site, (&panel, draft), record, &mut session))
-        .and_then(|()| put_in_place(draft, &panel));
-    let removed = remove(&draft.0);
-    result.and(removed)?;
+    let _draft = Discarded(draft);
+    let mut session = build(site, (export, file), draft)?;
+    claim(site, (&panel, draft), record, &mut session)?;
+    put_in_place(draft, &panel)?;
     record.advance(&panel, MoveStage::Arrived)?;
     Report::request(&panel.0)
 }

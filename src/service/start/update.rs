@@ -267,16 +267,13 @@ pub(super) fn connect(
     panel.ensure_token()?;
     put_in_use(site, &panel, branch)?;
     let owner = owner::name_in(site, &panel, charter)?;
-    let author = match authors(site.repo, Some(charter), &[])?.into_iter().next() {
-        Some((name, _)) if charter.member(&name).is_some() => name,
-        // The clone on a server shows what needs the owner, and has no key to sign with.
-        _ => owner.clone(),
-    };
+    let authors = authors(site.repo, Some(charter), &[])?;
+    let author = authors.first().map(|(name, _)| name);
     let link = Link {
         owner: &owner,
         ledger,
         address,
-        author: &author,
+        author: author.filter(|name| charter.member(name).is_some()),
         branch,
         has_mirror: document.mirror().is_some(),
     };

@@ -150,7 +150,9 @@ fn a_panel_moves_without_the_owners_key_and_the_logins_and_can_return() {
     server.clone.ok(&["start"]);
     assert_eq!(server.clone.ok(&["next"])["panel"]["state"], "running");
 
-    solo.app.sync();
+    solo.works("git switch -q main && git pull -q && git switch -qc later");
+    solo.app.commit("through-the-forge", "fine\n");
+    solo.app.ok(&["propose", "--wait"]);
     assert!(!has_keys(&solo));
     assert_says(&solo.app.no(2, "USAGE", &["start"]), "has moved");
 
