@@ -10,15 +10,20 @@ use crate::service::reviewer::isolation::Host;
 
 const RUNTIME: &str = "XDG_RUNTIME_DIR";
 
-/// Returns whether systemd has booted this machine, as sd_booted(3) does.
-pub(super) fn has_systemd() -> bool {
-    Path::new("/run/systemd/system").is_dir()
+/// Returns whether systemd has booted this machine, and runs no manager for this user. It runs one
+/// only for a user who lingers or has logged in.
+pub(super) fn lacks_user_manager() -> bool {
+    Path::new("/run/systemd/system").is_dir() && !usual_runtime_directory().exists()
+}
+
+fn usual_runtime_directory() -> PathBuf {
+    PathBuf::from(format!("/run/user/{}", user_id()))
 }
 
 /// Gives a command the runtime directory of this user, if the shell has none or that of another
 /// user. `systemctl --user` looks for the manager there.
 pub(super) fn connect(command: &mut Command, host: &Host) {
-    let usual = PathBuf::from(format!("/run/user/{}", user_id()));
+    let usual = usual_runtime_directory();
     let given = host.variable(RUNTIME).map(Path::new);
     if !given.is_some_and(is_own) && is_own(&usual) {
         command.env(RUNTIME, usual);

@@ -55,19 +55,16 @@ impl Service<'_> {
         Ok(())
     }
 
-    /// Returns whether systemd runs nothing of this user after the last logout. `false` if unknown.
-    pub fn lacks_lingering(&self) -> bool {
-        let args = [
-            "show-user",
-            &user_id().to_string(),
-            "--property=Linger",
-            "--value",
-        ];
-        match self.output("loginctl", &args) {
-            Ok(Some(answer)) => answer == "no\n",
-            // logind does not know a user who neither lingers nor has a session.
-            Ok(None) => login::has_systemd(),
-            Err(_) => false,
+    /// Returns whether the service would last longer if the user lingered. `false` if unknown.
+    pub fn lacks_lingering(&self, manager: Manager) -> bool {
+        match manager {
+            Manager::Systemd => {
+                let user = user_id().to_string();
+                let args = ["show-user", &user, "--property=Linger", "--value"];
+                matches!(self.output("loginctl", &args), Ok(Some(answer)) if answer == "no\n")
+            }
+            Manager::Detached => login::lacks_user_manager(),
+            Manager::Launchd => false,
         }
     }
 

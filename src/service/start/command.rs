@@ -272,7 +272,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         instructed = Instructed::default();
     }
     let service = site.service().manager();
-    let lacks_lingering = site.service().lacks_lingering();
+    let lacks_lingering = site.service().lacks_lingering(service);
     let view = Started {
         ledger,
         created: created || was_untried,
