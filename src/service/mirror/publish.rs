@@ -47,7 +47,7 @@ pub(in crate::service) struct Publisher {
     publication: Publication,
     /// The refs of the ledger on which `publication` rests.
     tips: BTreeMap<String, Oid>,
-    /// Whether the ledger had a rewrite then. `None` before the first time.
+    /// Whether the ledger had a rewrite when the earlier ledgers were read. `None` before that.
     had_rewrite: Option<bool>,
 }
 
@@ -62,19 +62,23 @@ impl Publisher {
             return Ok(());
         }
         let has_rewrite = has_rewrite(&loaded.tally);
-        let mut copies = vec![LedgerCopy {
+        let latest = LedgerCopy {
             ledger: session.ledger(),
             trust: Trust::Cache,
             refs: present_refs(session)?,
-        }];
-        // Earlier ledgers are read-only, and take long to read.
-        if self.had_rewrite == Some(has_rewrite) {
-            copies.extend(self.publication.0.iter().skip(1).cloned());
-        } else {
-            copies.extend(earlier_copies(session, has_rewrite)?);
-        }
-        self.publication = Publication(copies);
+        };
         self.tips = loaded.tips.clone();
+        // Earlier ledgers are read-only, and take long to read.
+        if self.had_rewrite == Some(has_rewrite)
+            && let Some(first) = self.publication.0.first_mut()
+        {
+            *first = latest;
+            return Ok(());
+        }
+        // An earlier ledger that cannot be read must not keep this one from the forge.
+        self.publication = Publication(vec![latest]);
+        let earlier = earlier_copies(session, has_rewrite)?;
+        self.publication.0.extend(earlier);
         self.had_rewrite = Some(has_rewrite);
         Ok(())
     }

@@ -60,6 +60,8 @@ pub(super) struct Tracker<'a> {
     visited: Option<Oid>,
     /// The last landed commit that the panel may have pushed. Without its memory, it pushes none.
     maybe_pushed: Oid,
+    /// Whether the forge has refused the last push.
+    was_refused: bool,
     /// The foreign commit at which the last visit found the branch.
     foreign: Option<Oid>,
 }
@@ -107,6 +109,7 @@ impl<'a> Tracker<'a> {
             publisher: Publisher::default(),
             offered: Publication::default(),
             entries: 0,
+            was_refused: matches!(state.condition, MirrorCondition::Refused { .. }),
             saved: state.clone(),
             state,
             visit: None,
@@ -223,6 +226,7 @@ impl<'a> Tracker<'a> {
         let landed = LandedBranch::read(session, &self.setup.settings)?;
         if landed.commit != self.landed.commit && self.state.is_only_ledger_refused() {
             // The forge has nothing against the branch.
+            self.state.condition = MirrorCondition::Pending;
             self.schedule.forget_refusals();
         }
         self.landed = landed;
@@ -255,12 +259,17 @@ impl<'a> Tracker<'a> {
         self.state.memory = Some(report.memory);
         if report.has_pushed {
             self.schedule.last_push = Some(now);
+            self.was_refused = matches!(
+                report.standing,
+                ForgeStanding::Stuck(MirrorCondition::Refused { .. })
+            );
         }
         match report.standing {
             ForgeStanding::Current => {
                 self.schedule.look(now);
                 self.merger.withdraw(session)?;
                 self.schedule.forget_refusals();
+                self.was_refused = false;
                 self.state.condition = MirrorCondition::Current;
             }
             ForgeStanding::Behind => self.schedule.look(now),
@@ -304,7 +313,7 @@ impl<'a> Tracker<'a> {
             maybe_pushed: self.maybe_pushed,
             fetched: self.foreign,
             may_push: self.schedule.may_push(now),
-            was_refused: matches!(self.state.condition, MirrorCondition::Refused { .. }),
+            was_refused: self.was_refused,
         }
     }
 
