@@ -34,7 +34,7 @@ pub(super) fn offer(site: &Site<'_>, document: &mut Document, asked: Option<bool
     if asked.is_none() {
         let lines = [
             "On the forge, the ledger outlives this machine, and auditors can verify it.",
-            "Whoever can read the repository then sees all findings, but no rejected commit.",
+            "Its readers then see all findings, and the commits that reviewers have approved.",
         ];
         let typed = person.ask(&lines.map(str::to_owned), "Publish the ledger? [y/N] ")?;
         if require_yes(&typed).is_ok() {
@@ -60,9 +60,12 @@ pub(super) fn fetch(site: &Site<'_>) -> Result<bool> {
     let Some(remote) = forge_remote(repo)? else {
         return Ok(false);
     };
+    let named = named_ledger(repo)?;
     let listed = match repo.ls_remote(&remote, &["refs/quorum/*"]) {
         Ok(listed) if listed.is_empty() => return Ok(false),
         Ok(listed) => listed,
+        // A first ledger would silently drop the history of the one that the project names.
+        Err(error) if pinned.is_none() && named.is_some() => return Err(error.into()),
         Err(error) => {
             // The forge may be lost too. The clone's own copy then has to do.
             let why = Error::from(error).message;
@@ -71,7 +74,7 @@ pub(super) fn fetch(site: &Site<'_>) -> Result<bool> {
         }
     };
     let geneses = Geneses::find(repo, Some(&remote))?;
-    let ledger = match (pinned, named_ledger(repo)?) {
+    let ledger = match (pinned, named) {
         (Some(ledger), _) => ledger,
         (None, Some(ledger)) if geneses.successors(ledger).is_empty() => ledger,
         (None, _) if geneses.0.is_empty() => return Ok(false),

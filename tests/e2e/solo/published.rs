@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::terminal::{PUBLISH, converse};
 use super::{PANEL, Solo};
-use crate::world::Seat;
+use crate::world::{Seat, id};
 
 impl Solo {
     /// Returns a repository whose panel polls and pushes every second.
@@ -58,7 +58,7 @@ impl Solo {
     fn lands_renewed(&self, name: &str) {
         let file = format!(".github/{name}");
         self.write(&file, "fine\n");
-        let change = self.app.propose(name);
+        let change = id(&self.app.ok(&["propose", "-m", &file]));
         self.lands(name);
         self.approve_as_owner(&change);
         self.wait(|| self.has(&file));
@@ -187,7 +187,7 @@ fn after_a_rewrite_the_ledger_brings_no_removed_commit_back() {
     let rewrite = solo
         .app
         .ok(&["propose", &clean, "--rewrite", "-m", "Follow"]);
-    solo.approve_as_owner(rewrite["id"].as_str().unwrap());
+    solo.approve_as_owner(&id(&rewrite));
     solo.wait(|| solo.main() == clean);
 
     solo.lands_renewed("later");
