@@ -109,12 +109,26 @@ impl Ci {
     }
 
     /// Orders commands by how much the owner would miss them.
-    fn rank(&self, step: &Step) -> (Purpose, bool, bool) {
-        let first_line = step.command.text.lines().next().unwrap_or_default();
-        let text = format!("{first_line} {}", step.name.as_deref().unwrap_or_default());
-        let is_test = has_word(&text, &self.rules.words.tests);
-        let is_check = is_test || has_word(&text, &self.rules.words.checks);
-        (step.purpose, !is_test, !is_check)
+    fn rank(&self, step: &Step) -> (Purpose, u8) {
+        let words = &self.rules.words;
+        let command = &step.command.text;
+        // A long script goes by the name of its step.
+        let name = step.name.as_deref().unwrap_or_default();
+        let text = if command.contains('\n') {
+            name
+        } else {
+            command
+        };
+        let distance = if has_word(text, &words.tests) {
+            0
+        } else if words.mentions_check(text) {
+            1
+        } else if words.mentions_check(name) {
+            2
+        } else {
+            3
+        };
+        (step.purpose, distance)
     }
 
     fn untested_languages(

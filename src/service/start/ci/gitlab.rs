@@ -127,6 +127,12 @@ impl Pipeline {
                 *value = target.clone();
                 self.resolve(reader, file, value, depth - 1);
             }
+        } else if let [Value::String(entry), Value::String(key)] = items(value)
+            && entry.starts_with('.')
+            && key.ends_with("script")
+        {
+            // The entry is in a file that was not read.
+            *value = format!("!reference [{entry}, {key}]").into();
         } else if let Value::Array(items) = value {
             for item in items {
                 self.resolve(reader, file, item, depth);

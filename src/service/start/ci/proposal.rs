@@ -57,7 +57,7 @@ impl Ci {
         let mut seen = BTreeSet::new();
         let mut found = Vec::new();
         for job in self.steps.chunk_by(|a, b| a.job == b.job) {
-            for step in job.iter().filter(|it| it.purpose == Purpose::Check) {
+            for step in job {
                 let command = self.rules.commands.words_of(&step.command.text);
                 for script in started_by(&command, &step.command.directory) {
                     if step.may_propose

@@ -249,23 +249,18 @@ impl<'a> Reader<'a> {
             self.give_up(&job.file, TOO_MUCH);
             return;
         }
-        // Further words are arguments, such as a path below `target/release`.
-        let first_words = command.text.split_whitespace().take(3);
-        let is_action = command.text.starts_with("uses: ");
-        let start = Vec::from_iter(first_words.filter(|it| is_action || !it.contains("release/")));
-        let purpose = if self.rules.commands.is_preparation(&command.text) {
-            Purpose::Preparation
-        } else if self.rules.words.is_release(&start.join(" ")) {
-            Purpose::Release
-        } else {
-            Purpose::Check
-        };
+        let own = self.rules.purpose_of(&command.text, job.step.as_deref());
+        let purpose = job.purpose.max(own);
+        let may_propose = purpose == Purpose::Check
+            && job.may_propose
+            && command.is_decisive
+            && !job.runs_elsewhere();
         self.steps.push(Step {
             file: job.file.clone(),
             job: job.name.clone(),
             name: job.step.clone(),
-            may_propose: job.may_propose && command.is_decisive && !job.runs_elsewhere(),
-            purpose: purpose.max(job.purpose),
+            may_propose,
+            purpose,
             command,
         });
     }

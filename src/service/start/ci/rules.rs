@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
+use super::Purpose;
 use crate::service::start::patterns::{matches, words};
 
 #[derive(Deserialize)]
@@ -23,6 +24,7 @@ pub(super) struct Rules {
 pub(super) struct Words {
     pub checks: String,
     pub tests: String,
+    pub preparations: String,
     pub releases: String,
     pub effects: String,
     pub unsuitable: String,
@@ -78,11 +80,43 @@ pub(super) fn has_word(text: &str, patterns: &str) -> bool {
     words(text, "").any(|word| matches(patterns, word))
 }
 
+/// Returns whether a command only sets a variable, without starting a program for its value.
+fn is_assignment(command: &str) -> bool {
+    let words = shlex::split(command).unwrap_or_default();
+    matches!(words.as_slice(), [word] if word.contains('=') && !matches("*$(*|*`*", word))
+}
+
+impl Rules {
+    /// Returns the purpose that a command and the name of its step show.
+    pub fn purpose_of(&self, command: &str, step: Option<&str>) -> Purpose {
+        let step = step.unwrap_or_default();
+        let step_prepares = matches(&self.words.preparations, step)
+            && !self.words.mentions_check(&format!("{step} {command}"));
+        if step_prepares || self.commands.is_preparation(command) {
+            return Purpose::Preparation;
+        }
+        // Further words are arguments, and `target/release/` is the directory of a compiler.
+        let first_words = Vec::from_iter(command.split_whitespace().take(3)).join(" ");
+        if self
+            .words
+            .is_release(&first_words.replace("/release/", "/"))
+        {
+            return Purpose::Release;
+        }
+        Purpose::Check
+    }
+}
+
 impl Words {
     /// Returns whether a name or a command speaks of a release. `--release` only chooses how a
     /// compiler optimizes.
     pub fn mentions_release(&self, text: &str) -> bool {
         has_word(&text.replace("--release", ""), &self.releases)
+    }
+
+    /// Returns whether a text names a test or another check.
+    pub fn mentions_check(&self, text: &str) -> bool {
+        has_word(text, &self.tests) || has_word(text, &self.checks)
     }
 
     /// Returns whether a name is that of a release. "Test the release" may refuse a change.
@@ -93,10 +127,12 @@ impl Words {
 
 impl Commands {
     /// Returns whether each part of a script only prepares others.
-    pub fn is_preparation(&self, script: &str) -> bool {
+    fn is_preparation(&self, script: &str) -> bool {
         let parts = script.split(['\n', ';', '|', '&']).map(str::trim);
         let mut commands = parts.filter(|it| !it.is_empty() && !it.starts_with('#'));
-        commands.all(|command| self.preparation.iter().any(|it| matches(it, command)))
+        commands.all(|command| {
+            is_assignment(command) || self.preparation.iter().any(|it| matches(it, command))
+        })
     }
 
     /// Returns the words by which a command is compared with others. A malformed one has none.

@@ -63,13 +63,14 @@ pub(super) fn started_by(words: &[String], directory: &str) -> Vec<Script> {
         (file, []) if file.contains('/') => (Runner::File, vec![file]),
         _ => return Vec::new(),
     };
+    let names = Vec::from_iter(names.iter().map(|name| name.trim_start_matches("./")));
     if !names.iter().all(|name| is_plain(name)) {
         return Vec::new();
     }
     Vec::from_iter(names.iter().map(|name| Script {
         runner,
         directory: directory.clone(),
-        name: name.trim_start_matches("./").to_owned(),
+        name: (*name).to_owned(),
     }))
 }
 

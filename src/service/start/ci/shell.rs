@@ -50,7 +50,9 @@ impl Shell {
     }
 
     fn read_one(&mut self, text: &str, is_decisive: bool) -> Vec<Command> {
-        if let Some(inner) = text.strip_prefix('(').and_then(|it| it.strip_suffix(')')) {
+        if let Some(inner) = text.strip_prefix('(').and_then(|it| it.strip_suffix(')'))
+            && split(inner).is_some()
+        {
             let mut commands = self.clone().read(inner);
             for command in &mut commands {
                 command.is_decisive &= is_decisive;
@@ -198,6 +200,7 @@ mod tests {
         ];
         assert_eq!(read(script, true), expected);
         assert_eq!(read("a ${{ b && c }} | d", true), ["a ${{ b && c }} | d"]);
+        assert_eq!(read("(a) | (b)", true), ["(a) | (b)"]);
         assert_eq!(read("cd $A; cd ..; b", true), ["cd $A", "?/cd ..", "?/b"]);
     }
 

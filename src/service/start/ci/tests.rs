@@ -320,6 +320,33 @@ fn the_other_systems_give_their_commands_and_services() {
 }
 
 #[test]
+fn a_command_is_a_check_unless_it_is_known_to_be_something_else() {
+    let rules: Rules = toml::from_str(include_str!("rules.toml")).unwrap();
+    for (command, step, purpose) in [
+        ("npm ci", None, Purpose::Preparation),
+        (
+            "VERSION=\"${{ inputs.version }}\"",
+            None,
+            Purpose::Preparation,
+        ),
+        (
+            "curl a.test | sh",
+            Some("Install Swift"),
+            Purpose::Preparation,
+        ),
+        ("npx semantic-release", None, Purpose::Release),
+        ("make test", Some("Install and run"), Purpose::Check),
+        ("echo a.js | xargs eslint", None, Purpose::Check),
+        ("OUTPUT=$(rspec)", None, Purpose::Check),
+        ("cargo build --release", None, Purpose::Check),
+        ("target/release/app smoke", None, Purpose::Check),
+        ("rustup run nightly cargo miri", None, Purpose::Check),
+    ] {
+        assert_eq!(rules.purpose_of(command, step), purpose, "{command}");
+    }
+}
+
+#[test]
 fn a_file_that_cannot_be_read_is_named() {
     let mut aliases = "a0: &a0 [x, x]\n".to_owned();
     for n in 1..40 {
