@@ -17,7 +17,7 @@ use crate::service::reviewer::isolation::Host;
 const INSTALLED: [&str; 3] = ["node_modules/.bin", ".venv/bin", "venv/bin"];
 
 /// The paths that `--read` cannot help with: every job reads the system, and has its own directories.
-const ALWAYS_READABLE: &str = "/usr/*|/bin/*|/lib*/*|/dev/*|/proc/*|*/git-quorum/*";
+const ALWAYS_READABLE: &str = "/usr/*|/bin/*|/lib*/*|/etc/*|/proc/*|/dev/std*|*/git-quorum/*";
 
 /// Longer lines are data, and no messages.
 const LINE_BYTES: usize = 1000;
