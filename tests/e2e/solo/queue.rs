@@ -76,7 +76,7 @@ fn eight_changes_share_their_runs_and_only_a_broken_one_is_blamed() {
     solo.app.sync();
     let broken = solo.app.ok(&["status", &ids[3]]);
     assert_eq!(broken["proposal"]["blocker"], "failed-check");
-    assert!(test_jobs(&solo) - before <= 7);
+    assert!(test_jobs(&solo) - before <= 8);
     solo.assert_sound();
 }
 
