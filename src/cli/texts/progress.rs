@@ -11,7 +11,7 @@ use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::progress::{Complaint, Progress, Stage};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Blocker;
-use crate::client::changes::test_result::{TestResult, Tested};
+use crate::client::changes::test_result::{TestResult, TestedAs};
 use crate::client::runtime::propose_wait::Awaited;
 use crate::consensus::ConditionKind;
 use crate::id::EntryId;
@@ -171,7 +171,7 @@ fn landed(progress: &Progress) -> String {
 fn pass_words(result: &TestResult) -> String {
     let mut words = vec!["passed".to_owned()];
     words.extend(result.circumstance().map(str::to_owned));
-    if let Tested::Merged | Tested::InBatch = result.tested {
+    if let TestedAs::Merged | TestedAs::InBatch = result.tested {
         words.push(format!("for {}", result.files()));
     }
     words.join(" ")

@@ -153,9 +153,12 @@ fn failed_runs(tally: &Tally, change: EntryId) -> Vec<(EntryId, CheckResult)> {
 /// newest first. A failure under another charter may come from another command.
 fn failed_copies(tally: &Tally, change: EntryId) -> Vec<EntryId> {
     let first = tally.first_version(change);
-    let (Some(own), false) = (tally.ref_change(first), tally.is_for_forge(first)) else {
+    let Some(own) = tally.ref_change(first) else {
         return Vec::new();
     };
+    if tally.is_for_forge(first) {
+        return Vec::new();
+    }
     let charter = tally.proposal(first).map(|it| it.charter);
     let mut copies = Vec::new();
     for old in replaced_changes(tally, first) {

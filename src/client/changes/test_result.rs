@@ -32,7 +32,7 @@ pub(crate) struct TestResult {
     /// The commit that was tested.
     pub commit: Oid,
     /// How that commit was made.
-    pub tested: Tested,
+    pub tested: TestedAs,
     /// The branch that the change is for.
     pub branch: String,
     /// The commit of that branch on which the tested commit builds. Absent for a new branch, and
@@ -57,7 +57,7 @@ pub(crate) struct TestResult {
 /// How a tested commit was made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Tested {
+pub(crate) enum TestedAs {
     /// It is the commit that was proposed.
     AsProposed,
     /// The change was merged with a newer commit of its branch.
@@ -144,13 +144,13 @@ impl TestResult {
         let report = signed_report(tally, version, result)?;
         let head = head_of_report(report);
         let tested = if head.is_some() {
-            Tested::Head
+            TestedAs::Head
         } else if proposed.is_batch() {
-            Tested::InBatch
+            TestedAs::InBatch
         } else if proposed.from == tally.ref_change(first)?.from {
-            Tested::AsProposed
+            TestedAs::AsProposed
         } else {
-            Tested::Merged
+            TestedAs::Merged
         };
         let retry = if is_retried(tally, first) {
             Some(RetryCause::Author)
@@ -187,13 +187,13 @@ impl TestResult {
             None => format!("an empty {branch}"),
         };
         match self.tested {
-            Tested::AsProposed => format!("version {version}, on top of {base}"),
-            Tested::Merged => format!("version {version}, merged with {base}"),
-            Tested::InBatch => format!(
+            TestedAs::AsProposed => format!("version {version}, on top of {base}"),
+            TestedAs::Merged => format!("version {version}, merged with {base}"),
+            TestedAs::InBatch => format!(
                 "batch {version} of {} changes, on top of {base}",
                 self.together_with.len() + 1
             ),
-            Tested::Head => format!("commit {:.7} of the pull request", self.commit.to_string()),
+            TestedAs::Head => format!("commit {:.7} of the pull request", self.commit.to_string()),
         }
     }
 

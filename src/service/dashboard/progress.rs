@@ -7,7 +7,7 @@ use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::findings::SignedFinding;
 use crate::client::changes::proposal::ProposalView;
-use crate::client::changes::test_result::{TestResult, Tested, test_results};
+use crate::client::changes::test_result::{TestResult, TestedAs, test_results};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::Verdict;
 
@@ -140,7 +140,7 @@ impl Reader {
         let is_it = |name: &MemberName| check.name.as_ref() == Some(name);
         let is_running = |name| self.running_check(view, name).is_some();
         // The version that has failed need not be the latest one.
-        let has_failed = result.is_some_and(|it| !it.passed && it.tested != Tested::InBatch);
+        let has_failed = result.is_some_and(|it| !it.passed && it.tested != TestedAs::InBatch);
         if check.satisfied {
             StepState::Passed
         } else if check.name.as_ref().is_some_and(is_running) {

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::change_queue::ChangeQueue;
 use super::load::Priority;
 use super::plan::{Planning, Work};
-use super::queue::Queue;
 use super::remembered::repeat_failures;
 use super::situation::OpenChange;
 use crate::backoff::Backoff;
@@ -57,7 +57,7 @@ pub(super) struct Checks {
     usual: BTreeMap<MemberName, Duration>,
     /// The proposals whose last run had no result, also those that have lost their slot.
     without_result: BTreeSet<EntryId>,
-    queue: Queue,
+    queue: ChangeQueue,
 }
 
 #[derive(Default)]
@@ -138,9 +138,8 @@ impl Checks {
                 Some(Ok(outcome)) => {
                     let mut report = check_report(id.proposal, &id.check, outcome);
                     report.evidence.extend(id.head.map(head_evidence));
-                    report
-                        .evidence
-                        .extend(evidence_of_retry(planning.tally, id.proposal));
+                    let retry = evidence_of_retry(planning.tally, id.proposal);
+                    report.evidence.extend(retry);
                     planning.sign(&id.member, Statement::Check(report));
                 }
                 Some(Err(error)) => {
@@ -156,20 +155,14 @@ impl Checks {
 
     /// Starts the runs that authors have asked for. There is one for a change, so they can go first.
     pub fn test_again(&mut self, planning: &mut Planning<'_>) {
-        let (tally, situation) = (planning.tally, planning.situation);
-        for retry in situation
-            .changes
-            .iter()
-            .flat_map(|it| due_retries(tally, it.id))
-        {
+        let tally = planning.tally;
+        let situation = planning.situation;
+        let changes = situation.changes.iter();
+        for retry in changes.flat_map(|it| due_retries(tally, it.id)) {
+            let report = tally.report(retry.version);
+            let has_quorum = report.is_some_and(|it| it.has_quorum());
             let priority = match planning.roster.testers.get(&retry.tester) {
-                Some(_)
-                    if tally
-                        .report(retry.version)
-                        .is_some_and(|it| it.has_quorum()) =>
-                {
-                    Priority::Landing
-                }
+                Some(_) if has_quorum => Priority::Landing,
                 Some(tester) if tester.runs_early => Priority::Early,
                 _ => continue,
             };
@@ -202,7 +195,8 @@ impl Checks {
 
     /// Tests one proposal of a slot, and tells the members whether they may bring in another one.
     fn test_in_slot(&mut self, planning: &mut Planning<'_>, slot: &Slot) {
-        let (tally, safe) = (planning.tally, &planning.situation.safe_to_check);
+        let tally = planning.tally;
+        let safe = &planning.situation.safe_to_check;
         let mut rivals = tally.rivals(slot).filter(|it| safe.contains(&it.id));
         if rivals.any(|it| tally.state(it.id) == Some(State::Approved)) {
             return;

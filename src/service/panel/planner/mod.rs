@@ -5,6 +5,7 @@
 //! crash is in the situation: a new planner loses only running jobs and pauses.
 
 mod attempts;
+mod change_queue;
 mod checks;
 mod conflicts;
 mod design;
@@ -14,7 +15,6 @@ mod load;
 mod main_checks;
 mod order;
 mod plan;
-mod queue;
 mod referral;
 mod rejections;
 mod remembered;

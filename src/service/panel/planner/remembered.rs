@@ -10,7 +10,10 @@ use crate::ledger::{CheckReport, Statement};
 /// Has the testers repeat the failures of the same files on a change. Returns whether they do.
 pub(super) fn repeat_failures(planning: &mut Planning<'_>, change: EntryId) -> bool {
     let tally = planning.tally;
-    let (Some(copy), Some(report)) = (exhausted_copy(tally, change), tally.report(change)) else {
+    let Some(copy) = exhausted_copy(tally, change) else {
+        return false;
+    };
+    let Some(report) = tally.report(change) else {
         return false;
     };
     let due = tally.due_checks(&report);

@@ -161,7 +161,8 @@ fn check_tested_files(world: &World) {
 /// With sound tests, a change fails only if it is broken by itself on top of what had landed. It
 /// gets one retry at most.
 fn check_blame(world: &World) {
-    let (tally, programs) = (world.tally(), &world.machine.programs);
+    let tally = world.tally();
+    let programs = &world.machine.programs;
     for id in world
         .changes
         .iter()

@@ -25,7 +25,7 @@ use super::world::{Fate, OWNER, Setup, TESTS, World, minutes, review};
 use crate::audit::provenance::NOT_READ_BY;
 use crate::client::changes::finding_state::{FindingState, TrackedFinding, findings_of};
 use crate::client::changes::notices::Notice;
-use crate::client::changes::test_result::{Tested, test_results};
+use crate::client::changes::test_result::{TestedAs, test_results};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::runtime::events::EventKind;
 use crate::client::runtime::jobs::has_reported;

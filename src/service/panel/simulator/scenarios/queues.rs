@@ -136,10 +136,10 @@ fn of_two_changes_that_fail_only_together_the_later_one_is_blamed() {
         all_land_but(5, 4, Fate::FailedCheck)
     );
     let result = &test_results(world.tally(), ids[4])[0];
-    assert_eq!((result.passed, result.tested), (false, Tested::Merged));
+    assert_eq!((result.passed, result.tested), (false, TestedAs::Merged));
     assert_eq!(result.base, Some(world.machine.disk.main().commit));
     let result = &test_results(world.tally(), ids[1])[0];
-    assert_eq!((result.passed, result.tested), (true, Tested::InBatch));
+    assert_eq!((result.passed, result.tested), (true, TestedAs::InBatch));
     assert_eq!(result.together_with, [ids[2]]);
 }
 

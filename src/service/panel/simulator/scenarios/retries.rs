@@ -104,7 +104,7 @@ fn a_pass_on_the_second_run_says_so() {
     let id = world.propose("ann", Quality::Good);
     assert_eq!(world.settle(id), Fate::Landed);
     let result = &test_results(world.tally(), id)[0];
-    assert_eq!(result.tested, Tested::AsProposed);
+    assert_eq!(result.tested, TestedAs::AsProposed);
     assert!(
         result
             .describe()

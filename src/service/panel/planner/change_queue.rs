@@ -26,17 +26,18 @@ const WAIT_FOR_OLDER: Duration = Duration::from_secs(30);
 
 /// What a panel remembers about its queues.
 #[derive(Default)]
-pub(super) struct Queue {
+pub(super) struct ChangeQueue {
     /// The open changes that have been in a queue.
     queued: BTreeSet<EntryId>,
     /// The uptime at which a slot with so many renewals and batches began to wait for another one.
     waits: BTreeMap<(Slot, usize), Duration>,
 }
 
-impl Queue {
+impl ChangeQueue {
     /// Finds the changes that are in a queue, and limits the size of batches.
     pub fn update(&mut self, planning: &mut Planning<'_>) {
-        let (tally, situation) = (planning.tally, planning.situation);
+        let tally = planning.tally;
+        let situation = planning.situation;
         self.queued
             .retain(|id| situation.changes.iter().any(|it| it.id == *id));
         self.waits.retain(|(slot, _), _| !tally.has_decision(slot));
@@ -70,7 +71,8 @@ impl Queue {
     /// Returns whether a proposal leaves its slot to changes that have waited longer. Otherwise
     /// new changes could land one by one for ever, each before the members have made a batch.
     pub fn yields(&mut self, planning: &mut Planning<'_>, slot: &Slot, id: EntryId) -> bool {
-        let (tally, situation) = (planning.tally, planning.situation);
+        let tally = planning.tally;
+        let situation = planning.situation;
         let first = tally.first_version(id);
         // A batch and a part of an earlier batch have their turn, because the members chose them.
         let has_turn = !tally.parts(id).is_empty() || tally.batches_with(first).next().is_some();
