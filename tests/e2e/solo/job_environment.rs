@@ -88,7 +88,13 @@ fn the_tests_have_their_own_tmp_and_start_names_what_an_older_kernel_leaves_open
     let refused = solo.app.with("GIT_QUORUM_TEST_LANDLOCK", "2").run(&args);
     assert!(refused.err.contains("needs Linux 6.2"), "{refused:?}");
 
-    let run = solo.app.with("GIT_QUORUM_TEST_LANDLOCK", "6").run(&args);
+    // The service takes this switch only from the settings.
+    solo.app.ok(&args);
+    let file = solo.panel().join("panel.toml");
+    let older = "[environment]\nGIT_QUORUM_TEST_LANDLOCK = '6'\n";
+    let settings = fs::read_to_string(&file).unwrap();
+    fs::write(file, settings.replace("[environment]\n", older)).unwrap();
+    let run = solo.app.run(&solo.start_args(&[]));
     for part in ["cannot open a key file.", "connect to any other socket"] {
         assert!(run.out.contains(part), "{part}: {run:?}");
     }
