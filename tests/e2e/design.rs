@@ -2,11 +2,12 @@
 
 use std::process::Stdio;
 
+use git_quorum::charter::Charter;
 use git_quorum::ledger::{AnswerProposal, Ask, Statement};
 use serde_json::Value;
 
 use crate::forge_lab::files::write_ledger;
-use crate::lab::{Lab, approve, name, prevote};
+use crate::lab::{Lab, approve, charter, name, prevote};
 use crate::world::{Team, World, id};
 
 #[test]
@@ -62,11 +63,16 @@ fn of_members_with_different_keys_that_decide_at_once_at_most_one_succeeds() {
     );
 }
 
-const VOTERS: [&str; 3] = ["a", "b", "c"];
-
-/// Returns a ledger with so many design decisions of 550 bytes in force.
+/// Returns a ledger with so many design decisions of 550 bytes in force. Like the author of a
+/// panel, its member `a` has no vote.
 fn ledger_with(count: usize) -> Lab {
-    let mut lab = Lab::new(&VOTERS);
+    let voting = charter(&["a", "b", "c", "d"]);
+    let mut members = voting.members().to_vec();
+    members[0].vote = false;
+    let mut rules = voting.rules().clone();
+    rules.quorum = 2;
+    let first = Charter::new(members, voting.protected().to_vec(), Vec::new(), rules);
+    let mut lab = Lab::found("b", first.unwrap());
     for number in 0..count {
         let topic = Ask {
             options: Vec::new(),

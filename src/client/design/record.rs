@@ -84,8 +84,13 @@ pub(crate) struct Design<'a>(Vec<DesignDecision<'a>>);
 
 impl<'a> Design<'a> {
     pub fn of(tally: &'a Tally) -> Self {
+        Self::on(tally, tally.questions())
+    }
+
+    /// Returns only those on some questions. That is much faster in a long ledger.
+    pub fn on(tally: &'a Tally, questions: impl IntoIterator<Item = (EntryId, &'a Ask)>) -> Self {
         let mut all = Vec::new();
-        for (id, question) in tally.questions() {
+        for (id, question) in questions {
             for proposal in proposals_on(tally, id) {
                 let Some(answer) = tally.content(proposal).as_answer() else {
                     continue;

@@ -233,12 +233,25 @@ fn rivals(tally: &Tally, id: EntryId) -> Vec<DesignDecision<'_>> {
     let Some(own) = tally.proposal(id).map(|it| it.place.entry) else {
         return Vec::new();
     };
-    let mut rivals = Vec::from_iter(Design::of(tally).current().copied());
-    rivals.retain(|it| {
-        let other = it.proposal.place.entry;
-        !tally.dag().reaches(other, own) && !tally.dag().reaches(own, other)
-    });
+    let dag = tally.dag();
+    let mut rivals = Vec::new();
+    for other in tally.proposals() {
+        let entry = other.place.entry;
+        if !dag.reaches(entry, own)
+            && !dag.reaches(own, entry)
+            && let Some(rival) = find_decision(tally, other.id)
+            && rival.state.is_current()
+        {
+            rivals.push(rival);
+        }
+    }
     rivals
+}
+
+fn find_decision(tally: &Tally, id: EntryId) -> Option<DesignDecision<'_>> {
+    let question = tally.content_of(id)?.as_answer()?.question;
+    let design = Design::on(tally, [(question, tally.question(question)?)]);
+    design.get(id).copied()
 }
 
 fn not_recorded(
@@ -266,11 +279,10 @@ fn recorded(
     existing: bool,
 ) -> Result<Answer<DesignRecorded>> {
     let session = writer.session();
-    let design = Design::of(&session.loaded.tally);
-    let Some(decision) = design.get(id) else {
+    let Some(decision) = find_decision(&session.loaded.tally, id) else {
         return Err(Error::internal("The design decision is not in the ledger."));
     };
-    seen.mark(&[*decision])?;
+    seen.mark(&[decision])?;
     let next = if has_service(&session.repo) {
         let words = "build on it without waiting; a later command tells you if reviewers reject it";
         (decision.state == DesignState::Pending).then(|| NextStep::Do(words.to_owned()))
@@ -278,7 +290,7 @@ fn recorded(
         session.next_step(&session.view(id)?, Some(writer.member()))
     };
     let view = DesignRecorded {
-        decision: Some(session.design_view(decision)),
+        decision: Some(session.design_view(&decision)),
         existing,
         unseen: Bounded::default(),
     };

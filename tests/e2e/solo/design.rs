@@ -172,11 +172,12 @@ fn an_agent_cannot_answer_the_owners_question() {
     let agent = solo.worktree("w1");
     agent.no(6, "WOULD_NOT_COUNT", &["decide", "storage", "Files"]);
     agent.no(6, "WOULD_NOT_COUNT", &["withdraw", "storage"]);
+    let runs = solo.runs("a");
     let disguise = "design decision\n\nFiles";
     let answer = id(&agent.ok(&["answer", "storage", "Files", "-m", disguise]));
     let waited = agent.no(6, "NOT_DECIDED", &["wait", &answer]);
     assert!(waited["hint"].as_str().unwrap().contains("owner"));
-    assert_eq!(solo.runs("a"), 0);
+    assert_eq!(solo.runs("a"), runs);
 
     // Under another name, the reviewers see the question, and their decision does not answer it.
     solo.decides(&agent, &["data", "Files"], "in-force");

@@ -39,7 +39,7 @@ pub fn play(play: &mut Play) -> Result<String, Failure> {
     )?;
     play.run(&Cue::git(AGENT, &["switch", "--quiet", "-c", "relax"]))?;
     let directory = play.stage.directory.join(AGENT).join(".quorum");
-    std::fs::create_dir(directory).map_err(|error| play.wrong(error))?;
+    std::fs::create_dir_all(directory).map_err(|error| play.wrong(error))?;
     let title = "Relax the reviews";
     commit(
         play,
