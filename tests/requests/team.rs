@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::Hosted;
 use super::hosted::{MODE, REVIEWERS, STATUS};
-use crate::e2e::solo::colleagues::{first_need, machine, owner_option};
+use crate::e2e::solo::colleagues::{machine, needs, owner_option};
 use crate::world::Seat;
 
 /// Returns a new clone of the forge on a machine of its own.
@@ -23,7 +23,10 @@ fn clone(hosted: &Hosted, name: &str) -> Seat {
 fn approve_and_merge(hosted: &Hosted, owner: &Seat, number: u64) {
     let request = format!("#{number}");
     hosted.solo.wait(|| {
-        first_need(owner)["request"]["number"] == number && owner.run(&["diff", &request]).code == 0
+        needs(owner)
+            .iter()
+            .any(|it| it["request"]["number"] == number)
+            && owner.run(&["diff", &request]).code == 0
     });
     let head = hosted.forge().request(number).unwrap().head;
     assert_ne!(

@@ -16,7 +16,6 @@ use crate::client::changes::propose::{Propose, ProposeOptions, Target, propose_w
 use crate::client::changes::status::Blocker;
 use crate::client::session::Session;
 use crate::client::session::project::{LEDGER_FILE, Naming, WAYS_IN};
-use crate::client::session::service::follow_landing;
 use crate::client::{Code, Error, NextStep, Note, Result, Writer};
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
@@ -175,27 +174,28 @@ fn land_commit(
     notes.extend(instructed.notes);
 
     site.tell("The panel tests and lands that commit.");
-    let Some(landed) = await_landing(site, guidance, change)? else {
+    if !await_landing(site, guidance, change)? {
         notes.push(Note::Install(format!(
             "The change that updates {LEDGER_FILE} has not landed yet: git quorum status {}",
             change.short()
         )));
         return Ok(());
-    };
-    let tracking = format!("+{}:refs/remotes/{REMOTE}/{short}", guidance.branch);
-    site.repo.fetch(REMOTE, &[tracking])?;
-    notes.extend(follow_landing(site.repo, guidance.branch, landed)?);
+    }
+    // The clone's hook lets its branch move only to a decision that the clone knows.
+    let mut own = Session::open(site.repo.clone(), site.context)?;
+    own.fetch(REMOTE)?;
+    notes.extend(own.follow_landings()?);
     Ok(())
 }
 
-/// Returns the value of the branch once it has the change. `None` if the tests fail or take long.
-fn await_landing(site: &Site<'_>, guidance: Guidance<'_>, change: EntryId) -> Result<Option<Oid>> {
+/// Waits until the branch has the change. Returns `false` if the tests fail or take long.
+fn await_landing(site: &Site<'_>, guidance: Guidance<'_>, change: EntryId) -> Result<bool> {
     let began = Instant::now();
     while began.elapsed() < LANDING_TIME {
         let session = site.session_of(&site.home.panel(guidance.ledger))?;
         let tip = tip_of(&session, guidance)?;
         if !guidance.is_missing_in(session.loaded.objects(), tip)? {
-            return Ok(Some(tip));
+            return Ok(true);
         }
         let view = session.view(session.latest_version(change))?;
         if view.status.blocker == Some(Blocker::FailedCheck) {
@@ -203,5 +203,5 @@ fn await_landing(site: &Site<'_>, guidance: Guidance<'_>, change: EntryId) -> Re
         }
         std::thread::sleep(LANDING_POLL);
     }
-    Ok(None)
+    Ok(false)
 }

@@ -22,9 +22,10 @@ pub fn owner_option(world: &World, name: &str) -> String {
     format!("--owner={name}={}.pub", world.key(name).display())
 }
 
-/// Returns the first thing that needs the owner of a clone. `Null` if nothing does.
-pub fn first_need(seat: &Seat) -> Value {
-    seat.ok(&["next"])["for_owner"]["shown"][0].take()
+/// Returns what needs the owner of a clone.
+pub fn needs(seat: &Seat) -> Vec<Value> {
+    let next = seat.ok(&["next"]);
+    next["for_owner"]["shown"].as_array().unwrap().clone()
 }
 
 fn laptop(solo: &Solo, name: &str) -> Seat {
@@ -71,7 +72,10 @@ fn with_bea() -> (Solo, Seat) {
 fn bea_approves(solo: &Solo, bea: &Seat, file: &str) {
     solo.write(file, "Be careful.\n");
     let change = id(&solo.app.ok(&["propose", "-m", file]));
-    solo.wait(|| first_need(bea)["change_id"] == change && bea.run(&["diff", &change]).code == 0);
+    solo.wait(|| {
+        needs(bea).iter().any(|it| it["change_id"] == change)
+            && bea.run(&["diff", &change]).code == 0
+    });
     bea.ok(&["approve", &change]);
     solo.wait(|| solo.has(file));
 }
@@ -87,7 +91,12 @@ fn no_other_clone_starts_a_second_panel_and_each_is_told_what_to_do() {
     assert!(names_its_ledger(&solo));
 
     let newer = laptop(&solo, "newer");
-    for command in [&["status"][..], &["next"], &["propose"], &["join"]] {
+    for command in [
+        &["status"][..],
+        &["next"],
+        &["propose", "--wait"],
+        &["join"],
+    ] {
         let refusal = newer.no(3, "NO_LEDGER", command);
         let hint = refusal["hint"].to_string();
         assert!(hint.contains("on the panel's machine"), "{refusal}");
@@ -238,6 +247,6 @@ fn rubbish_on_the_forge_neither_counts_nor_stops_anybody() {
     assert!(!values.contains(&commit) && !values.contains(&blob));
     assert!(!values.contains("lane4/"), "{values}");
     solo.wait(|| solo.app.ok(&["status"])["panel"]["mirror"]["state"] == "current");
-    assert_eq!(first_need(&solo.app), Value::Null);
+    solo.wait(|| needs(&solo.app).is_empty());
     solo.assert_sound();
 }
