@@ -8,6 +8,7 @@
 use std::io::{self, ErrorKind, Read};
 use std::process::{Child, Output};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::watch::{Sieve, Watcher};
@@ -39,6 +40,30 @@ impl std::fmt::Display for Timeout {
             Self::Deadline => f.write_str("did not respond before the timeout"),
             Self::Silence(limit) => write!(f, "did not respond for {} s", limit.as_secs_f64()),
         }
+    }
+}
+
+/// The time at which a caller stops waiting for remotes. Its copies move together.
+#[derive(Debug, Clone)]
+pub(in crate::repo) struct Deadline(Arc<Mutex<Instant>>);
+
+impl Deadline {
+    pub fn at(end: Instant) -> Self {
+        Self(Arc::new(Mutex::new(end)))
+    }
+
+    pub fn end(&self) -> Instant {
+        *self.lock()
+    }
+
+    pub fn postpone(&self, delay: Duration) {
+        let mut end = self.lock();
+        *end = end.checked_add(delay).unwrap_or(*end);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Instant> {
+        // A panic cannot leave an instant half written.
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,13 +1,12 @@
 //! Limits how long a repository waits for a remote: by a deadline of the caller, and by the setting
 //! `quorum.syncTimeout`.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::configured::remote_label;
 use crate::fault;
 use crate::repo::process::git::{GitCommand, Output};
-use crate::repo::process::time_limit::TimeLimit;
+use crate::repo::process::time_limit::{Deadline, TimeLimit};
 use crate::repo::{BadSetting, GitError, Repo, RepoError};
 
 /// The setting for how long a remote may stay silent.
@@ -18,17 +17,6 @@ const DEFAULT_SYNC_TIMEOUT: Duration = Duration::from_secs(120);
 /// The default for a listing of refs that is expected to be quick.
 const QUICK_LISTING_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// When network processes and waits end. All copies of a [`Repo`] share it.
-#[derive(Debug, Clone)]
-pub(in crate::repo) struct Deadline(Arc<Mutex<Instant>>);
-
-impl Deadline {
-    fn lock(&self) -> MutexGuard<'_, Instant> {
-        // A panic cannot leave an instant half written.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 impl Repo {
     /// Runs the user's hooks, and moves the deadline by the time that they take. The deadline is for
     /// the remote, which is not to blame for a slow hook.
@@ -36,14 +24,13 @@ impl Repo {
         let started = Instant::now();
         let output = command.output();
         if let Some(deadline) = &self.deadline {
-            let mut end = deadline.lock();
-            *end = end.checked_add(started.elapsed()).unwrap_or(*end);
+            deadline.postpone(started.elapsed());
         }
         output
     }
 
     fn end(&self) -> Option<Instant> {
-        self.deadline.as_ref().map(|deadline| *deadline.lock())
+        self.deadline.as_ref().map(Deadline::end)
     }
 
     /// Returns the same repository, whose network processes and waits end at `deadline`. Replaces
@@ -53,7 +40,7 @@ impl Repo {
     #[must_use]
     pub(crate) fn with_deadline(&self, deadline: Instant) -> Repo {
         Repo {
-            deadline: Some(Deadline(Arc::new(Mutex::new(deadline)))),
+            deadline: Some(Deadline::at(deadline)),
             ..self.clone()
         }
     }
