@@ -11,6 +11,7 @@ use crate::world::{Seat, Team, id};
 
 const THREE: [&str; 3] = ["alice", "bob", "carol"];
 const FILE: &str = "src/list";
+const LOCK_FILE: &str = "src/Cargo.lock";
 
 /// Twenty numbered lines, of which these are replaced.
 fn text(edits: &[(usize, &str)]) -> String {
@@ -29,6 +30,10 @@ struct Day {
 
 impl Day {
     fn new(edits: &[(usize, &str)]) -> Self {
+        Self::of_files(&Vec::from_iter(edits.iter().map(|edit| (FILE, *edit))))
+    }
+
+    fn of_files(edits: &[(&str, (usize, &str))]) -> Self {
         let team = Team::with_options(&THREE, &["--check", "true", "--lines", "/src/"]);
         let mut day = Self {
             team,
@@ -36,10 +41,14 @@ impl Day {
         };
         let [alice, bob, _] = day.seats();
         std::fs::create_dir(alice.dir.join("src")).unwrap();
+        std::fs::write(alice.dir.join(LOCK_FILE), text(&[])).unwrap();
+        alice.git(&["add", LOCK_FILE]);
         alice.commit(FILE, &text(&[]));
         alice.git(&["push", "-q", "origin", "HEAD:main"]);
         let first = propose(&alice, &[(1, "first")]);
-        day.waiting = edits.iter().map(|edit| propose(&bob, &[*edit])).collect();
+        for (file, edit) in edits {
+            day.waiting.push(propose_in(&bob, file, &[*edit]));
+        }
         for change in &day.waiting {
             alice.approve(change);
         }
@@ -88,9 +97,13 @@ impl Day {
 }
 
 fn propose(seat: &Seat, edits: &[(usize, &str)]) -> String {
+    propose_in(seat, FILE, edits)
+}
+
+fn propose_in(seat: &Seat, file: &str, edits: &[(usize, &str)]) -> String {
     seat.git(&["fetch", "-q", "origin"]);
     seat.git(&["checkout", "-q", "--detach", "origin/main"]);
-    seat.commit(FILE, &text(edits));
+    seat.commit(file, &text(edits));
     id(&seat.ok(&["propose", "-m", &format!("{edits:?}")]))
 }
 
@@ -178,6 +191,23 @@ fn two_changes_of_one_file_land_with_one_run_of_the_tests() {
 fn groups_of_three_and_five_lose_no_line() {
     lands_as_one_batch(3);
     lands_as_one_batch(5);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn neither_a_batch_nor_a_renewal_merges_a_lock_file() {
+    let day = Day::of_files(&[
+        (LOCK_FILE, EDITS[1]),
+        (LOCK_FILE, EDITS[3]),
+        (FILE, EDITS[2]),
+    ]);
+    let [_, bob, _] = day.seats();
+    day.pass(&day.batch());
+    assert_eq!(day.on_main(), text(&[EDITS[0], EDITS[2]]));
+    assert_eq!(bob.sync()["renewed"], json!([]));
+    let mut states = [0, 1].map(|index| bob.state(&day.waiting[index]));
+    states.sort();
+    assert_eq!(states, ["landed", "superseded"]);
 }
 
 #[test]
