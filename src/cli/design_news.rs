@@ -6,6 +6,7 @@ use super::{CommandResult, Failure, shell, texts};
 use crate::client::Session;
 use crate::client::design::DesignState;
 use crate::client::questions::design_list::DesignDecisionView;
+use crate::client::questions::design_news::take_news;
 use crate::client::questions::seen_design::SeenDesign;
 
 /// What a command tells.
@@ -59,7 +60,7 @@ fn notes(scope: Scope) -> Result<Vec<String>, Failure> {
         return Ok(Vec::new());
     }
     let session = Session::open(repo, &shell::context())?;
-    let news = seen.take_news(&session, scope == Scope::All)?;
+    let news = take_news(&session, seen, scope == Scope::All);
     let mut notes = Vec::from_iter(news.ended.shown.iter().map(ending));
     if news.ended.more > 0 {
         let count = news.ended.more;

@@ -44,7 +44,7 @@ pub struct DecideArgs {
 pub const EXAMPLES: Examples = &[
     ("git quorum decide", "What other agents have decided."),
     (
-        "git quorum decide storage 'SQLite, in recipes.db'",
+        "git quorum decide storage 'One SQLite file'",
         "Record a choice, and go on at once.",
     ),
     (

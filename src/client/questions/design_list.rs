@@ -113,7 +113,9 @@ pub(crate) fn list_design(session: &Session, scope: &DesignScope) -> Result<Answ
         DesignScope::All => Bounded::last(changes_under_way(session)?, usize::MAX),
     };
     listed.retain(|it| it.state.is_current());
-    SeenDesign::read(&session.repo)?.mark(&listed)?;
+    if !listed.is_empty() {
+        SeenDesign::read(&session.repo)?.mark(&listed)?;
+    }
     Ok(session.daily_answer(DesignList { decisions, changes }, None))
 }
 

@@ -4,5 +4,6 @@ pub mod ask;
 pub(crate) mod closed;
 pub(crate) mod decide;
 pub(crate) mod design_list;
+pub(crate) mod design_news;
 pub mod list;
 pub(crate) mod seen_design;

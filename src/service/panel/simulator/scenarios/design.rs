@@ -104,14 +104,15 @@ fn an_approval_that_never_saw_a_design_decision_is_not_signed() {
         world.set_habit("r2", Habit::Slow);
         let change = world.propose("ann", Quality::Good);
         world.run_for(minutes(1));
-        world.set_habit("r2", Habit::Honest);
-        world.decide("bob", "storage", "SQLite", Quality::Good);
         if restarts {
             world.restart();
+            world.run_for(MOMENT);
         }
+        world.set_habit("r2", Habit::Honest);
+        world.decide("bob", "storage", "SQLite", Quality::Good);
         world.run_for(minutes(15));
         assert_eq!(world.fate(change), Fate::Landed);
-        assert_eq!(world.reviews_by("r1").len(), 3, "the change twice");
+        assert_eq!(world.reviews_by("r1").len(), 3, "restarts: {restarts}");
     }
 }
 

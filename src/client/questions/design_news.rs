@@ -1,0 +1,46 @@
+//! What a working tree has not been told about design decisions.
+
+use super::design_list::DesignDecisionView;
+use super::seen_design::SeenDesign;
+use crate::client::design::{Design, is_topic};
+use crate::client::{Bounded, Session, has_service};
+
+#[derive(Default)]
+pub(crate) struct DesignNews {
+    /// Those that it knows, and that were rejected, replaced or withdrawn since.
+    pub ended: Bounded<DesignDecisionView>,
+    /// Those that it does not know.
+    pub arrived: Bounded<DesignDecisionView>,
+}
+
+/// Returns the news, and marks them as shown. Without `wants_arrivals`, the only new design
+/// decisions among them are the replacements of known ones.
+pub(crate) fn take_news(
+    session: &Session,
+    mut seen: SeenDesign,
+    wants_arrivals: bool,
+) -> DesignNews {
+    let design = Design::of(&session.loaded.tally);
+    let ended = seen.ended(&design);
+    // A team that never runs `decide` reads its answers with `questions`.
+    let uses_decide =
+        has_service(&session.repo) || design.all().iter().any(|it| is_topic(it.question));
+    let mut arrived = seen.unseen(&design);
+    if !(wants_arrivals && uses_decide) {
+        arrived.retain(|new| ended.iter().any(|old| old.replaced_by == Some(new.id())));
+    }
+    if ended.is_empty() && arrived.is_empty() {
+        return DesignNews::default();
+    }
+    for old in &ended {
+        seen.forget(old.id());
+    }
+    if let Err(error) = seen.mark(&arrived) {
+        // The next command repeats the news, which is better than none.
+        tracing::warn!(%error, "the design decisions were not marked as shown");
+    }
+    DesignNews {
+        ended: session.design_excerpt(&ended),
+        arrived: session.design_excerpt(&arrived),
+    }
+}
