@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::Warmth;
 use super::contents::{
     CACHE, Content, Contents, Entry, FILES, HOME, Key, key_below, path_in_commit, split,
 };
-use super::{Keeping, Warmth};
+use super::kept::{Keeping, matches_name};
 use crate::repo::TreeFile;
 use crate::repo::objects::export::listing::Listing;
 
@@ -140,14 +141,6 @@ fn is_build_file(key: &[u8]) -> bool {
     let mut patterns = BUILD_FILES.split_whitespace();
     directories.any(|known| directory.split('/').any(|it| it == known))
         || patterns.any(|pattern| matches_name(pattern, name))
-}
-
-/// Returns whether a name matches a pattern, in which one `*` stands for any text.
-pub(super) fn matches_name(pattern: &str, name: &str) -> bool {
-    match pattern.split_once('*') {
-        Some((start, end)) => name.strip_prefix(start).is_some_and(|it| it.ends_with(end)),
-        None => name == pattern,
-    }
 }
 
 /// Returns the directory and the extension of a file. `None` at the top, where files are of all sorts.

@@ -11,7 +11,6 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-use super::plan::matches_name;
 use super::sweep::is_directory;
 use crate::repo::RepoError;
 use crate::repo::process::removal::{remove, unlock};
@@ -108,6 +107,14 @@ impl Marker {
 
 fn is_file(path: &Path) -> bool {
     path.symlink_metadata().is_ok_and(|it| it.is_file())
+}
+
+/// Returns whether a name matches a pattern, in which one `*` stands for any text.
+pub(super) fn matches_name(pattern: &str, name: &str) -> bool {
+    match pattern.split_once('*') {
+        Some((start, end)) => name.strip_prefix(start).is_some_and(|it| it.ends_with(end)),
+        None => name == pattern,
+    }
 }
 
 fn has_name(path: &Path, pattern: &str) -> bool {
