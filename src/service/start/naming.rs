@@ -17,6 +17,7 @@ use crate::client::changes::status::Blocker;
 use crate::client::session::Session;
 use crate::client::session::project::{LEDGER_FILE, Naming, WAYS_IN};
 use crate::client::{Code, Error, NextStep, Note, Result, Writer};
+use crate::gate::clone::POLL_HEADER;
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
 
@@ -172,6 +173,9 @@ fn land_commit(
         .id;
     drop(writer);
     notes.extend(instructed.notes);
+    // That push went by the repository's path, which the service does not notice.
+    site.repo
+        .list_with_header(REMOTE, &format!("{POLL_HEADER}: now"))?;
 
     site.tell("The panel tests and lands that commit.");
     if !await_landing(site, guidance, change)? {
