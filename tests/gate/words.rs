@@ -130,9 +130,10 @@ fn a_refusal_explains_that_main_cannot_go_back() {
                 d1.short()
             ),
             &format!(
-                "remote:   to return to {} and drop what has landed since, propose that value again",
+                "remote:   to return to {} and drop what has landed since, propose that",
                 two.short()
             ),
+            "remote:     value again",
             &format!(
                 "remote:   next: git quorum propose {} --rewrite -m TITLE",
                 two.short()

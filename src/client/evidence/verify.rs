@@ -287,7 +287,7 @@ pub(crate) fn verify_with_merges(
         of_ref.any(|it| it.value == bypass.found)
     });
     let mut caveat = None;
-    if pinned_ledger(&session.repo)?.is_none() {
+    if request.genesis.is_some() && pinned_ledger(&session.repo)?.is_none() {
         caveat = note_on_published_copy(violations);
     }
     let ways_out = bypasses.into_iter().map(Note::Bypassed);
