@@ -238,48 +238,52 @@ fn a_charter_that_asks_for_tests_before_reviews_keeps_its_early_tests() {
     assert!(world.reviews(ids[3]).is_empty());
 }
 
-/// Each of 100 agents proposes its next change when the last one has landed or failed.
-/// `FLEET_AGENTS`, `FLEET_REVIEWERS`, `FLEET_MINUTES` and `PANEL_SEED` change the run.
-#[test]
-#[ignore = "takes long"]
-fn a_fleet_lands_about_300_changes_an_hour_with_one_test_at_a_time() {
-    let reviewers = variable("FLEET_REVIEWERS").unwrap_or(3) as usize;
-    let agents = variable("FLEET_AGENTS").unwrap_or(100) as usize;
-    let length = variable("FLEET_MINUTES").unwrap_or(60);
-    let mut dice = Dice::new(variable("PANEL_SEED").unwrap_or(0));
-    let mut world = panel_of_start(reviewers, 30 * MOMENT);
-    let end = world.elapsed() + length as i64 * 60_000;
-    let mut open = Vec::new();
-    let mut broken = 0;
-    let mut landed = 0;
-    let mut failed = 0;
-    while world.elapsed() < end {
-        while open.len() < agents {
-            let number = world.changes.len() as u64;
-            if number.is_multiple_of(20) {
-                broken = number + dice.below(20);
-            }
-            let quality = if number == broken {
-                Quality::FailsTests
-            } else {
-                Quality::Good
-            };
-            open.push(world.propose("ann", quality));
-        }
-        world.run_for(30 * MOMENT);
-        for id in std::mem::take(&mut open) {
-            match world.fate(id) {
-                Fate::Landed => landed += 1,
-                Fate::FailedCheck => {
-                    failed += 1;
-                    world.withdraw(id);
+mod on_demand {
+    use super::*;
+
+    /// Each of 100 agents proposes its next change when the last one has landed or failed.
+    /// `FLEET_AGENTS`, `FLEET_REVIEWERS`, `FLEET_MINUTES` and `PANEL_SEED` change the run.
+    #[test]
+    #[ignore = "a measurement of several minutes"]
+    fn a_fleet_keeps_landing_changes_with_one_test_at_a_time() {
+        let reviewers = variable("FLEET_REVIEWERS").unwrap_or(3) as usize;
+        let agents = variable("FLEET_AGENTS").unwrap_or(100) as usize;
+        let length = variable("FLEET_MINUTES").unwrap_or(60);
+        let mut dice = Dice::new(variable("PANEL_SEED").unwrap_or(0));
+        let mut world = panel_of_start(reviewers, 30 * MOMENT);
+        let end = world.elapsed() + length as i64 * 60_000;
+        let mut open = Vec::new();
+        let mut broken = 0;
+        let mut landed = 0;
+        let mut failed = 0;
+        while world.elapsed() < end {
+            while open.len() < agents {
+                let number = world.changes.len() as u64;
+                if number.is_multiple_of(20) {
+                    broken = number + dice.below(20);
                 }
-                _ => open.push(id),
+                let quality = if number == broken {
+                    Quality::FailsTests
+                } else {
+                    Quality::Good
+                };
+                open.push(world.propose("ann", quality));
+            }
+            world.run_for(30 * MOMENT);
+            for id in std::mem::take(&mut open) {
+                match world.fate(id) {
+                    Fate::Landed => landed += 1,
+                    Fate::FailedCheck => {
+                        failed += 1;
+                        world.withdraw(id);
+                    }
+                    _ => open.push(id),
+                }
             }
         }
+        check_safety(&world);
+        let runs = world.machine.programs.command_runs;
+        eprintln!("{length} simulated minutes: {landed} landed, {failed} failed, {runs} runs");
+        assert!(landed * 60 / length >= 270);
     }
-    check_safety(&world);
-    let runs = world.machine.programs.command_runs;
-    eprintln!("{length} simulated minutes: {landed} landed, {failed} failed, {runs} runs");
-    assert!(landed * 60 / length >= 270);
 }
