@@ -47,6 +47,8 @@ words=$(sed -n 's/^check-word: \(.*\)/"\1"/p' | paste -sd, -)
 echo "{\"words\":[$words],\"summary\":\"Read it.\",\"findings\":[]}"
 REVIEWER
     chmod +x /usr/local/bin/approve
+    # Under emulation on a busy host, listing refs can take longer than the usual ten seconds.
+    git config --system quorum.syncTimeout 300
     su - quorum -c 'git config --global user.name Ann && git config --global user.email ann@example.org
         git init -q -b main app && cd app && echo one >file && git add file && git commit -qm One'
 }
