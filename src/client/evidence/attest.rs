@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::attest_merges::{AttestedMerges, attest_merges};
-use super::verify::{audited_values, view_violation};
+use super::verify::audited_values;
+use super::violation::view_violation;
 use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
 use crate::audit::grounds::grounds;

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::merges::branch::{BranchView, walk_afresh};
-use super::verify::view_violation;
+use super::violation::view_violation;
 use crate::audit::Strictness;
 use crate::audit::attestation::merges_statement;
 use crate::audit::dsse::{Envelope, EnvelopeSignature};

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::fault::FaultView;
 use super::unexplained::unexplained_moves;
-use super::verify::{verify_with_progress, view_violation};
+use super::violation::{verify_with_progress, view_violation};
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::{Location, RefAudit, Strictness, audit_ref};
 use crate::client::session::{Session, find_id};

@@ -8,9 +8,11 @@ use serde::Serialize;
 use super::earlier::{EarlierLedger, earlier_ledgers};
 use super::fault::{FaultView, evidence_of, first_faults};
 use super::merges::branch::{BranchView, walk_afresh};
-use super::unexplained::{MoveContent, UnexplainedMove, unexplained_moves};
-use super::violation::note_on_published_copy;
+use super::unexplained::{UnexplainedMove, unexplained_moves};
 pub use super::violation::{ViolationKind, ViolationView};
+use super::violation::{
+    differs, last_decided, note_on_published_copy, verify_with_progress, view_violation,
+};
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::grounds::grounds;
 use crate::audit::{
@@ -31,8 +33,7 @@ use crate::consensus::{Evidence, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Round;
 use crate::repo::{Objects, Repo};
-use crate::store::{BindingError, BoundField, KeptRemotes, LaneProblem};
-use crate::wording::broken_slot;
+use crate::store::{KeptRemotes, LaneProblem};
 
 /// What helps if only evidence is missing.
 const FIND_EVIDENCE: &str = "missing evidence is no proof of misconduct; ask a member to sync, or \
@@ -188,10 +189,6 @@ pub(crate) fn problem_of(
     }
 }
 
-fn differs(field: BoundField) -> String {
-    BindingError::Differs(field).to_string()
-}
-
 /// A ref of the ledger that does not lead to an entry of its owner.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct LaneProblemView {
@@ -337,18 +334,6 @@ fn resolve(session: &Session, commit: &str) -> Result<Oid> {
     session.repo.resolve(commit)?.ok_or_else(|| {
         let message = format!("{commit:?} does not name a commit here.");
         Error::new(Code::NotFound, message)
-    })
-}
-
-/// Checks these values and the whole ledger, and reports the progress.
-pub(super) fn verify_with_progress(
-    session: &Session,
-    refs: Vec<RefAudit>,
-    policy: Strictness,
-) -> Verification {
-    let (loaded, watcher) = (&session.loaded, session.repo.watcher());
-    crate::audit::verify(&loaded.tally, loaded.objects(), refs, policy, |done, of| {
-        watcher.at("Auditing decisions", done, Some(of));
     })
 }
 
@@ -552,103 +537,6 @@ fn view(
     })
 }
 
-pub(crate) fn view_violation(session: &Session, violation: &Violation) -> ViolationView {
-    match violation {
-        Violation::NotBacked {
-            name,
-            place,
-            value,
-            backing,
-        } => {
-            let shown = value.map_or("absent".to_owned(), |oid| oid.to_string());
-            let (kind, why) = match backing {
-                Backing::NothingDecided => (
-                    ViolationKind::NothingDecided,
-                    "and nothing was decided about it yet",
-                ),
-                Backing::NothingLanded => (
-                    ViolationKind::NothingLanded,
-                    "where its decisions start: none has landed there",
-                ),
-                Backing::Backed
-                | Backing::NotBacked
-                | Backing::Older
-                | Backing::AgreementBroken => (ViolationKind::NotBacked, "which no decision backs"),
-            };
-            let objects = session.loaded.objects();
-            let content = match kind {
-                ViolationKind::NotBacked => Some(MoveContent::of(
-                    objects,
-                    last_decided(session, name),
-                    *value,
-                )),
-                _ => None,
-            };
-            ViolationView {
-                kind,
-                name: Some(name.clone()),
-                place: Some(place.to_string()),
-                value: *value,
-                decisions: Vec::new(),
-                text: format!("{name} ({place}) is {shown}, {why}."),
-                content,
-            }
-        }
-        Violation::SetBack {
-            name,
-            place,
-            value,
-            from,
-        } => {
-            let short = from.short();
-            let why = match place {
-                Location::Here => format!(
-                    "decision {short} seems to have landed here: its commit is here, and its \
-                     proposal ref is gone"
-                ),
-                _ => format!("{place} had shown decision {short}"),
-            };
-            ViolationView {
-                kind: ViolationKind::SetBack,
-                name: Some(name.clone()),
-                place: Some(place.to_string()),
-                value: *value,
-                decisions: vec![*from],
-                text: format!("{name} ({place}) was moved back to an older value: {why}."),
-                content: None,
-            }
-        }
-        Violation::DecisionDiffers { proposal, field } => {
-            let text = format!("decision {}: {}", proposal.short(), differs(*field));
-            about_decisions(ViolationKind::DecisionDiffers, vec![*proposal], text)
-        }
-        Violation::DecisionUnreadable { proposal, why } => {
-            let id = proposal.short();
-            let text =
-                format!("decision {id} cannot be checked, because evidence is missing: {why}");
-            about_decisions(ViolationKind::DecisionUnreadable, vec![*proposal], text)
-        }
-        Violation::AgreementBroken(slot) => about_decisions(
-            ViolationKind::AgreementBroken,
-            slot.decisions.clone(),
-            broken_slot(slot),
-        ),
-    }
-}
-
-/// A violation that concerns decisions, and no value of a ref.
-fn about_decisions(kind: ViolationKind, decisions: Vec<EntryId>, text: String) -> ViolationView {
-    ViolationView {
-        kind,
-        name: None,
-        place: None,
-        value: None,
-        decisions,
-        text,
-        content: None,
-    }
-}
-
 /// Whether a violation is only that no decision has landed at a place.
 fn is_behind(violation: &Violation) -> bool {
     matches!(
@@ -729,13 +617,6 @@ fn next_after(session: &Session, found: &Verification) -> NextStep {
         },
         _ => NextStep::FindWhoMovedIt,
     }
-}
-
-/// Returns the value of a ref that was decided last. `None` after a deletion, and without decisions.
-fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
-    let tally = &session.loaded.tally;
-    let slot = tally.next_slot(&Subject::from(name.clone()))?;
-    tally.ref_change(slot.base)?.to
 }
 
 /// How a branch of this clone gets the value that the remote shows.

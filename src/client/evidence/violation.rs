@@ -1,12 +1,17 @@
-//! Why a repository does not hold what was decided, as data.
+//! Finds why a repository does not hold what was decided, and describes each reason.
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::unexplained::MoveContent;
+use crate::audit::{Backing, Location, RefAudit, Strictness, Verification, Violation};
 use crate::charter::RefName;
 use crate::client::Note;
+use crate::client::session::Session;
+use crate::consensus::Subject;
 use crate::id::{EntryId, Oid};
+use crate::store::{BindingError, BoundField};
+use crate::wording::broken_slot;
 
 /// What kind of violation was found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -56,6 +61,126 @@ impl ViolationView {
     pub(crate) fn is_missing_evidence(&self) -> bool {
         self.kind == ViolationKind::DecisionUnreadable
     }
+}
+
+/// Checks these values and the whole ledger, and reports the progress.
+pub(super) fn verify_with_progress(
+    session: &Session,
+    refs: Vec<RefAudit>,
+    policy: Strictness,
+) -> Verification {
+    let (loaded, watcher) = (&session.loaded, session.repo.watcher());
+    crate::audit::verify(&loaded.tally, loaded.objects(), refs, policy, |done, of| {
+        watcher.at("Auditing decisions", done, Some(of));
+    })
+}
+
+pub(super) fn view_violation(session: &Session, violation: &Violation) -> ViolationView {
+    match violation {
+        Violation::NotBacked {
+            name,
+            place,
+            value,
+            backing,
+        } => {
+            let shown = value.map_or("absent".to_owned(), |oid| oid.to_string());
+            let (kind, why) = match backing {
+                Backing::NothingDecided => (
+                    ViolationKind::NothingDecided,
+                    "and nothing was decided about it yet",
+                ),
+                Backing::NothingLanded => (
+                    ViolationKind::NothingLanded,
+                    "where its decisions start: none has landed there",
+                ),
+                Backing::Backed
+                | Backing::NotBacked
+                | Backing::Older
+                | Backing::AgreementBroken => (ViolationKind::NotBacked, "which no decision backs"),
+            };
+            let objects = session.loaded.objects();
+            let content = match kind {
+                ViolationKind::NotBacked => Some(MoveContent::of(
+                    objects,
+                    last_decided(session, name),
+                    *value,
+                )),
+                _ => None,
+            };
+            ViolationView {
+                kind,
+                name: Some(name.clone()),
+                place: Some(place.to_string()),
+                value: *value,
+                decisions: Vec::new(),
+                text: format!("{name} ({place}) is {shown}, {why}."),
+                content,
+            }
+        }
+        Violation::SetBack {
+            name,
+            place,
+            value,
+            from,
+        } => {
+            let short = from.short();
+            let why = match place {
+                Location::Here => format!(
+                    "decision {short} seems to have landed here: its commit is here, and its \
+                     proposal ref is gone"
+                ),
+                _ => format!("{place} had shown decision {short}"),
+            };
+            ViolationView {
+                kind: ViolationKind::SetBack,
+                name: Some(name.clone()),
+                place: Some(place.to_string()),
+                value: *value,
+                decisions: vec![*from],
+                text: format!("{name} ({place}) was moved back to an older value: {why}."),
+                content: None,
+            }
+        }
+        Violation::DecisionDiffers { proposal, field } => {
+            let text = format!("decision {}: {}", proposal.short(), differs(*field));
+            about_decisions(ViolationKind::DecisionDiffers, vec![*proposal], text)
+        }
+        Violation::DecisionUnreadable { proposal, why } => {
+            let id = proposal.short();
+            let text =
+                format!("decision {id} cannot be checked, because evidence is missing: {why}");
+            about_decisions(ViolationKind::DecisionUnreadable, vec![*proposal], text)
+        }
+        Violation::AgreementBroken(slot) => about_decisions(
+            ViolationKind::AgreementBroken,
+            slot.decisions.clone(),
+            broken_slot(slot),
+        ),
+    }
+}
+
+/// A violation that concerns decisions, and no value of a ref.
+fn about_decisions(kind: ViolationKind, decisions: Vec<EntryId>, text: String) -> ViolationView {
+    ViolationView {
+        kind,
+        name: None,
+        place: None,
+        value: None,
+        decisions,
+        text,
+        content: None,
+    }
+}
+
+pub(super) fn differs(field: BoundField) -> String {
+    BindingError::Differs(field).to_string()
+}
+
+/// Returns the value of a ref that was decided last. `None` after a deletion, and without decisions.
+pub(super) fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
+    let tally = &session.loaded.tally;
+    let slot = tally.next_slot(&Subject::from(name.clone()))?;
+    tally.ref_change(slot.base)?.to
 }
 
 /// Tells an auditor that a value without a decision has an innocent explanation too. A copy of a

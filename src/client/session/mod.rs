@@ -7,11 +7,13 @@ pub(crate) mod forge_branch;
 pub(crate) mod identity;
 pub(crate) mod missing_refs;
 pub(crate) mod own_branch;
+mod panel_elsewhere;
 pub(crate) mod participant;
 pub(crate) mod project;
 pub(crate) mod published;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;
+mod remote_choice;
 pub(crate) mod service;
 pub(crate) mod test_queue;
 pub(crate) mod timer_file;
@@ -38,8 +40,8 @@ use crate::store::{
 };
 use crate::wording::with_commas;
 
-/// The setting that names the remote to sync with.
-pub(crate) const REMOTE_KEY: &str = "quorum.remote";
+pub(crate) use remote_choice::{REMOTE_KEY, is_address};
+pub use remote_choice::{choose_remote, usual_remote};
 
 /// How many ids an error names if digits are ambiguous.
 const CANDIDATES_SHOWN: usize = 4;
@@ -79,61 +81,12 @@ pub fn pinned_ledger(repo: &Repo) -> Result<Option<EntryId>> {
     parsed.map(Some)
 }
 
-/// The remote to sync with: the one asked for, the setting `quorum.remote`, `origin`,
-/// or the only one. `None` if the repository has no remote.
-///
-/// # Errors
-/// When there are several remotes and none is chosen, or when the chosen one does not exist.
-pub fn choose_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>> {
-    if let Some(name) = asked {
-        return Ok(Some(name.to_owned()));
-    }
-    let names = repo.remotes()?;
-    let setting = repo.config(REMOTE_KEY)?;
-    if let Some(name) = usual_remote(repo)? {
-        return Ok(Some(name));
-    }
-    let choose = match names.first() {
-        Some(first) => NextStep::ChooseRemote(first.clone()),
-        None => NextStep::NameRemote,
-    };
-    let message = match setting {
-        Some(name) => {
-            format!("The setting quorum.remote names {name:?}, but there is no such remote.")
-        }
-        None if names.is_empty() => return Ok(None),
-        None => {
-            let listed = Vec::from_iter(names).join(", ");
-            format!("This clone has several remotes ({listed}), and none is chosen.")
-        }
-    };
-    Err(Error::new(Code::NoRemote, message).next(choose))
-}
-
-/// The remote that this clone syncs with, as far as its settings say. `None` if they
-/// name no remote that exists, or if there are several and none is chosen.
-pub fn usual_remote(repo: &Repo) -> Result<Option<String>> {
-    match repo.config(REMOTE_KEY)? {
-        Some(name) if repo.remote_exists(&name)? || is_address(&name) => Ok(Some(name)),
-        Some(_) => Ok(None),
-        None => Ok(repo.default_remote()?),
-    }
-}
-
 /// Returns the id of the charter in force, and the charter. Fails if the charter is not known.
 fn required_charter(tally: &Tally) -> Result<(EntryId, &Charter)> {
     let Some(charter) = charter_in_force(tally) else {
         return Err(Error::internal("The charter in force is not known."));
     };
     Ok((tally.charter_in_force(), charter))
-}
-
-/// Whether a text can only be the address of a remote, not its name.
-pub(crate) fn is_address(text: &str) -> bool {
-    let is_path = ["/", "./", "../"]
-        .iter()
-        .any(|start| text.starts_with(start));
-    is_path || text.contains(':')
 }
 
 /// Refuses a clone whose history is cut off or has holes.

@@ -1,12 +1,10 @@
-//! What a clone knows about a panel on another machine, and the committed file in which a project
-//! names its ledger
+//! The committed file in which a project names its ledger
 //! ([ADR 0025](../../../docs/internals/adr/0025-members-on-the-forge.md)).
 //!
 //! Whoever can push can change the file, so it is only a hint. No verdict depends on it.
 
-use super::service::{FORGE_MEMBER, has_service};
-use super::{Session, usual_remote};
-use crate::client::{Code, Error, NextStep, Note, Result};
+use super::remote_choice::usual_remote;
+use crate::client::{Code, Error, NextStep, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::{ObjectKind, Objects, Repo};
 use crate::store::LoadError;
@@ -100,45 +98,6 @@ pub(super) fn no_ledger(repo: &Repo) -> Error {
 pub(crate) const WAYS_IN: &str = "\
     if the project takes pull requests, push your branch and open one\n\
     as a member on another machine: git quorum join --as NAME --key FILE";
-
-/// The member that founds each ledger of `start`.
-const FOUNDER: &str = "owner";
-
-impl Session {
-    /// Returns whether `start` has created the ledger for a project on a forge, and has not set up
-    /// this clone. Its remote is then only a copy, and the panel lands what is decided.
-    pub(crate) fn has_panel_elsewhere(&self) -> bool {
-        let dag = self.loaded.tally.dag();
-        let founder = dag
-            .find(dag.ledger())
-            .map(|genesis| &dag.entry(genesis).member);
-        let (Some(founder), Some(charter)) = (founder, self.loaded.charter()) else {
-            return false;
-        };
-        let mut members = charter.members().iter();
-        founder.as_str() == FOUNDER
-            && members.any(|member| member.name.as_str() == FORGE_MEMBER)
-            && !has_service(&self.repo)
-    }
-
-    /// Says what this clone cannot know about a panel elsewhere. `None` if it has no such panel.
-    pub(crate) fn note_on_panel_elsewhere(&self) -> Result<Option<Note>> {
-        if !self.has_panel_elsewhere() {
-            return Ok(None);
-        }
-        let earlier = self.succession()?.map(|it| it.ledger);
-        Ok(Some(Note::ToDo(match named_ledger(&self.repo)? {
-            Some(named) if named != self.ledger() && Some(named) != earlier => format!(
-                "{LEDGER_FILE} names another ledger, so no panel may read this one any more. If an \
-                 owner confirms that: git quorum switch-ledger {}",
-                named.short()
-            ),
-            _ => "The panel is not on this machine. This clone sees what it has published on the \
-                  forge, and cannot know whether it is running."
-                .to_owned(),
-        })))
-    }
-}
 
 #[cfg(test)]
 mod tests {
