@@ -38,24 +38,41 @@ pub(super) fn wanted(
     fresh: Duration,
 ) -> (Contents, Warmth) {
     let mut wanted = of_commit(listing, fresh);
-    let is_warm = match keeping {
-        _ if asked == Warmth::Cold => false,
+    let warmth = match asked {
+        Warmth::Warm => restore_ignored_files(&mut wanted, warm, keeping, fresh),
+        Warmth::Cold => Warmth::Cold,
+    };
+    restore(&mut wanted, warm, |key| key.starts_with(CACHE));
+    (wanted, warmth)
+}
+
+/// Adds the ignored files that a job may start with. Returns `Cold` if it gets none.
+fn restore_ignored_files(
+    wanted: &mut Contents,
+    warm: &Contents,
+    keeping: Keeping,
+    fresh: Duration,
+) -> Warmth {
+    match keeping {
         Keeping::Dependencies => {
             // A directory that the commit has removed must not come back around a `target`.
             let sources = source_directories(warm);
-            restore(&mut wanted, warm, |key| {
+            let added = restore(wanted, warm, |key| {
                 key.starts_with(FILES) && !sources.contains(key)
-            }) > 0
+            });
+            if added > 0 {
+                Warmth::Warm
+            } else {
+                Warmth::Cold
+            }
         }
-        Keeping::Everything if may_start_from(warm, &wanted) => {
-            take_dates(&mut wanted, warm, fresh);
-            restore(&mut wanted, warm, |key| key.starts_with(FILES));
-            true
+        Keeping::Everything if may_start_from(warm, wanted) => {
+            take_dates(wanted, warm, fresh);
+            restore(wanted, warm, |key| key.starts_with(FILES));
+            Warmth::Warm
         }
-        Keeping::Everything => false,
-    };
-    restore(&mut wanted, warm, |key| key.starts_with(CACHE));
-    (wanted, if is_warm { Warmth::Warm } else { Warmth::Cold })
+        Keeping::Everything => Warmth::Cold,
+    }
 }
 
 /// Adds the chosen entries that a job wrote, where the commit leaves room. Returns how many.

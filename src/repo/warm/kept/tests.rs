@@ -84,7 +84,11 @@ fn go_keeps_its_builds_without_test_results_unless_the_project_has_c() {
         pruned(&cache, &[("a/a.go", "print(\"C\")")]),
         ["go-build/00/a", "go-build/testexpire.txt", "go-mod/six"]
     );
-    for source in ["import \"C\"\n", "import (\n\t\"C\"\n)\n"] {
+    for source in [
+        "import \"C\"\n",
+        "import (\n\t\"C\"\n)\n",
+        "import (\r\n\t\"C\"\r\n)\r\n",
+    ] {
         assert_eq!(pruned(&cache, &[("a/a.go", source)]), ["go-mod/six"]);
     }
 }
@@ -93,6 +97,8 @@ fn go_keeps_its_builds_without_test_results_unless_the_project_has_c() {
 fn only_an_archive_of_the_project_itself_ends_the_cache_of_npm() {
     let cache = [("npm/_cacache/a", "")];
     assert_eq!(pruned(&cache, &[("vendor/a.tgz", "")]), [""; 0]);
+    let manifest = r#"{"dependencies": {"a": "file:vendor/a.tar.gz"}}"#;
+    assert_eq!(pruned(&cache, &[("package.json", manifest)]), [""; 0]);
     assert_eq!(pruned(&cache, &[("node_modules/a/a.tgz", "")]).len(), 1);
 }
 
