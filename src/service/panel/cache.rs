@@ -1,5 +1,5 @@
-//! The lasting caches of checks without fixed directories. Each run gets a copy. That of a confined
-//! proposal is thrown away, so it leaves no file for the next one.
+//! The lasting caches of checks without fixed directories. Each run gets a copy. That of a proposal
+//! is thrown away, unless the proposal is approved and its tester is not confined.
 
 use std::fs::{self, File};
 use std::io;

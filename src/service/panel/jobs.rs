@@ -10,7 +10,8 @@ use super::planner::{JobId, JobResult, Load, NewJob, Priority, ReviewKind, Work}
 use super::reruns::Candidate;
 use super::runner::Shared;
 use super::survey::date;
-use super::testers::{TestRun, Testers};
+use super::test_run::TestRun;
+use super::testers::Testers;
 use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::runtime::events::{Event, EventKind};

@@ -5,7 +5,8 @@ use std::sync::atomic::AtomicBool;
 
 use super::planner::{MainBranch, checks_with_commands};
 use super::survey::main_branch;
-use super::testers::{TestRun, Testers};
+use super::test_run::TestRun;
+use super::testers::Testers;
 use crate::client::Result;
 use crate::client::runtime::jobs::Logs;
 use crate::client::session::Session;

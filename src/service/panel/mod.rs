@@ -34,6 +34,7 @@ pub(crate) mod settings;
 pub(super) mod simulator;
 pub(crate) mod ssh_agent;
 mod survey;
+mod test_run;
 mod testers;
 mod warm_run;
 

@@ -153,7 +153,10 @@ pub(super) fn on_proposal(
         (_, []) => Next::Run(Run::warm(commit)),
         (FailedBefore, [only]) if only.outcome.passed => {
             let mut outcome = only.outcome.clone();
-            outcome.text = format!("{SECOND_RUN} The same files have failed before.");
+            // The text of the run may name submodules that it lacked.
+            let own = &only.outcome.text;
+            outcome.text =
+                format!("{SECOND_RUN} The same files have failed before. This time: {own}");
             done(Ok(outcome), None)
         }
         (_, [first]) if first.outcome.passed => done(Ok(first.outcome.clone()), None),
@@ -251,7 +254,7 @@ mod tests {
             runs.push(Ended {
                 outcome: CheckOutcome {
                     passed: *ending == Passes,
-                    text: String::new(),
+                    text: "It lacked a submodule.".to_owned(),
                     log: log_of(index),
                 },
                 was_cold_and_alone: *ending == FailsColdAndAlone,
@@ -349,6 +352,7 @@ mod tests {
                 assert_eq!(outcome.passed, ending == Passes);
                 let is_second = outcome.passed && candidate == Candidate::FailedBefore;
                 assert_eq!(outcome.text.starts_with(SECOND_RUN), is_second);
+                assert!(outcome.text.ends_with("It lacked a submodule."));
             }
         }
     }

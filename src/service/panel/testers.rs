@@ -5,37 +5,31 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use std::sync::atomic::AtomicBool;
-use std::time::Duration;
 
 use super::cache::{CacheCopy, Caches};
 use super::check_directory::CheckDirectory;
-use super::company::{CHECKS, Company};
 use super::planner::{MainBranch, TestEnvironment, Tester};
 use super::reruns::Candidate;
 use super::settings::{Settings, TesterSettings};
 use super::survey::main_branch;
+use super::test_run::{NewDirectoryRun, TestRun};
 use super::warm_run::{Directories, Tested, WarmRun};
 use crate::charter::MemberName;
 use crate::client::changes::by_hand::command_of;
-use crate::client::changes::check::{CheckOutcome, proposed_commit};
+use crate::client::changes::check::proposed_commit;
 use crate::client::runtime::jobs::{
     CheckCommand, CheckRun, Logs, RunOptions, create_log, shell_command,
 };
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::EntryId;
-use crate::repo::{Checkout, Keeping, prune_cache};
+use crate::repo::{Checkout, Keeping};
 use crate::service::requests::CheckedHead;
 use crate::service::reviewer::isolation::{Host, Isolation};
 use crate::service::state::checks_directory;
 
 /// Runs the line `$0`, and then the arguments. Each has its own shell, so a `cd` does not last.
 const AFTER_SETUP: &str = r#"/bin/sh -c "$0" && exec "$@""#;
-
-/// What the report of a pass adds if the tester keeps everything.
-const WARM_NOTE: &str =
-    " With `warm = true`, it may have reused build output and test results of earlier runs.";
 
 /// The testers of a panel.
 pub(super) struct Testers {
@@ -51,20 +45,6 @@ pub(super) struct Testers {
     /// The fixed directories that jobs have used, by the start of their paths.
     directories: RefCell<BTreeMap<PathBuf, Directories>>,
     pub logs: Logs,
-}
-
-/// A run that is ready for another thread.
-pub(super) enum TestRun {
-    InFixedDirectory(WarmRun),
-    InNewDirectory {
-        check: CheckRun,
-        /// `None` if the command works in a cache that it shares with others.
-        cache: Option<CacheCopy>,
-        /// Whether a pass replaces the lasting cache. Of confined runs, only those on the main
-        /// branch do.
-        keeps_cache: bool,
-        keeping: Keeping,
-    },
 }
 
 impl Testers {
@@ -170,14 +150,14 @@ impl Testers {
                 &proposal.short(),
             );
         }
-        let (command, cache) =
-            self.cached(session, (tester, check), tally.is_reviewed(proposal))?;
-        Ok(TestRun::InNewDirectory {
+        let is_approved = tally.is_reviewed(proposal);
+        let (command, cache) = self.cached(session, (tester, check), is_approved)?;
+        Ok(TestRun::InNewDirectory(NewDirectoryRun {
             check: CheckRun::on_proposal(session, proposal, check, command, &self.logs)?,
             cache,
-            keeps_cache: !self.is_confined(tester),
+            keeps_cache: is_approved && !self.is_confined(tester),
             keeping: self.keeping(tester),
-        })
+        }))
     }
 
     /// Prepares a run on the head of a pull request. After an update from the branch, the head has
@@ -208,14 +188,14 @@ impl Testers {
             );
             return self.warm_run(session, (tester, check), run, &proposal.short());
         }
-        let (command, cache) =
-            self.cached(session, (tester, check), tally.is_reviewed(proposal))?;
-        Ok(TestRun::InNewDirectory {
+        let is_approved = tally.is_reviewed(proposal);
+        let (command, cache) = self.cached(session, (tester, check), is_approved)?;
+        Ok(TestRun::InNewDirectory(NewDirectoryRun {
             check: CheckRun::on_commit(&session.repo, head, check, command, &self.logs)?,
             cache,
-            keeps_cache: !self.is_confined(tester),
+            keeps_cache: is_approved && !self.is_confined(tester),
             keeping: self.keeping(tester),
-        })
+        }))
     }
 
     /// Prepares a run on the value of the main branch. Unless it `must_run`, a fixed directory may
@@ -239,12 +219,12 @@ impl Testers {
             );
         }
         let (command, cache) = self.cached(session, (tester, check), true)?;
-        Ok(TestRun::InNewDirectory {
+        Ok(TestRun::InNewDirectory(NewDirectoryRun {
             check: CheckRun::on_commit(&session.repo, commit, check, command, &self.logs)?,
             cache,
             keeps_cache: true,
             keeping: self.keeping(tester),
-        })
+        }))
     }
 
     /// Prepares a run in a fixed directory. `id` begins the name of its log.
@@ -362,60 +342,5 @@ impl Testers {
         }
         let files = tester.files.clone();
         Ok((CheckCommand { request, files }, cache))
-    }
-}
-
-impl TestRun {
-    /// Returns the name of the check, and the file that grows while it runs.
-    pub fn name_and_log(&self) -> (&MemberName, Option<&Path>) {
-        match self {
-            Self::InFixedDirectory(run) => (&run.check, run.log.path()),
-            Self::InNewDirectory { check, .. } => (&check.name, check.log.path()),
-        }
-    }
-
-    /// Runs the command. Ends early when `stop` is set. Also returns how long a run on the main
-    /// branch takes at most, if that is known.
-    pub fn run(self, stop: &AtomicBool) -> Result<(CheckOutcome, Option<Duration>)> {
-        let keeping = match &self {
-            Self::InFixedDirectory(run) => run.keeping,
-            Self::InNewDirectory { keeping, .. } => *keeping,
-        };
-        let (mut outcome, longest) = self.run_command(keeping, stop)?;
-        if outcome.passed && keeping == Keeping::Everything {
-            outcome.text += WARM_NOTE;
-        }
-        Ok((outcome, longest))
-    }
-
-    fn run_command(
-        self,
-        keeping: Keeping,
-        stop: &AtomicBool,
-    ) -> Result<(CheckOutcome, Option<Duration>)> {
-        let (check, cache, keeps_cache) = match self {
-            Self::InFixedDirectory(run) => return run.run(stop),
-            Self::InNewDirectory {
-                check,
-                cache,
-                keeps_cache,
-                ..
-            } => (check, cache, keeps_cache),
-        };
-        if let Some(cache) = &cache {
-            cache.fill()?;
-            if keeping == Keeping::Dependencies {
-                prune_cache(cache.path(), check.files())?;
-            }
-        }
-        let _turn = CHECKS.enter(Company::Any, stop);
-        let outcome = check.run(stop)?;
-        if let Some(cache) = cache
-            && keeps_cache
-            && outcome.passed
-        {
-            cache.keep()?;
-        }
-        Ok((outcome, None))
     }
 }

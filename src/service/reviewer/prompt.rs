@@ -14,7 +14,7 @@ use crate::client::changes::finding_state::{
     FindingState, TrackedFinding, dismissed_findings, findings_of,
 };
 use crate::client::changes::successor::replaced_changes;
-use crate::client::changes::test_result::test_results;
+use crate::client::changes::test_result::{TestedAs, test_results};
 use crate::client::design::{Design, DesignText, is_design_decision};
 use crate::client::session::Session;
 use crate::client::{Error, Result};
@@ -213,6 +213,8 @@ impl Assignment {
         for result in test_results(&session.loaded.tally, first) {
             let caution = if result.passed {
                 " That does not prove the change right."
+            } else if result.tested == TestedAs::InBatch {
+                " Another change of that batch may be the cause."
             } else {
                 ""
             };
