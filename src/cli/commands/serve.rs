@@ -35,7 +35,7 @@ const GRACE: Duration = Duration::from_secs(5);
 ///   [testers.ci]
 ///   key = "keys/ci"
 ///
-/// Jobs are confined, so they cannot read keys or the clone. The command prints a line for each
+/// Jobs are confined, so they cannot open keys or the clone. The command prints a line for each
 /// event. SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0. docs/reference/panels.md has
 /// all settings, and the contract for your own program.
 #[derive(Debug, clap::Args)]
