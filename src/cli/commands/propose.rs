@@ -193,7 +193,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
             landings: panel_health::landings(&repo),
             request,
             options,
-            retries: args.retry,
+            asks_for_retry: args.retry,
             timeout: args.timeout.map_or(DEFAULT_TIMEOUT, Duration::from_secs),
         };
         return run_and_wait(&repo, &order, (&context, &write), owner);

@@ -26,7 +26,7 @@ const FINDINGS_SHOWN: usize = 10;
 const NOTES_SHOWN: usize = 5;
 
 /// How many uncommitted paths and newer commits are named.
-const PATHS_SHOWN: usize = 3;
+const LEFT_OUT_SHOWN: usize = 3;
 
 pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
     let role = match awaited.progress.stage {
@@ -48,7 +48,7 @@ pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
     }
     let paths = &awaited.uncommitted.shown;
     if !paths.is_empty() {
-        let paths = quote::first_few(paths.iter().map(quote::path), PATHS_SHOWN);
+        let paths = quote::first_few(paths.iter().map(quote::path), LEFT_OUT_SHOWN);
         lines.push(format!("not committed, and so not in it: {paths}").into());
     }
     if let Some(commits) = &awaited.newer_commits {
@@ -56,7 +56,7 @@ pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
             .shown
             .iter()
             .map(|it| format!("{:.7}", it.to_string()));
-        let ids = quote::first_few(ids, PATHS_SHOWN);
+        let ids = quote::first_few(ids, LEFT_OUT_SHOWN);
         lines.push(format!("committed while this waited, and so not in it: {ids}").into());
     }
     if let Some(why) = &awaited.not_moved {

@@ -140,12 +140,10 @@ impl<'a> Squash<'a> {
         parents.extend(landed.iter().map(|it| it.commit));
         parents.dedup();
         let ours = repo.commit_tree(objects.tree_of(self.from)?, &parents, "", &nobody)?;
-        Ok(
-            match repo.merge_except_lock_files(ours, *tip, "", &nobody)? {
-                MergeOutcome::Commit(merged) => Ok(objects.tree_of(merged)?),
-                MergeOutcome::Conflict(paths) => Err(paths),
-            },
-        )
+        match repo.merge_except_lock_files(ours, *tip, "", &nobody)? {
+            MergeOutcome::Commit(merged) => Ok(Ok(objects.tree_of(merged)?)),
+            MergeOutcome::Conflict(paths) => Ok(Err(paths)),
+        }
     }
 
     /// Stores the commit. It has the author of the first commit, and the committer of the last one.

@@ -199,11 +199,12 @@ impl TestResult {
 
     /// Says how the result came about. `None` for a first run.
     pub fn circumstance(&self) -> Option<&'static str> {
-        match self.retry {
-            _ if self.by_hand => Some("by hand"),
-            Some(RetryCause::Automatic) => Some("on a second run"),
-            Some(RetryCause::Author) => Some("after a retry"),
-            None => None,
+        if self.by_hand {
+            return Some("by hand");
+        }
+        match self.retry? {
+            RetryCause::Automatic => Some("on a second run"),
+            RetryCause::Author => Some("after a retry"),
         }
     }
 

@@ -41,7 +41,7 @@ pub(crate) struct ProposeWait {
     pub options: ProposeOptions,
     pub timeout: Duration,
     /// Whether to ask for one more run of the checks that have failed.
-    pub retries: bool,
+    pub asks_for_retry: bool,
     /// A directory whose time changes with each landing, if the remote is on this machine.
     pub landings: Option<PathBuf>,
 }
@@ -150,7 +150,7 @@ fn propose(
                 .id
         }
     };
-    if order.retries {
+    if order.asks_for_retry {
         ask_for_retry(&mut writer, id)?;
     }
     Ok((id, known))
