@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use super::intake::proposals_for_owners;
 use crate::client::Result;
+use crate::client::changes::attention::{need_of_change, owner_of};
+use crate::client::changes::proposal::ProposalView;
 use crate::client::session::published::{Geneses, landed_ref};
 use crate::client::session::{Session, usual_remote};
 use crate::consensus::{Subject, Tally};
@@ -89,6 +90,35 @@ pub(super) fn present_refs(session: &Session) -> Result<BTreeMap<String, Oid>> {
     let mut refs = refs_to_publish(&session.loaded, false)?;
     refs.extend(proposals_for_owners(session)?);
     Ok(refs)
+}
+
+/// Returns the refs of the proposed commits that an owner must read, perhaps on another machine.
+fn proposals_for_owners(session: &Session) -> Result<BTreeMap<String, Oid>> {
+    let mut refs = BTreeMap::new();
+    let Some(owner) = owner_of(session.charter()?.1) else {
+        return Ok(refs);
+    };
+    let loaded = &session.loaded;
+    for view in session.open_proposals(usize::MAX)?.shown {
+        if !may_be_public(&view) || need_of_change(session, owner, &view)?.is_none() {
+            continue;
+        }
+        for id in [view.change_id, view.id] {
+            if let Some(commit) = loaded.tally.ref_change(id).and_then(|change| change.to)
+                && loaded.objects().contains(commit)?
+            {
+                refs.insert(loaded.refs.proposal(id), commit);
+            }
+        }
+    }
+    Ok(refs)
+}
+
+/// Returns whether the forge has the content of a change already, or all reviewers accept it. Any
+/// other change may hold a secret.
+fn may_be_public(view: &ProposalView) -> bool {
+    let is_from_forge = view.status.request.as_ref().is_some_and(|it| !it.is_local);
+    is_from_forge || (view.approvals.len() >= view.quorum && view.status.objections.is_empty())
 }
 
 /// Fetches the earlier ledgers from the home, because a panel's clone follows only the latest.

@@ -3,7 +3,7 @@
 use super::document::{Document, PULL_REQUESTS, TESTER};
 use super::links::cover_targets;
 use super::names::{AUTHOR, OWNER};
-use super::owners::{self, owners_of};
+use super::owners::{self, give_role, owners_of};
 use super::request::usage;
 use crate::charter::{
     Charter, Condition, History, Holders, Member, MemberKind, MemberName, PathPattern, Policy,
@@ -269,33 +269,6 @@ impl Wishes<'_> {
 
     fn of_panel(&self, name: &MemberName, kind: MemberKind, vote: bool) -> Result<Member> {
         Ok(member(name, key_in(&self.panel.key(name))?, kind, vote))
-    }
-}
-
-/// Gives a role to a member that the edits add, or else to one of the charter.
-pub(super) fn give_role(
-    charter: &Charter,
-    name: &MemberName,
-    role: &MemberName,
-    edits: &mut Vec<CharterEdit>,
-) {
-    for edit in edits.iter_mut() {
-        if let CharterEdit::AddMember(added) = edit
-            && added.name == *name
-        {
-            if !added.roles.contains(role) {
-                added.roles.push(role.clone());
-            }
-            return;
-        }
-    }
-    if let Some(old) = charter.member(name)
-        && !old.roles.contains(role)
-    {
-        let mut changed = old.clone();
-        changed.roles.push(role.clone());
-        edits.push(CharterEdit::RemoveMember(name.clone()));
-        edits.push(CharterEdit::AddMember(changed));
     }
 }
 

@@ -2,7 +2,6 @@
 //!
 //! The first owner is named in the rules. With a second one, a role takes the place of that name.
 
-use super::charter::give_role;
 use super::document::TESTER;
 use super::names::{AUTHOR, OWNER};
 use super::request::usage;
@@ -62,6 +61,33 @@ pub(super) fn add_edits(
         }
     }
     Ok(())
+}
+
+/// Gives a role to a member that the edits add, or else to one of the charter.
+pub(super) fn give_role(
+    charter: &Charter,
+    name: &MemberName,
+    role: &MemberName,
+    edits: &mut Vec<CharterEdit>,
+) {
+    for edit in edits.iter_mut() {
+        if let CharterEdit::AddMember(added) = edit
+            && added.name == *name
+        {
+            if !added.roles.contains(role) {
+                added.roles.push(role.clone());
+            }
+            return;
+        }
+    }
+    if let Some(old) = charter.member(name)
+        && !old.roles.contains(role)
+    {
+        let mut changed = old.clone();
+        changed.roles.push(role.clone());
+        edits.push(CharterEdit::RemoveMember(name.clone()));
+        edits.push(CharterEdit::AddMember(changed));
+    }
 }
 
 fn check_name(charter: &Charter, name: &MemberName, key: &PublicKey) -> Result<()> {
