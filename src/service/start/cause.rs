@@ -6,8 +6,8 @@ use std::path::Path;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::ecosystems::Project;
 use super::patterns::{lines_of, matches, table, words};
+use super::project::Project;
 use super::trial_log::names_a_test;
 use crate::client::Result;
 use crate::quote;

@@ -4,8 +4,8 @@ use super::charter::check_of;
 use super::ci::{Ci, Coverage};
 use super::detect::{self, with_project};
 use super::document::Document;
-use super::ecosystems::Tests;
 use super::locate::Situation;
+use super::project::Tests;
 use super::request::{Site, Start};
 use super::update::{protected_branch, read_document};
 use crate::client::{Answer, Result};
@@ -74,6 +74,7 @@ fn compare(
     given: &[String],
 ) -> Result<Coverage> {
     with_project(site, at, |project| {
-        Ci::read(project)?.coverage(project, tests.as_ref(), given)
+        let own_files = project.own_file_names()?;
+        Ok(Ci::read(project)?.coverage(project, tests.as_ref(), given, &own_files))
     })?
 }

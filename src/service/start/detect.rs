@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::ecosystems::Project;
 use super::links::follow;
 use super::names::REMOTE;
+use super::project::Project;
 use super::request::{Person, Site, Start, declined, usage};
 use crate::charter::{RefName, RefPattern};
 use crate::client::Result;

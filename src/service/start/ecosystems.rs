@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::ci::{Ci, Proposal};
 use super::patterns::{lines_of, matches, table, words};
+use super::project::{Project, Tests};
 use crate::charter::limits::COMMAND_BYTES;
 use crate::client::Result;
 use crate::quote;
@@ -16,20 +17,6 @@ const DEPTH: usize = 5;
 /// The files that mark the directory in which a workspace of JavaScript is installed.
 const JS_ROOT: &str =
     "package-lock.json|pnpm-lock.yaml|pnpm-workspace.yaml|yarn.lock|bun.lock|bun.lockb";
-
-/// The lines of the shell that prepare and run the tests.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Tests {
-    pub setup: Option<String>,
-    pub check: String,
-}
-
-/// The files of a commit, and the programs of the machine.
-pub(super) struct Project<'a> {
-    pub files: BTreeSet<String>,
-    pub read: &'a dyn Fn(&str) -> String,
-    pub has_program: &'a dyn Fn(&str) -> bool,
-}
 
 #[derive(Deserialize)]
 struct Rules {

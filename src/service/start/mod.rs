@@ -44,6 +44,7 @@ mod own_request;
 mod owner;
 mod owners;
 mod patterns;
+mod project;
 mod rename;
 mod request;
 mod request_mode;

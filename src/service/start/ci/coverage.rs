@@ -10,9 +10,9 @@ use super::rules::{Rules, has_word};
 use super::scripts::{Runner, Script, started_by};
 use super::shell::{Command, Shell};
 use super::{Ci, Purpose, Step};
-use crate::client::{Bounded, Result};
-use crate::service::start::ecosystems::{Project, Tests};
+use crate::client::Bounded;
 use crate::service::start::patterns::matches;
+use crate::service::start::project::{Project, Tests};
 
 /// How many scripts of the tests are looked into.
 const MOST_SCRIPTS: usize = 200;
@@ -75,13 +75,15 @@ pub(super) struct Run<'a> {
 }
 
 impl Ci {
-    /// Compares CI with some tests. `given` are the names of the variables that they get.
+    /// Compares CI with some tests. `given` are the names of the variables that they get, and
+    /// `own_files` those of the files that show the project's languages.
     pub fn coverage(
         &self,
         project: &Project<'_>,
         tests: Option<&Tests>,
         given: &[String],
-    ) -> Result<Coverage> {
+        own_files: &BTreeSet<&str>,
+    ) -> Coverage {
         let run = Run::of(&self.rules, project, tests);
         let mut steps = Vec::from_iter(&self.steps);
         steps.sort_by_cached_key(|step| self.rank(step));
@@ -95,7 +97,7 @@ impl Ci {
             file: file.clone(),
             why: why.clone(),
         });
-        Ok(Coverage {
+        Coverage {
             check: tests.map(|it| it.check.clone()),
             setup: tests.and_then(|it| it.setup.clone()),
             run: listed(&covered),
@@ -103,9 +105,9 @@ impl Ci {
             services: self.services.iter().cloned().collect(),
             variables: variables.cloned().collect(),
             systems: systems.cloned().collect(),
-            languages: self.untested_languages(project, tests)?,
+            languages: self.untested_languages(project, tests, own_files),
             unread: unread.collect(),
-        })
+        }
     }
 
     /// Orders commands by how much the owner would miss them.
@@ -135,24 +137,24 @@ impl Ci {
         &self,
         project: &Project<'_>,
         tests: Option<&Tests>,
-    ) -> Result<Vec<String>> {
+        own_files: &BTreeSet<&str>,
+    ) -> Vec<String> {
         let Some(tests) = tests else {
-            return Ok(Vec::new());
+            return Vec::new();
         };
         // The setup only installs.
         let mut run = Run::of(&self.rules, project, None);
         run.add_line(project, &tests.check, "");
         let mut text = tests.check.clone();
         text.extend(run.scripts.iter().map(|it| it.full_text(project)));
-        let names = project.own_file_names()?;
         let mut languages = Vec::from_iter(&self.rules.languages);
-        languages.retain(|(_, it)| names.iter().any(|name| matches(&it.files, name)));
+        languages.retain(|(_, it)| own_files.iter().any(|name| matches(&it.files, name)));
         // Whatever the command is, it is meant for the only language of a project.
         if languages.len() == 1 {
-            return Ok(Vec::new());
+            return Vec::new();
         }
         languages.retain(|(_, it)| !has_word(&text, &it.programs));
-        Ok(languages.into_iter().map(|it| it.0.clone()).collect())
+        languages.into_iter().map(|it| it.0.clone()).collect()
     }
 }
 

@@ -187,7 +187,12 @@ impl<'a> Job<'a> {
 }
 
 pub(super) fn is_this_system(name: &str) -> bool {
-    name.eq_ignore_ascii_case(std::env::consts::OS)
+    match name {
+        "Linux" => cfg!(target_os = "linux"),
+        "macOS" => cfg!(target_os = "macos"),
+        "FreeBSD" => cfg!(target_os = "freebsd"),
+        _ => false,
+    }
 }
 
 /// Returns whether a workflow runs only when another one calls it.

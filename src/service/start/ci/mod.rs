@@ -1,11 +1,12 @@
 //! Compares the tests of a panel with the CI of its project
 //! ([CI and what the tests leave out](../../../../docs/reference/ci.md)).
 //!
-//! `reader.rs` turns the files of each CI system into one list of steps. `proposal.rs` chooses the
+//! `files.rs` turns the files of each CI system into one list of steps. `proposal.rs` chooses the
 //! project's own scripts among them, and `coverage.rs` lists what the tests leave out. Nothing here
 //! runs a command, and no line of a CI file becomes a part of the tests.
 
 mod coverage;
+mod files;
 mod gitlab;
 mod job;
 mod proposal;
@@ -18,11 +19,9 @@ mod yaml;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
 pub(crate) use coverage::{CiCommand, Coverage};
 pub(super) use proposal::Proposal;
+pub(crate) use rules::Purpose;
 use rules::Rules;
 use shell::Command;
 
@@ -49,20 +48,6 @@ struct Step {
     purpose: Purpose,
     /// Whether nothing in its job or workflow speaks against running it for each change.
     may_propose: bool,
-}
-
-/// Why CI runs a command.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum Purpose {
-    /// It may refuse a change. A command counts as a check unless it is known to be something else.
-    Check,
-    /// It installs tools, moves files or prints text.
-    Preparation,
-    /// It deploys or publishes, or its job does.
-    Release,
-    /// Its workflow does not run for changes, but on a schedule, for a tag or by hand.
-    OtherEvent,
 }
 
 impl Ci {

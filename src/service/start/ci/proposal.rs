@@ -8,8 +8,8 @@ use super::scripts::{Runner, Script, started_by};
 use super::shell::Shell;
 use super::{Ci, Purpose};
 use crate::quote;
-use crate::service::start::ecosystems::{Project, Tests};
 use crate::service::start::patterns::matches;
+use crate::service::start::project::{Project, Tests};
 
 /// How many scripts are examined. The command of a check has no room for more.
 const MOST_SCRIPTS: usize = 50;

@@ -1,17 +1,16 @@
-//! Walks through the CI files of a commit, and collects their commands, services and systems.
+//! Walks through the YAML of CI files, and collects their commands, services and systems.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::job::{Job, is_only_called};
+use super::job::Job;
 use super::rules::{Rules, System, has_word};
 use super::shell::{Command, Shell, file_inside};
 use super::yaml::{self, items, text_at, texts};
-use super::{Ci, Purpose, Step, gitlab};
-use crate::client::Result;
-use crate::service::start::ecosystems::Project;
-use crate::service::start::patterns::{matches, table};
+use super::{Purpose, Step};
+use crate::service::start::patterns::matches;
+use crate::service::start::project::Project;
 
 /// How many bytes are read in all. A file counts each time that it is called, and with at least
 /// `LEAST_BYTES`, because a few files that call each other can stand for any number of steps.
@@ -31,20 +30,19 @@ pub(super) struct Reader<'a> {
     pub project: &'a Project<'a>,
     rules: &'a Rules,
     bytes: usize,
-    called: BTreeSet<String>,
-    steps: Vec<Step>,
-    services: BTreeSet<String>,
-    variables: BTreeSet<String>,
-    systems: BTreeSet<String>,
-    unread: BTreeMap<String, String>,
+    pub called: BTreeSet<String>,
+    pub steps: Vec<Step>,
+    pub services: BTreeSet<String>,
+    pub variables: BTreeSet<String>,
+    pub systems: BTreeSet<String>,
+    pub unread: BTreeMap<String, String>,
 }
 
-impl Ci {
-    pub fn read(project: &Project<'_>) -> Result<Self> {
-        let rules: Rules = table(include_str!("rules.toml"))?;
-        let mut reader = Reader {
+impl<'a> Reader<'a> {
+    pub fn new(project: &'a Project<'a>, rules: &'a Rules) -> Self {
+        Self {
             project,
-            rules: &rules,
+            rules,
             bytes: 0,
             called: BTreeSet::new(),
             steps: Vec::new(),
@@ -52,63 +50,6 @@ impl Ci {
             variables: BTreeSet::new(),
             systems: BTreeSet::new(),
             unread: BTreeMap::new(),
-        };
-        reader.read_all();
-        Ok(Self {
-            steps: reader.steps,
-            services: reader.services,
-            variables: reader.variables,
-            systems: reader.systems,
-            unread: reader.unread,
-            rules,
-        })
-    }
-}
-
-impl<'a> Reader<'a> {
-    fn read_all(&mut self) {
-        let rules = self.rules;
-        let mut reusable = Vec::new();
-        for file in &self.project.files {
-            if matches(&rules.other_systems, file) {
-                self.give_up(file, "git-quorum does not know its format");
-            }
-            let Some(format) = rules.formats.iter().find(|it| matches(&it.files, file)) else {
-                continue;
-            };
-            let job = Job::new(rules, format, file);
-            let documents = self.load(file);
-            if documents.iter().any(is_only_called) {
-                reusable.push((job, documents));
-            } else {
-                self.read_file(&job, &documents);
-            }
-        }
-        for (job, documents) in reusable {
-            if !self.called.contains(&job.file) {
-                self.read_file(&job, &documents);
-            }
-        }
-    }
-
-    fn read_file(&mut self, outer: &Job<'a>, documents: &[Value]) {
-        let before = self.steps.len();
-        if outer.format.system == System::Gitlab {
-            gitlab::read(self, outer, documents);
-        } else {
-            for document in documents {
-                let mut job = outer.clone();
-                job.start_workflow(document);
-                self.walk(document, &job);
-            }
-        }
-        if self.steps.len() == before {
-            self.give_up(&outer.file, "no command was found in it");
-        }
-        if outer.format.system == System::Travis
-            && !documents.iter().any(|it| it.get("script").is_some())
-        {
-            self.give_up(&outer.file, "Travis chooses the script of some jobs");
         }
     }
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
-use super::Purpose;
 use crate::service::start::patterns::{matches, words};
 
 #[derive(Deserialize)]
@@ -73,6 +73,20 @@ pub(super) enum System {
     Travis,
     Woodpecker,
     Azure,
+}
+
+/// Why CI runs a command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Purpose {
+    /// It may refuse a change. A command counts as a check unless it is known to be something else.
+    Check,
+    /// It installs tools, moves files or prints text.
+    Preparation,
+    /// It deploys or publishes, or its job does.
+    Release,
+    /// Its workflow does not run for changes, but on a schedule, for a tag or by hand.
+    OtherEvent,
 }
 
 /// Returns whether a word of a text matches. Only letters and digits form words.

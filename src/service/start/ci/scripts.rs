@@ -6,8 +6,8 @@ use serde_json::Value;
 
 use super::shell::{file_inside, inside, join_continued_lines};
 use super::yaml::{self, items, json_at, text_at};
-use crate::service::start::ecosystems::Project;
 use crate::service::start::patterns::{matches, words};
+use crate::service::start::project::Project;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Runner {

@@ -1,5 +1,5 @@
 use super::*;
-use crate::service::start::ecosystems::{Project, Tests};
+use crate::service::start::project::{Project, Tests};
 
 const CI: &str = ".github/workflows/ci.yml";
 const PACKAGE: (&str, &str) = (
@@ -24,7 +24,8 @@ fn compared(files: &[(&str, &str)], check: Option<&str>) -> Coverage {
     let tests = given.or_else(|| project.tests().unwrap());
     let ci = Ci::read(&project).unwrap();
     let variables = ["REDIS_URL".to_owned()];
-    ci.coverage(&project, tests.as_ref(), &variables).unwrap()
+    let own_files = project.own_file_names().unwrap();
+    ci.coverage(&project, tests.as_ref(), &variables, &own_files)
 }
 
 fn detected(files: &[(&str, &str)]) -> String {
