@@ -13,6 +13,9 @@ use crate::ledger::LaneRef;
 use crate::repo::{Expect, RefPush, RepoError};
 use crate::store::{Budget, KeptChain, KeptError, Loaded, load};
 
+/// Below how many commits of rubbish the panel still looks for an entry.
+const SEARCHED_COMMITS: usize = 100;
+
 /// A ref whose value on the forge is not an ancestor of the panel's.
 struct Divergence<'a> {
     name: &'a str,
@@ -109,22 +112,23 @@ fn lane_value(
     member: &MemberName,
     found: &Divergence<'_>,
 ) -> Result<Oid, RepoError> {
-    let read = loaded.load_lane(found.name, found.theirs, member)?;
-    let dag = loaded.tally.dag();
-    let last_good = match &read {
-        Ok(end) => Some(*end),
-        Err(problem) => problem.last_good.and_then(|id| dag.find(id)),
-    };
-    let (Some(theirs), Some(ours)) = (last_good, dag.find_oid(found.ours)) else {
-        return Ok(found.ours);
-    };
-    if dag.entry(theirs).member != *member || dag.reaches(theirs, ours) {
-        return Ok(found.ours);
+    let mut commit = found.theirs;
+    for _ in 0..SEARCHED_COMMITS {
+        if let Ok(theirs) = loaded.load_lane(found.name, commit, member)? {
+            let dag = loaded.tally.dag();
+            return Ok(match dag.find_oid(found.ours) {
+                Some(ours) if !dag.reaches(theirs, ours) => commit,
+                _ => found.ours,
+            });
+        }
+        // A reader stops at rubbish, so entries below it are unknown. Other objects have no parents.
+        let parents = loaded.objects().parents(commit).unwrap_or_default();
+        match parents.first() {
+            Some(first) => commit = *first,
+            None => break,
+        }
     }
-    Ok(match read {
-        Ok(_) => found.theirs,
-        Err(_) => dag.entry(theirs).oid,
-    })
+    Ok(found.ours)
 }
 
 /// Returns the forge's chain with the panel's links added, or the panel's chain if the forge has

@@ -178,6 +178,7 @@ fn after_a_rewrite_the_ledger_brings_no_removed_commit_back() {
         "--format=%(refname)",
         "refs/quorum/*/kept/*",
         "refs/quorum/*/landed",
+        "refs/quorum/*/proposal/*",
     ];
     for name in solo.on_forge(&holders).lines() {
         solo.on_forge(&["update-ref", "-d", name]);
