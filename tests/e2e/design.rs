@@ -37,6 +37,27 @@ fn members_review_a_design_decision_like_any_proposal() {
 
 #[test]
 #[ignore = "takes long"]
+fn a_choice_can_be_a_list_or_come_from_a_file() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    let list = alice.ok(&["decide", "routes", "- REST", "-m", "- It is simple."]);
+    assert_eq!(list["decision"]["text"], "- REST\n- It is simple.");
+    std::fs::write(
+        alice.dir.join("choice.md"),
+        "\u{feff}SQLite\r\nOne file.\r\n",
+    )
+    .unwrap();
+    let file = alice.ok(&["decide", "storage", "-F", "choice.md", "-m", "Small."]);
+    assert_eq!(file["decision"]["text"], "SQLite\nOne file.\nSmall.");
+    // Standard input is empty.
+    alice.no(2, "BAD_INPUT", &["decide", "layout", "-"]);
+    assert_eq!(alice.run(&["decide", "layout", "--history"]).code, 2);
+    let refused = alice.no(2, "BAD_NAME", &["decide", "data_model", "Tables"]);
+    assert!(refused["hint"].as_str().unwrap().contains("data-model"));
+}
+
+#[test]
+#[ignore = "takes long"]
 fn of_members_with_different_keys_that_decide_at_once_at_most_one_succeeds() {
     let team = Team::new(&["alice", "bob", "carol"]);
     let mut calls = Vec::new();

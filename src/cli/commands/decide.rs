@@ -1,15 +1,18 @@
 //! `git quorum decide`: records a design decision, or lists them.
 
+use std::path::{Path, PathBuf};
+
+use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
-use crate::cli::text_input::parse_text;
+use crate::cli::text_input::{parse_text, text_input};
 use crate::cli::{CommandResult, Failure, texts};
 use crate::client::questions::decide::{Decide, DesignRecorded, decide};
 use crate::client::questions::design_list::{DesignList, DesignScope, list_design};
 use crate::client::questions::seen_design::SeenDesign;
-use crate::client::{Participant, Session, WriteOptions, Writer, parse_name};
+use crate::client::{Error, NextStep, Participant, Session, WriteOptions, Writer, parse_name};
 use crate::quote;
 
 /// Record a design decision before you write code that others may also need, or list them.
@@ -24,15 +27,26 @@ use crate::quote;
 ///
 /// Deciding a topic again replaces its decision. That needs a reason, and the owner is told.
 #[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("chosen").args(["choice", "file"]))]
 pub struct DecideArgs {
     /// A short name, such as storage: letters a to z, digits and hyphens. Without a choice, the
     /// command shows all that was decided on it.
     topic: Option<String>,
-    /// What you choose. It may be long: its beginning becomes the title.
-    #[arg(value_parser = parse_text)]
+    /// What you choose. It may be long: its beginning becomes the title. If it is -, the command
+    /// reads standard input.
+    #[arg(allow_hyphen_values = true, value_parser = parse_choice)]
     choice: Option<String>,
+    /// Read the choice from a file, or from standard input if it is -.
+    #[arg(short = 'F', long, value_name = "FILE", requires = "topic")]
+    file: Option<PathBuf>,
     /// Details, or the reason for a replacement. With the choice, at most 16 kB.
-    #[arg(short = 'm', long = "message", value_name = "DETAILS", requires = "choice", value_parser = parse_text)]
+    #[arg(
+        short = 'm',
+        long = "message",
+        value_name = "DETAILS",
+        requires = "chosen"
+    )]
+    #[arg(allow_hyphen_values = true, value_parser = parse_text)]
     details: Option<String>,
     /// List all design decisions in full, not only the latest.
     #[arg(long, conflicts_with = "topic")]
@@ -56,9 +70,14 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::either::<DesignRecorded, DesignList>();
 
 pub fn run(args: DecideArgs) -> CommandResult {
-    let topic = args.topic.as_deref().map(parse_name).transpose()?;
+    let topic = args.topic.as_deref().map(parse_topic).transpose()?;
     let options = WriteOptions::from(args.write);
-    match (topic, args.choice) {
+    let choice = match (args.choice, args.file) {
+        (_, Some(file)) => Some(text_input(None, Some(&file))?),
+        (Some(dash), None) if dash == "-" => Some(text_input(None, Some(Path::new("-")))?),
+        (choice, None) => choice,
+    };
+    match (topic, choice) {
         (Some(topic), Some(choice)) => {
             let request = Decide {
                 topic,
@@ -71,6 +90,22 @@ pub fn run(args: DecideArgs) -> CommandResult {
         (None, _) if args.all => list(&DesignScope::All, &options),
         (None, _) => list(&DesignScope::Latest, &options),
     }
+}
+
+fn parse_topic(text: &str) -> Result<MemberName, Error> {
+    let advice = "give the topic a short name, such as storage or data-model";
+    parse_name(text).map_err(|error| error.next(NextStep::Do(advice.to_owned())))
+}
+
+/// Parses a choice. It may begin like a Markdown list, but a misspelled option must not become one.
+fn parse_choice(text: &str) -> Result<String, &'static str> {
+    let after_hyphens = text.trim_start_matches('-');
+    if text.starts_with('-') && after_hyphens.starts_with(char::is_alphanumeric) {
+        return Err("this looks like an option. If it is your choice, begin it with another word");
+    }
+    // `"$(cat FILE)"` keeps the byte-order mark of the file.
+    let Ok(choice) = parse_text(text.trim_start_matches('\u{feff}'));
+    Ok(choice)
 }
 
 fn record(request: &Decide, options: &WriteOptions) -> CommandResult {
@@ -139,4 +174,27 @@ fn list_text(list: &DesignList) -> Text {
     }
     lines.extend(Text::left_out(list.changes.more, "more: git quorum status"));
     Text::lines(lines)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_choice_may_be_a_list_or_the_text_of_a_file() {
+        for (typed, choice) in [
+            ("- one\n- two", "- one\n- two"),
+            ("---\r\nstatus: accepted", "---\nstatus: accepted"),
+            ("\u{feff}# Use SQLite", "# Use SQLite"),
+        ] {
+            assert_eq!(parse_choice(typed).unwrap(), choice);
+        }
+    }
+
+    #[test]
+    fn a_misspelled_option_is_no_choice() {
+        for typed in ["--history", "-x", "-mTwo servers"] {
+            assert!(parse_choice(typed).is_err(), "{typed}");
+        }
+    }
 }

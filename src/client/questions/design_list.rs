@@ -101,7 +101,10 @@ pub(crate) fn list_design(session: &Session, scope: &DesignScope) -> Result<Answ
     let decisions = match scope {
         DesignScope::Topic(name) if listed.is_empty() => {
             let message = format!("Nobody has decided anything on the topic {name}.");
-            let next = format!("to decide it: git quorum decide {name} CHOICE");
+            let next = format!(
+                "`git quorum decide` lists the topics. To decide this one: git quorum decide {name} \
+                 CHOICE"
+            );
             return Err(Error::new(Code::NotFound, message).next(NextStep::Do(next)));
         }
         DesignScope::Latest => session.design_excerpt(&listed),
