@@ -58,6 +58,21 @@ fn a_choice_can_be_a_list_or_come_from_a_file() {
 
 #[test]
 #[ignore = "takes long"]
+fn a_second_try_completes_a_failed_push_and_does_not_repeat_a_rejected_design_decision() {
+    let team = Team::new(&["alice", "bob"]);
+    let [alice, bob] = [&team.seats[0], &team.seats[1]];
+    let decide = ["decide", "storage", "SQLite"];
+    alice.git(&["config", "remote.origin.pushurl", "missing.git"]);
+    assert_ne!(alice.run(&decide).code, 0);
+    alice.git(&["config", "--unset", "remote.origin.pushurl"]);
+    let first = id(&alice.ok(&decide)["decision"]);
+    assert_eq!(id(&bob.ok(&["decide"])["decisions"]["shown"][0]), first);
+    bob.ok(&["reject", &first, "-m", "Two servers share the data."]);
+    alice.no(6, "NOT_DECIDED", &decide);
+}
+
+#[test]
+#[ignore = "takes long"]
 fn of_members_with_different_keys_that_decide_at_once_at_most_one_succeeds() {
     let team = Team::new(&["alice", "bob", "carol"]);
     let mut calls = Vec::new();

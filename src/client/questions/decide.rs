@@ -73,9 +73,14 @@ pub(crate) fn decide(
     let latest = on_topic.iter().rfind(|it| it.state.is_current());
     if let Some(same) = latest.filter(|it| it.text() == text.text) {
         let id = same.id();
+        if same.proposal.author != *writer.member() {
+            return recorded(writer, seen, id, true);
+        }
         // An earlier call may have ended before its push.
-        writer.finish(&[])?;
-        return recorded(writer, seen, id, true);
+        return complete(writer, seen, id, true);
+    }
+    if let Some(last) = on_topic.last() {
+        check_not_rejected(session, last, text.text)?;
     }
     if let Some(old) = latest {
         check_may_replace(old, request, writer.member())?;
@@ -83,15 +88,42 @@ pub(crate) fn decide(
     check_room(&design, writer.member(), &request.topic)?;
     let question = latest.map(|it| it.answer.question);
     let id = propose(writer, question, &request.topic, text, &mut seen)?;
-    if !wins_race(writer, id)? {
-        writer.append(vec![Statement::Withdraw(Withdraw { proposal: id })], None)?;
-        writer.finish(&[])?;
-        let session = writer.session();
-        return not_recorded(session, &rivals(&session.loaded.tally, id));
+    complete(writer, seen, id, false)
+}
+
+/// Publishes a design decision that the member has signed, and reports what came of it.
+fn complete(
+    writer: &mut Writer,
+    mut seen: SeenDesign,
+    id: EntryId,
+    existing: bool,
+) -> Result<Answer<DesignRecorded>> {
+    match publish(writer, id) {
+        Ok(true) => recorded(writer, seen, id, existing),
+        Ok(false) => {
+            let session = writer.session();
+            not_recorded(session, &rivals(&session.loaded.tally, id))
+        }
+        Err(error) => {
+            // The next try must not take it for the design decision of another agent.
+            let own = find_decision(&writer.session().loaded.tally, id);
+            seen.mark(own.as_slice())?;
+            Err(error)
+        }
     }
-    approve(writer, id)?;
+}
+
+/// Pushes a proposal, and then approves or withdraws it. Returns whether it stays.
+fn publish(writer: &mut Writer, id: EntryId) -> Result<bool> {
     writer.finish(&[])?;
-    recorded(writer, seen, id, false)
+    let stays = wins_race(writer, id)?;
+    if stays {
+        approve(writer, id)?;
+    } else {
+        writer.append(vec![Statement::Withdraw(Withdraw { proposal: id })], None)?;
+    }
+    writer.finish(&[])?;
+    Ok(stays)
 }
 
 /// Returns the branch that names the agent. In a team, the member does.
@@ -129,6 +161,21 @@ fn check_not_reserved(tally: &Tally, name: &MemberName) -> Result<()> {
     );
     let next = format!("read it first: git quorum questions {short}");
     Err(Error::new(Code::WouldNotCount, message).next(NextStep::Do(next)))
+}
+
+/// Fails if the text repeats a rejected design decision, because it would get the same verdict.
+fn check_not_rejected(session: &Session, last: &DesignDecision<'_>, text: &str) -> Result<()> {
+    if last.state != DesignState::Rejected
+        || last.text() != text
+        || session.loaded.tally.is_withdrawn(last.id())
+    {
+        return Ok(());
+    }
+    let short = last.id().short();
+    let message =
+        format!("Nothing was recorded, because the same design decision ({short}) was rejected.");
+    let next = format!("decide it differently, or read the reasons: git quorum show {short}");
+    Err(Error::new(Code::NotDecided, message).next(NextStep::Do(next)))
 }
 
 fn check_may_replace(
@@ -170,8 +217,8 @@ fn check_room(design: &Design<'_>, member: &MemberName, name: &MemberName) -> Re
     Err(Error::new(Code::NotDecided, message).next(next))
 }
 
-/// Signs and pushes the proposal. It takes the place of the member's undecided ones on the topic,
-/// so their objections pass on to it.
+/// Signs the proposal. It takes the place of the member's undecided ones on the topic, so their
+/// objections pass on to it.
 fn propose(
     writer: &mut Writer,
     question: Option<EntryId>,
@@ -198,7 +245,6 @@ fn propose(
     let Some(id) = writer.append(statements, None)? else {
         return Err(Error::internal("The design decision was not appended."));
     };
-    writer.finish(&[])?;
     Ok(id)
 }
 
