@@ -85,8 +85,9 @@ fn ending(view: &DesignDecisionView) -> String {
         _ => "Do not build on it any more.",
     };
     format!(
-        "A design decision was {}. {advice}\n  {}",
+        "A design decision was {}. {advice} To see what holds: git quorum decide {}\n  {}",
         texts::design::state(view.state),
+        view.topic,
         texts::design::decision(view)
     )
 }

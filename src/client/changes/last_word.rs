@@ -3,6 +3,7 @@
 use super::proposal::{ProposalState, ProposalView};
 use crate::charter::MemberName;
 use crate::client::Code;
+use crate::client::design::is_design_decision;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
@@ -61,9 +62,22 @@ pub(crate) fn notes_on_last_word(
         }
     }
     if speaks_against(session, proposal, member) && is_past_stopping(session, proposal) {
-        notes.push(Note::TooLateToStop(proposal.change_id));
+        notes.push(too_late(session, proposal.change_id));
     }
     notes
+}
+
+/// Returns the note that says how to undo a proposal. No commit reverts a design decision.
+fn too_late(session: &Session, id: EntryId) -> Note {
+    if !is_design_decision(&session.loaded.tally, id) {
+        return Note::TooLateToStop(id);
+    }
+    Note::ToDo(format!(
+        "This comes too late: a quorum has voted for the design decision {}, so it holds until it is \
+         replaced. To replace it, run `git quorum decide TOPIC CHOICE -m WHY`. If the owner has \
+         rejected it, run `git quorum answer TOPIC ANSWER -m WHY` instead.",
+        id.short()
+    ))
 }
 
 /// Whether the last word of a member does not support the proposal.

@@ -21,6 +21,7 @@ use super::stack_files::{Intent, Stage, stacked_id};
 use super::stacking::{close, find_own, propose_stacked, stack};
 use crate::charter::{History, RefName};
 use crate::client::answer::Answer;
+use crate::client::design::is_design_decision;
 use crate::client::error::{Error, Result};
 use crate::client::has_service;
 use crate::client::session::Session;
@@ -502,6 +503,9 @@ fn answers_to_cite(session: &Session, questions: &[String]) -> Result<Vec<EntryI
         let Some(answer) = chain.and_then(|chain| chain.decided.last().copied()) else {
             let message = format!("Question {typed} has no decided answer yet.");
             let next = match session.answer_under_way(question) {
+                Some(answer) if is_design_decision(&session.loaded.tally, answer) => NextStep::Do(
+                    "leave out --because: reviewers get all design decisions in force".to_owned(),
+                ),
                 Some(answer) => NextStep::Status(answer),
                 None => NextStep::Answer(question),
             };

@@ -15,7 +15,7 @@ use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::withdrawn_question::WITHDRAWN;
 use crate::client::{Code, NextStep, has_service};
-use crate::consensus::{Slot, Subject};
+use crate::consensus::{Slot, State, Subject};
 use crate::id::EntryId;
 use crate::ledger::{AnswerProposal, Ask, Statement};
 
@@ -127,7 +127,8 @@ pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
     };
     let session = writer.session();
     let mut questions = session.loaded.tally.questions();
-    let has_twin = questions.any(|(other, asked)| other != id && asked.slug == view.slug);
+    let has_twin =
+        questions.any(|(other, asked)| other != id && asked.slug == view.slug && !is_topic(asked));
     // One answer settles all questions with one name, so the asker should read the others first.
     let next = if has_twin {
         NextStep::ListQuestions
@@ -241,6 +242,15 @@ pub fn propose_answer(writer: &mut Writer, request: &ProposeAnswer) -> Result<An
     let answer = Proposed::answer(writer, id, existing.is_some())?;
     if is_for_owner(writer)? {
         return Ok(answer.next(NextStep::AskOwner(id)));
+    }
+    let session = writer.session();
+    if has_service(&session.repo) && session.loaded.tally.state(id) == Some(State::Open) {
+        return Ok(answer.next(NextStep::Do(format!(
+            "reviewer programs judge no answer, so approve it yourself: git quorum approve {} --as {} \
+             --override -m WHY",
+            id.short(),
+            writer.member()
+        ))));
     }
     Ok(answer)
 }

@@ -59,7 +59,7 @@ impl Session {
 
     /// The question that members mean by a short name that several have: the open one for which an
     /// answer is proposed, or else the one that was asked first. If none is open, the only one that
-    /// has an answer. `None` if that is not clear.
+    /// has an answer, and an ordinary one before a design topic. `None` if that is not clear.
     pub(crate) fn main_question(&self, same: &[EntryId]) -> Option<EntryId> {
         let tally = &self.loaded.tally;
         let open = same.iter().copied().filter(|id| self.is_open_question(*id));
@@ -71,7 +71,11 @@ impl Session {
         if first.is_some() {
             return first;
         }
-        let answered: Vec<_> = same.iter().filter(|id| self.has_answer(**id)).collect();
+        let mut answered: Vec<_> = same.iter().filter(|id| self.has_answer(**id)).collect();
+        if answered.len() > 1 {
+            // The answer to an ordinary question replaces the design decision of the same name.
+            answered.retain(|id| !tally.question(**id).is_some_and(is_topic));
+        }
         match answered.as_slice() {
             [one] => Some(**one),
             _ => None,

@@ -14,7 +14,7 @@ pub(crate) struct DesignNews {
 }
 
 /// Returns the news, and marks them as shown. Without `wants_arrivals`, the only new design
-/// decisions among them are the replacements of known ones.
+/// decisions among them are those on the topics of ended ones.
 pub(crate) fn take_news(
     session: &Session,
     mut seen: SeenDesign,
@@ -27,7 +27,7 @@ pub(crate) fn take_news(
         has_service(&session.repo) || design.all().iter().any(|it| is_topic(it.question));
     let mut arrived = seen.unseen(&design);
     if !(wants_arrivals && uses_decide) {
-        arrived.retain(|new| ended.iter().any(|old| old.replaced_by == Some(new.id())));
+        arrived.retain(|new| ended.iter().any(|old| old.topic() == new.topic()));
     }
     if ended.is_empty() && arrived.is_empty() {
         return DesignNews::default();

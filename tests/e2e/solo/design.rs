@@ -111,6 +111,45 @@ fn a_design_decision_reaches_other_agents_their_reviews_and_the_owner() {
 
 #[test]
 #[ignore = "takes long"]
+fn agents_learn_what_holds_after_several_replacements_and_cite_the_owners_answer() {
+    let solo = Solo::with_judges();
+    let first = solo.worktree("w1");
+    let second = solo.worktree("w2");
+    solo.decides(&first, &["storage", "SQLite"], "in-force");
+    second.ok(&["decide"]);
+    solo.decides(&first, &["storage", "Files", "-m", "Simpler."], "in-force");
+    let last = solo.decides(&first, &["storage", "Redis", "-m", "Faster."], "in-force");
+    let news = second.run(&["status"]).err;
+    assert!(news.contains("in force): Redis"), "{news}");
+    let late = first.run(&["withdraw", &last]).err;
+    assert!(late.contains("holds until it is replaced"), "{late}");
+
+    let owner = &solo.app;
+    owner.ok(&["ask", "storage", "--as=owner", "-m", "Where is the data?"]);
+    let answering = [
+        "answer",
+        "storage",
+        "PostgreSQL",
+        "--as=owner",
+        "-m",
+        "Shared.",
+    ];
+    let answered = owner.run(&answering);
+    assert!(
+        answered.out.contains("--as owner --override"),
+        "{answered:?}"
+    );
+    let answer = id(&owner.ok(&answering));
+    owner.ok(&["approve", &answer, "--as=owner", "--override", "-m", "Yes."]);
+    owner.ok(&["wait", &answer]);
+    second.commit("other", "fine\n");
+    second.ok(&["propose", "--wait", "--because", "storage"]);
+    let prompt = solo.last_prompt();
+    assert!(prompt.contains("cites it):\n    | PostgreSQL"), "{prompt}");
+}
+
+#[test]
+#[ignore = "takes long"]
 fn of_twenty_calls_at_once_one_is_recorded_and_nineteen_are_shown_it() {
     let solo = Solo::new();
     let agents = Vec::from_iter((0..20).map(|number| solo.worktree(&format!("w{number}"))));
