@@ -82,6 +82,7 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
         let command = match need.kind {
             // Without their words, these commands would mislead.
             NeedKind::Takeover | NeedKind::RedMain => hint.text,
+            NeedKind::Mirror => hint.text.replace('\n', "\n  "),
             _ => hint.command.unwrap_or(hint.text),
         };
         let or = if index == 0 { "" } else { "or " };
