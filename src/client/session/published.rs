@@ -10,7 +10,7 @@ use crate::client::{Code, Context, Error, NextStep, Note, Result};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{GenesisPayload, LaneRef, LedgerRefs, parse};
 use crate::quote;
-use crate::repo::{RefEdit, Repo};
+use crate::repo::{ObjectKind, RefEdit, Repo};
 use crate::store::{Loaded, Trust, exchange, find_ledgers, is_genesis_name, load};
 
 /// Where a successor's genesis waits until somebody accepts it. The gate takes such a ref like any
@@ -38,8 +38,7 @@ impl Geneses {
         if let Some(remote) = remote {
             let mut shown = repo.ls_remote(remote, &["refs/quorum*"])?;
             shown.retain(|name, _| leads_to_genesis(name));
-            // Without a destination, a fetch moves no ref here.
-            repo.fetch(remote, &Vec::from_iter(shown.keys().cloned()))?;
+            fetch_possible(repo, remote, &Vec::from_iter(shown.keys().cloned()))?;
             commits.extend(shown.into_values());
         }
         let objects = repo.objects()?;
@@ -48,7 +47,11 @@ impl Geneses {
             let Some(object) = objects.read(commit)? else {
                 continue;
             };
-            // Anybody can push something else under such a name.
+            // Anybody can push something else under such a name, even a blob with the bytes of
+            // the real genesis.
+            if object.kind != ObjectKind::Commit {
+                continue;
+            }
             let Ok(entry) = parse(&object.data) else {
                 continue;
             };
@@ -104,6 +107,23 @@ impl Geneses {
 pub(crate) struct Fetched {
     pub ledgers: Vec<Loaded>,
     pub notes: Vec<Note>,
+}
+
+/// Fetches the objects of as many refs as possible, so that a bad ref hides no other. Fails if none
+/// can be fetched.
+fn fetch_possible(repo: &Repo, remote: &str, names: &[String]) -> Result<()> {
+    let Err(error) = repo.fetch(remote, names) else {
+        return Ok(());
+    };
+    let mut has_fetched = false;
+    for name in names {
+        has_fetched |= repo.fetch(remote, std::slice::from_ref(name)).is_ok();
+    }
+    if has_fetched {
+        Ok(())
+    } else {
+        Err(error.into())
+    }
 }
 
 fn leads_to_genesis(ref_name: &str) -> bool {
@@ -195,5 +215,37 @@ impl Session {
         }
         session.pinned |= asked == ledger.to_string();
         Ok(session)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ledger::testing::signed_line;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn rubbish_neither_passes_for_a_genesis_nor_hides_one() {
+        let sandbox = Sandbox::new();
+        let forge = sandbox.bare("forge");
+        let clone = sandbox.bare("clone");
+        let directory = forge.git_dir();
+        let objects = forge.objects().unwrap();
+        let line = signed_line(2, None, |raw| objects.write_commit(raw).unwrap());
+        let raw = objects.read(line.genesis).unwrap().unwrap().data;
+        let printed = sandbox.git_bytes(directory, &["hash-object", "-w", "--stdin"], &raw);
+        let blob = String::from_utf8(printed).unwrap();
+        // Git allows the second name, which has a control character.
+        for name in ["blob", "\u{85}"] {
+            let name = format!("{PROPOSED}{name}");
+            sandbox.git(directory, &["update-ref", &name, blob.trim()]);
+        }
+        let found = Geneses::find(&clone, directory.to_str()).unwrap();
+        assert!(found.0.is_empty());
+
+        let name = LedgerRefs::of(line.ledger).genesis();
+        sandbox.git(directory, &["update-ref", &name, &line.genesis.to_string()]);
+        let found = Geneses::find(&clone, directory.to_str()).unwrap();
+        assert_eq!(found.0[&line.ledger].commit, line.genesis);
     }
 }
