@@ -218,7 +218,8 @@ impl From<&LaneProblem> for LaneProblemView {
 /// this is the right ledger.
 ///
 /// A branch that a forge merges is not among `refs`. Its open gaps are a violation of the kind
-/// [`ViolationKind::NotBacked`], and a rewrite is one of the kind [`ViolationKind::SetBack`].
+/// [`ViolationKind::NotBacked`], or [`ViolationKind::DecisionUnreadable`] if missing commits explain
+/// them all. A rewrite is a violation of the kind [`ViolationKind::SetBack`].
 pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<Verified>> {
     Ok(verify_with_merges(repo, context, request)?.map(|view| view.verified))
 }
@@ -285,7 +286,7 @@ pub(crate) fn verify_with_merges(
     });
     let mut caveat = None;
     if request.genesis.is_some() && pinned_ledger(&session.repo)?.is_none() {
-        caveat = note_on_published_copy(violations);
+        caveat = note_on_published_copy(violations, &answer.view.verified.refs.shown);
     }
     let ways_out = bypasses.into_iter().map(Note::Bypassed);
     Ok(answer

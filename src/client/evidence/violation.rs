@@ -183,14 +183,26 @@ pub(super) fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
     tally.ref_change(slot.base)?.to
 }
 
-/// Tells an auditor that a value without a decision has an innocent explanation too. A copy of a
-/// ledger cannot show that it is complete.
-pub(super) fn note_on_published_copy(violations: &[ViolationView]) -> Option<Note> {
-    let mut kinds = violations.iter().map(|found| found.kind);
-    if !kinds.any(|kind| kind == ViolationKind::NotBacked) {
+/// Tells an auditor what a value without a decision can mean. A copy of a ledger cannot show that it
+/// is complete.
+pub(super) fn note_on_published_copy(
+    violations: &[ViolationView],
+    values: &[RefAudit],
+) -> Option<Note> {
+    let is_unbacked = violations
+        .iter()
+        .any(|it| it.kind == ViolationKind::NotBacked);
+    let is_undecided = values
+        .iter()
+        .any(|it| it.backing == Backing::NothingDecided);
+    let text = if is_unbacked {
+        "This copy of the ledger may only lack the newest entries. Ask a member whether the \
+         ledger is still published, before you conclude that somebody bypassed it."
+    } else if is_undecided {
+        "This copy of the ledger has no decision about a protected ref, so it proves nothing \
+         about that ref. If you expect decisions, somebody may have removed them: ask a member."
+    } else {
         return None;
-    }
-    let text = "This copy of the ledger may only lack the newest entries. Ask a member whether the \
-                ledger is still published, before you conclude that somebody bypassed it.";
+    };
     Some(Note::ToDo(text.to_owned()))
 }
