@@ -131,7 +131,8 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     }
     let has_arrived = import::prepare(site, request)?;
     let mut completed = request.clone();
-    if request.again && forge_copy::fetch(site)? && request.mirror != Some(false) {
+    let is_recovery = request.again && forge_copy::fetch(site)?;
+    if is_recovery && request.mirror != Some(false) {
         // The forge has the old ledger, so auditors expect its successor there.
         completed.publish_ledger.get_or_insert(true);
     }
@@ -183,6 +184,9 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         report = await_report(site, (&panel, &document), false)?;
     }
     notes.extend(hint);
+    if is_recovery {
+        notes.extend(forge_copy::note_on_owners(&charter));
+    }
     let mut pull_requests = RequestMode::of(&document, forge);
     if pull_requests.is_some() {
         // Otherwise `status` would show the mirror's last condition for ever.

@@ -164,15 +164,15 @@ pub(super) fn successor(
         signed.as_ref().map(SignedSettings::text),
     )?;
     let mut lines = vec!["A new ledger with new keys continues the old one.".to_owned()];
-    let is_new_clone = !panel.repository().exists()
-        && !has_service(site.repo)
-        && configured_member(site.repo)?.is_none();
-    if is_new_clone {
+    let may_run_elsewhere = !panel.repository().exists();
+    if may_run_elsewhere {
         lines.push(format!(
             "Go on only if the panel of ledger {old} is gone, because two panels would compete."
         ));
     }
     lines.extend(plan.lines()?);
+    let is_new_clone =
+        may_run_elsewhere && !has_service(site.repo) && configured_member(site.repo)?.is_none();
     // In a new clone the owner's key is lost with the rest, and no protection can be taken over.
     if !(is_new_clone && site.owner_key.is_some()) {
         require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;
@@ -249,7 +249,9 @@ fn ledger_refspecs(repo: &Repo) -> Result<Vec<String>> {
                     sources.insert(lane, name);
                 }
                 None | Some(LaneRef::Fork(..)) => {}
-                Some(_) => drop(sources.entry(name.clone()).or_insert(name)),
+                Some(_) => {
+                    sources.entry(name.clone()).or_insert(name);
+                }
             }
         }
     }

@@ -7,16 +7,19 @@ use super::detect::forge_remote;
 use super::document::Document;
 use super::locate::Situation;
 use super::names::OWNER;
+use super::owners::further_owners;
 use super::request::{Site, require_yes};
+use crate::charter::Charter;
 use crate::client::session::pinned_ledger;
 use crate::client::session::project::named_ledger;
 use crate::client::session::published::{Geneses, LEDGERS_NAMED, landed_ref};
 use crate::client::setup::settings::remember;
-use crate::client::{Code, Error, NextStep, Result, parse_name};
+use crate::client::{Code, Error, NextStep, Note, Result, parse_name};
 use crate::id::{EntryId, Oid};
 use crate::ledger::LedgerRefs;
 use crate::quote;
 use crate::repo::Repo;
+use crate::wording::with_commas;
 
 /// Asks the person whether a new panel publishes its ledger, or says that it has no other copy.
 pub(super) fn offer(site: &Site<'_>, document: &mut Document, asked: Option<bool>) -> Result<()> {
@@ -76,6 +79,8 @@ pub(super) fn fetch(site: &Site<'_>) -> Result<bool> {
     let geneses = Geneses::find(repo, Some(&remote))?;
     let ledger = match (pinned, named) {
         (Some(ledger), _) => ledger,
+        // A ledger that only claims to continue the named one may be any writer's.
+        (None, Some(ledger)) if !geneses.0.contains_key(&ledger) => return Ok(false),
         (None, Some(ledger)) if geneses.successors(ledger).is_empty() => ledger,
         (None, _) if geneses.0.is_empty() => return Ok(false),
         (None, _) => only_ledger(&geneses)?,
@@ -102,6 +107,19 @@ pub(super) fn fetch(site: &Site<'_>) -> Result<bool> {
     }
     remember(repo, ledger, None)?;
     Ok(true)
+}
+
+/// Names the owners that a successor of the forge's copy has beside the first. `None` if it has none.
+pub(super) fn note_on_owners(charter: &Charter) -> Option<Note> {
+    let owners = further_owners(charter);
+    if owners.is_empty() {
+        return None;
+    }
+    let keys = with_commas(owners.iter().map(|(name, key)| format!("{name} ({key})")));
+    Some(Note::Install(format!(
+        "The old ledger came from the forge, where any writer can put one. So check the further \
+         owners: {keys}. To remove one: git quorum charter remove-member NAME"
+    )))
 }
 
 /// Fails if a successor cannot start at the last decided commit, because this repository lacks it.
