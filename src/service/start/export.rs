@@ -143,7 +143,7 @@ fn agree(site: &Site<'_>, panel: &PanelHome, session: &Session) -> Result<()> {
             "move it to the panel's keys/, and correct its settings",
         ));
     }
-    let signed = signed_settings(panel)?;
+    let signed = SignedSettings::require(&panel.settings())?;
     let mut document = Document::parse(Some(signed.text()), panel)?;
     if read_document(panel, Some(signed.text()))?.text() != document.text() {
         let message = "The panel's settings have edits that the owner has not signed.";
@@ -172,11 +172,6 @@ fn agree(site: &Site<'_>, panel: &PanelHome, session: &Session) -> Result<()> {
     }
     let reason = "The panel is exported to another machine.".to_owned();
     announce(site, session, EventKind::Removing, reason)
-}
-
-fn signed_settings(panel: &PanelHome) -> Result<SignedSettings> {
-    let signed = SignedSettings::read(&panel.settings())?;
-    signed.ok_or_else(|| unsigned("The signed copy of the panel's settings is missing"))
 }
 
 /// Makes sure that no thread of the service still signs for a panel. Returns whether the service
@@ -215,7 +210,7 @@ fn write(site: &Site<'_>, panel: &PanelHome, mut file: NewExport) -> Result<()> 
             }
         }
     }
-    for copy in signed_settings(panel)?.files() {
+    for copy in SignedSettings::require(&panel.settings())?.files() {
         file.add(&path_of_copy(copy), copy)?;
     }
     file.finish()

@@ -47,6 +47,7 @@ pub(super) fn prepare(site: &Site<'_>, request: &Start) -> Result<bool> {
     match record.stage {
         MoveStage::Arrived => renew_environment(site, &panel)?,
         MoveStage::Exported if request.cancel_export => cancel(site, ledger, record)?,
+        // The other machine is lost, so a successor with new keys goes on.
         MoveStage::Gone | MoveStage::Importing if request.again && !panel.repository().exists() => {
         }
         MoveStage::Exported | MoveStage::Gone => {
@@ -82,10 +83,15 @@ fn import(site: &Site<'_>, file: &Path) -> Result<()> {
             let message = "This machine has that panel already, so nothing was imported.";
             return Err(usage(message, "to run it: git quorum start"));
         }
-        _ => {
+        earlier => {
+            let claimant = match earlier {
+                // An interrupted import of another file may have claimed its move with this.
+                Some(record) if !record.may_sign() => record.claimant,
+                _ => new_nonce()?,
+            };
             let record = Move {
                 id,
-                claimant: new_nonce()?,
+                claimant,
                 stage: MoveStage::Importing,
             };
             take_over(site, (export, file), &draft, record)?;
@@ -131,9 +137,12 @@ fn build(site: &Site<'_>, (export, file): (Export, &Path), draft: &PanelHome) ->
     fault::point("move.unpacked");
     let bundle = draft.0.join(BUNDLE);
     let signed = for_repair(SignedSettings::read(&draft.settings()))?;
-    let (Some(signed), true) = (signed, bundle.is_file()) else {
-        return Err(damaged(file, "it lacks the ledger or the settings"));
+    let Some(signed) = signed else {
+        return Err(damaged(file, "it lacks the settings"));
     };
+    if !bundle.is_file() {
+        return Err(damaged(file, "it lacks the ledger"));
+    }
     let repository = draft.repository();
     let bare = site
         .repo

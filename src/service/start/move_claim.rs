@@ -17,7 +17,6 @@ use crate::repo::{Environment, Expect, ObjectKind, PushReport, RefPush, Repo};
 use crate::service::mirror::ForgeRemote;
 use crate::service::panel::settings::Settings;
 use crate::service::reviewer::isolation::Host;
-use crate::service::state::signed::unsigned;
 use crate::service::state::{Move, PanelHome, SignedSettings};
 use crate::signer::{PassphraseSource, Signer, new_nonce};
 use crate::{fault, quote};
@@ -51,11 +50,7 @@ pub(super) fn signer_of(panel: &PanelHome) -> Result<Signer> {
 impl<'a> Claims<'a> {
     /// Fails if the panel has no forge. Sends nothing.
     pub fn open(panel: &'a PanelHome, host: &Host) -> Result<Self> {
-        let Some(signed) = SignedSettings::read(&panel.settings())? else {
-            return Err(unsigned(
-                "The signed copy of the panel's settings is missing",
-            ));
-        };
+        let signed = SignedSettings::require(&panel.settings())?;
         let settings = Settings::parse(signed.text(), &panel.settings(), host)?;
         let Some(mirror) = &settings.mirror else {
             let message = "This panel has no forge, so no clone could reach it on another machine.";
@@ -138,8 +133,10 @@ impl<'a> Claims<'a> {
                 continue;
             }
             self.repo.fetch(&self.url, std::slice::from_ref(&name))?;
-            // Anybody who may push can put rubbish there, and that proves nothing.
-            if loaded.load_lane(&name, tip, &member)?.is_ok() {
+            let known = loaded.tally.dag().tips(&member);
+            // Rubbish proves nothing, but the well-formed entries below it are added.
+            let _ = loaded.load_lane(&name, tip, &member)?;
+            if loaded.tally.dag().tips(&member) != known {
                 let message = format!(
                     "{member} has signed entries since this export, so another machine has run \
                      the panel. This copy must not sign."

@@ -109,6 +109,12 @@ impl SignedSettings {
         payload.sign(file, signer)
     }
 
+    /// Reads the copy of a settings file, and fails if it is missing.
+    pub fn require(file: &Path) -> Result<Self> {
+        let signed = Self::read(file)?;
+        signed.ok_or_else(|| unsigned("The signed copy of the panel's settings is missing"))
+    }
+
     /// Reads the copy of a settings file. Returns `None` if it is missing.
     pub fn read(file: &Path) -> Result<Option<Self>> {
         StateFile::SIGNED_SETTINGS.read(directory_of(file))
