@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::announce::announce;
 use super::attach::detach;
+use super::departure::move_of_clone;
 use super::instructions;
 use super::locate::Situation;
 use super::owner::require_key_or_word;
@@ -14,8 +15,8 @@ use super::request::{Site, Start, usage};
 use super::update::protected_branch;
 use crate::charter::RefName;
 use crate::client::runtime::events::EventKind;
-use crate::client::session::Session;
-use crate::client::session::service::PANEL_KEY;
+use crate::client::session::service::{PANEL_KEY, has_service};
+use crate::client::session::{Session, configured_member};
 use crate::client::{Answer, Note, Result};
 use crate::service::daemon::Service;
 use crate::service::mirror::MirrorState;
@@ -59,7 +60,15 @@ pub(super) fn names(service: &Service<'_>) -> Result<Vec<String>> {
 /// Undoes `start` in a clone. The ledger stays, in the clone and in the panel's directory.
 pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
     let (mut view, mut note) = (Stopped::default(), None);
-    let ledger = match Situation::of(site)? {
+    let situation = Situation::of(site)?;
+    if works_through_forge(site, situation)? {
+        let message =
+            "The panel of this clone does not run on this machine, so nothing was removed.";
+        let next = "run the command on the panel's machine; after an export that nobody has \
+                    imported, first run here: git quorum start --cancel-export";
+        return Err(usage(message, next));
+    }
+    let ledger = match situation {
         Situation::Own(ledger) if site.home.panel(ledger).is_untried() => {
             site.require_owner("remove the panel")?;
             site.repo.unset_config(PANEL_KEY)?;
@@ -95,6 +104,16 @@ pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
     }
     view.kept = Some(panel.0).filter(|directory| directory.exists());
     Ok(Answer::yes(view).notes(note))
+}
+
+/// Returns whether the panel has moved away, or this is the clone of an owner on another machine.
+fn works_through_forge(site: &Site<'_>, situation: Situation) -> Result<bool> {
+    if let Some((_, record)) = move_of_clone(site)? {
+        return Ok(!record.may_sign());
+    }
+    Ok(matches!(situation, Situation::Lost(_))
+        && !has_service(site.repo)
+        && configured_member(site.repo)?.is_some())
 }
 
 /// Ends the protection of a clone. Says what remains to do on the forge.

@@ -178,6 +178,8 @@ fn a_second_owner_approves_proposes_and_changes_the_panel() {
     solo.wait(|| on_forge(&solo, "proposal/").lines().count() <= 1);
 
     let key = solo.world.key("bea");
+    let remove = ["stop", "--remove", "--owner-key", key.to_str().unwrap()];
+    bea.no(2, "USAGE", &remove);
     let hers = [
         "start",
         "--check=true",

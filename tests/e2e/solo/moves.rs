@@ -155,6 +155,8 @@ fn a_panel_moves_without_the_owners_key_and_the_logins_and_can_return() {
     solo.app.ok(&["propose", "--wait"]);
     assert!(!has_keys(&solo));
     assert_says(&solo.app.no(2, "USAGE", &["start"]), "has moved");
+    let remove = ["stop", "--remove", "--owner-key", &solo.owner_key];
+    assert_says(&solo.app.no(2, "USAGE", &remove), "nothing was removed");
 
     fs::remove_file(solo.world.path("app.panel")).unwrap();
     server.clone.ok(&export_args(&solo));
