@@ -40,7 +40,7 @@ pub(super) struct Outcome {
     pub has_relayed: bool,
     /// Whether the same listing needs another look.
     pub must_repeat: bool,
-    /// Why well-formed entries were refused.
+    /// Why well-formed entries on the forge do not reach the panel.
     pub refusals: Vec<String>,
     /// The updates that take rubbish and spent proposals from the forge.
     pub deletions: Vec<RefPush>,
@@ -66,8 +66,9 @@ impl<'a> Intake<'a> {
     /// `own` are the members whose keys the panel has.
     pub fn run(mut self, own: &[MemberName]) -> Result<Outcome> {
         let listed = self.listed;
+        let dag = self.session.loaded.tally.dag();
+        let own_tips = Vec::from_iter(own.iter().map(|member| (member, dag.tips(member))));
         for (name, value) in listed {
-            // An unknown entry of its own members must stop the panel, so it must stay unknown.
             if let Some(LaneRef::Lane(member)) = self.session.loaded.refs.read(name)
                 && !own.contains(&member)
                 && self.session.charter()?.1.member(&member).is_some()
@@ -83,11 +84,36 @@ impl<'a> Intake<'a> {
                 self.delete(name, *value);
             }
         }
+        for (member, tips) in own_tips {
+            self.look_for_rival(member, &tips)?;
+        }
         Ok(self.outcome)
     }
 
+    /// Reports entries of one of the panel's members beyond its `known` tips. The gate must not get
+    /// them, because that would hide that another copy of the panel has signed.
+    fn look_for_rival(&mut self, member: &MemberName, known: &[EntryIndex]) -> Result<()> {
+        let listed = self.listed;
+        for (name, value) in listed {
+            if self.session.loaded.refs.owner(name).as_ref() == Some(member)
+                && self.obtain(name, *value)
+            {
+                // Rubbish proves nothing, but the well-formed entries below it are added.
+                let _ = self.session.loaded.load_lane(name, *value, member)?;
+            }
+        }
+        if self.session.loaded.tally.dag().tips(member) != known {
+            self.outcome.refusals.push(format!(
+                "The forge has entries of {member} that this panel has not signed, so another copy \
+                 of the panel has run. Stop that copy, and continue with new keys: git quorum \
+                 start --again"
+            ));
+        }
+        Ok(())
+    }
+
     fn take_lane(&mut self, name: &str, value: Oid, member: &MemberName) -> Result<()> {
-        if self.session.loaded.tally.dag().find_oid(value).is_none() && !self.fetch(name) {
+        if !self.obtain(name, value) {
             return Ok(());
         }
         let read = self.session.loaded.load_lane(name, value, member)?;
@@ -199,6 +225,12 @@ impl<'a> Intake<'a> {
 
     fn commit_of(&self, id: EntryId) -> Option<Oid> {
         self.session.loaded.tally.ref_change(id)?.to
+    }
+
+    /// Fetches a lane, unless its last entry is known. Returns whether it can be read.
+    fn obtain(&mut self, lane: &str, value: Oid) -> bool {
+        let is_known = self.session.loaded.tally.dag().find_oid(value).is_some();
+        is_known || self.fetch(lane)
     }
 
     /// Fetches the objects of a ref. Returns whether that has worked.
