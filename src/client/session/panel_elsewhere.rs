@@ -2,11 +2,8 @@
 
 use super::Session;
 use super::project::{LEDGER_FILE, named_ledger};
-use super::service::{FORGE_MEMBER, has_service};
+use super::service::{FORGE_MEMBER, OWNER_MEMBER, has_service};
 use crate::client::{Note, Result};
-
-/// The member that creates each ledger of `start`.
-const FOUNDER: &str = "owner";
 
 impl Session {
     /// Returns whether `start` has created the ledger for a project on a forge, and has not set up
@@ -20,7 +17,7 @@ impl Session {
             return false;
         };
         let mut members = charter.members().iter();
-        founder.as_str() == FOUNDER
+        founder.as_str() == OWNER_MEMBER
             && members.any(|member| member.name.as_str() == FORGE_MEMBER)
             && !has_service(&self.repo)
     }

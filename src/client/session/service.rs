@@ -7,6 +7,9 @@ pub(crate) use crate::gate::clone::PANEL_KEY;
 use crate::id::Oid;
 use crate::repo::Repo;
 
+/// The first owner, who creates each ledger of `start`.
+pub(crate) const OWNER_MEMBER: &str = "owner";
+
 /// The member that proposes the merges of commits from the forge.
 pub(crate) const FORGE_MEMBER: &str = "forge";
 

@@ -1,7 +1,7 @@
-//! `stop --export`: stops a panel for good, and writes it to a file (`ledger-spec/steps.md`,
+//! `stop --export`: stops a panel on this machine, and writes it to a file (`ledger-spec/steps.md`,
 //! "Moved panels").
 //!
-//! An interrupted run can be repeated, and so can a whole one whose file is lost.
+//! The command can be repeated after an interruption, or if its file is lost.
 
 use std::path::Path;
 use std::str::FromStr as _;

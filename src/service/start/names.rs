@@ -1,7 +1,9 @@
 //! The names that `start` gives to members and remotes.
 
+use crate::client::session::service::OWNER_MEMBER;
+
 /// The person, and the author of her first clone.
-pub(super) const OWNER: &str = "owner";
+pub(super) const OWNER: &str = OWNER_MEMBER;
 pub(super) const AUTHOR: &str = "author";
 
 /// The remote that leads to the service.

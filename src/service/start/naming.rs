@@ -61,8 +61,8 @@ fn newest_commit(repo: &Repo, branch: &str, own: Oid) -> Result<Oid> {
     if !repo.objects()?.contains(tip)? {
         repo.fetch(&remote, &[branch.to_owned()])?;
     }
-    let is_behind = !repo.objects()?.is_ancestor(tip, own)?;
-    Ok(if is_behind { tip } else { own })
+    let is_current = repo.objects()?.is_ancestor(tip, own)?;
+    Ok(if is_current { own } else { tip })
 }
 
 /// Brings the ledger's name and the line for agents up to date on a branch that a panel protects.
@@ -79,7 +79,8 @@ pub(super) fn catch_up(
     let result = match is_due(site, guidance) {
         Ok(true) if guidance.has_requests => open_request(site, guidance, forge, notes),
         Ok(true) => land_commit(site, guidance, is_agreed, notes).map(|()| None),
-        other => other.map(|_| None),
+        Ok(false) => Ok(None),
+        Err(error) => Err(error),
     };
     result.unwrap_or_else(|error| {
         notes.push(Note::Install(format!(

@@ -12,6 +12,7 @@ use super::forge::branches::ForgeBranchView;
 use super::proposal::ProposalView;
 use crate::charter::{Charter, MemberName};
 use crate::client::session::Session;
+use crate::client::session::service::OWNER_MEMBER;
 use crate::client::{NextStep, Result, configured_owner};
 
 /// Returns the owner of a ledger: a holder of `override`, preferably one without a vote. Among
@@ -19,7 +20,7 @@ use crate::client::{NextStep, Result, configured_owner};
 pub(crate) fn owner_of(charter: &Charter) -> Option<&MemberName> {
     let names = charter.members().iter().map(|member| &member.name);
     let holders = names.filter(|name| charter.may_override(name));
-    holders.min_by_key(|name| (charter.votes(name), name.as_str() != "owner"))
+    holders.min_by_key(|name| (charter.votes(name), name.as_str() != OWNER_MEMBER))
 }
 
 /// Returns the owner who works in this clone, or else [`owner_of`] its charter.

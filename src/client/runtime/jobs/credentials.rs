@@ -31,7 +31,7 @@ const PREFIXES: [&str; 19] = [
 /// The length of the shortest token with such a prefix.
 const SHORTEST_TOKEN: usize = 20;
 
-/// The length from which a word can count as random. Shorter names change their case as often.
+/// The length from which a word can count as random. A shorter name can look random by chance.
 const SHORTEST_RANDOM: usize = 32;
 
 /// Replaces tokens and random words by `***`, and removes logins from HTTP addresses. Keeps all
