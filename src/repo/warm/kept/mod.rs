@@ -7,10 +7,12 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
+use super::contents::{Stamp, modified};
 use super::sweep::is_directory;
 use crate::repo::RepoError;
 use crate::repo::process::removal::{remove, unlock};
@@ -34,6 +36,8 @@ struct Entry {
     paths: Vec<String>,
     #[serde(default)]
     except: Vec<String>,
+    #[serde(default)]
+    linked: Vec<String>,
     own: Option<Marker>,
     #[serde(default)]
     unless: Vec<Marker>,
@@ -67,6 +71,11 @@ fn prune(cache: &Path, project: &Path) -> io::Result<()> {
         }
         for path in expand(cache, &entry.except)? {
             remove(&path)?;
+        }
+        for package in expand(cache, &entry.linked)? {
+            if was_edited_through_link(&package)? {
+                remove(&package)?;
+            }
         }
         for path in paths {
             entry.clean(&path)?;
@@ -103,6 +112,22 @@ impl Marker {
         let text = String::from_utf8_lossy(&bytes);
         Ok(self.has.iter().any(|part| text.contains(part.as_str())))
     }
+}
+
+/// Returns whether a package has a file with a second name that was written after the package had
+/// entered the cache. Moving or restoring the directory sets its change time, after all other writes.
+fn was_edited_through_link(package: &Path) -> io::Result<bool> {
+    let entered = Stamp::of(&package.symlink_metadata()?).changed;
+    let mut pending = children(package)?;
+    while let Some(path) = pending.pop() {
+        let metadata = path.symlink_metadata()?;
+        if metadata.is_dir() {
+            pending.extend(children(&path)?);
+        } else if metadata.nlink() > 1 && modified(&metadata) > entered {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 fn is_file(path: &Path) -> bool {

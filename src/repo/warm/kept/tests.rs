@@ -1,4 +1,5 @@
 use std::os::unix::fs::symlink;
+use std::time::{Duration, SystemTime};
 
 use walkdir::WalkDir;
 
@@ -100,6 +101,31 @@ fn only_an_archive_of_the_project_itself_ends_the_cache_of_npm() {
     let manifest = r#"{"dependencies": {"a": "file:vendor/a.tar.gz"}}"#;
     assert_eq!(pruned(&cache, &[("package.json", manifest)]), [""; 0]);
     assert_eq!(pruned(&cache, &[("node_modules/a/a.tgz", "")]).len(), 1);
+}
+
+#[test]
+fn a_package_goes_if_the_project_has_edited_it_through_a_hard_link() {
+    let minute = Duration::from_secs(60);
+    for package in ["bun/six@1", "bun/@scope/six@1", "uv/archive-v0/six"] {
+        for (written, stays) in [
+            (SystemTime::now() - minute, true),
+            (SystemTime::now() + minute, false),
+        ] {
+            let top = tempfile::tempdir().unwrap();
+            let cache = top.path().join("cache");
+            let project = top.path().join("files");
+            write_all(&cache.join(package), &[("lib/a", "")]);
+            write_all(&cache, &[("bun/other@1/a", "")]);
+            write_all(&project, &[]);
+            let installed = project.join("a");
+            fs::hard_link(cache.join(package).join("lib/a"), &installed).unwrap();
+            let file = fs::File::open(installed).unwrap();
+            file.set_modified(written).unwrap();
+            prune_cache(&cache, &project).unwrap();
+            assert_eq!(cache.join(package).exists(), stays, "{package}");
+            assert!(cache.join("bun/other@1/a").exists());
+        }
+    }
 }
 
 #[test]
