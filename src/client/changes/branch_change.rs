@@ -83,6 +83,12 @@ impl Head {
         })
     }
 
+    /// Returns its commit when a change was last proposed from here. `None` if that was another change.
+    pub fn tip_in_change(&self, session: &Session, change: EntryId) -> Result<Option<Oid>> {
+        let record = StackFiles::of(session).branch(&self.name)?;
+        Ok(record.filter(|it| it.change == change).map(|it| it.tip))
+    }
+
     /// Returns what was last proposed from here, also under an earlier name or before the branch was made.
     fn record(&self, session: &Session) -> Result<Option<BranchRecord>> {
         let files = StackFiles::of(session);

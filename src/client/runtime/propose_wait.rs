@@ -114,7 +114,7 @@ pub(crate) fn propose_and_wait(
     };
     let session = Session::open(repo.clone(), context)?;
     if let Some(head) = &head {
-        answer.view.newer_commits = newer_commits(&session, head)?;
+        answer.view.newer_commits = newer_commits(&session, head, answer.view.id)?;
     }
     if is_checked_out && let Some(head) = &head {
         catch_up(&session, head, &mut answer.view)?;
@@ -215,13 +215,19 @@ fn follow(
 }
 
 /// Returns the commits that a branch has got since it was proposed, unless they have landed.
-fn newer_commits(session: &Session, proposed: &Head) -> Result<Option<Bounded<Oid>>> {
+fn newer_commits(
+    session: &Session,
+    proposed: &Head,
+    change: EntryId,
+) -> Result<Option<Bounded<Oid>>> {
     let tip = match proposed.present_tip(&session.repo)? {
         Some(tip) if tip != proposed.tip => tip,
         _ => return Ok(None),
     };
     let mut known = Vec::from_iter(session.protected_branches()?.into_values());
     known.push(proposed.tip);
+    // Another command may have revised the change, and the wait has followed that revision.
+    known.extend(proposed.tip_in_change(session, change)?);
     let commits = session.repo.commits_between(&known, tip)?;
     if commits.is_empty() {
         return Ok(None);

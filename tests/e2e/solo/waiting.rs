@@ -1,7 +1,7 @@
 //! What happens in the author's clone while `propose --wait` runs.
 
-use super::Solo;
 use super::habits::{assert_has, started_after};
+use super::{PANEL, Solo};
 
 /// Returns a protected clone whose `pre-push` hook runs the file `../during` once, if there is one.
 fn started_with_hook() -> Solo {
@@ -36,6 +36,22 @@ fn the_commits_that_a_branch_gets_during_the_wait_are_named() {
             .works("git quorum propose --wait")
             .contains("not in it")
     );
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_revision_that_lands_during_the_wait_is_not_named_as_missing() {
+    let solo = Solo::unstarted();
+    solo.start(&[PANEL[0], "--check=! grep -qs hang code || sleep 600"]);
+    solo.write("code", "hang\n");
+    let shown = solo.works(
+        "git quorum propose --wait --timeout=100 >../first 2>&1 & first=$!
+         while kill -0 $first && ! git quorum status | grep -q 'tests have run'; do sleep 1; done
+         echo fine >code && git commit -qam Fixed && git quorum propose --wait >/dev/null &&
+         wait $first && cat ../first",
+    );
+    assert_has(&shown, "landed as");
+    assert!(!shown.contains("not in it"), "{shown}");
 }
 
 #[test]
