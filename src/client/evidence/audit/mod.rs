@@ -155,7 +155,10 @@ pub(crate) fn audit_with_merges(
     notes.extend(latest.notes_on_forge()?);
     let mut verify = NextStep::Verify;
     if scope.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
-        notes.extend(note_on_published_copy(violations, &view.report.values));
+        notes.extend(note_on_published_copy(
+            violations,
+            &view.report.population.values,
+        ));
         verify = NextStep::VerifyGenesis(latest.ledger());
     }
     let next = view.forge.next_step();
