@@ -109,7 +109,10 @@ fn share_rights(charter: &Charter, edits: &mut Vec<CharterEdit>) -> Result<Membe
         Some(Holders::Member(first)) => first,
         Some(Holders::Kind(_)) | None => {
             let message = "The charter gives `override` neither to one member nor to a role.";
-            return Err(usage(message, "edit the charter: git quorum charter edit"));
+            return Err(usage(
+                message,
+                "edit the charter: git quorum charter edit -m TITLE",
+            ));
         }
     };
     let role = parse_name(OWNER)?;
