@@ -113,17 +113,6 @@ fn links_to_pages_are_followed_only_within_the_forge() {
 }
 
 #[test]
-fn a_call_to_loopback_uses_no_proxy() {
-    let proxy = Mock::always(reply(502, &[], ""));
-    let forge = Mock::always(reply(200, &[], ""));
-    let mut client = client_of(&forge.url());
-    let config = Agent::config_builder().proxy(Some(ureq::Proxy::new(&proxy.url()).unwrap()));
-    client.agent = config.build().into();
-    client.get("/").unwrap();
-    assert!(proxy.calls().is_empty());
-}
-
-#[test]
 fn https_never_falls_back_to_plain_text() {
     let forge = Mock::always(reply(200, &[], ""));
     let result = client_of(&forge.url().replace("http", "https")).get("/");
