@@ -264,6 +264,7 @@ fn main_follows_past_a_moved_submodule_and_a_deleted_worktree() {
          git submodule -q add ../lib && git commit -qm Library && git push -q",
     );
     let bump = "git switch -qC bump && git -C lib commit -q --allow-empty -m More && \
+                git -C lib push -q origin HEAD:refs/heads/more && \
                 git commit -qam Bump && git switch -q main && git submodule -q update && \
                 git quorum propose --wait bump";
     solo.works(bump);

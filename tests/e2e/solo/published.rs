@@ -188,7 +188,10 @@ fn after_a_rewrite_the_ledger_brings_no_removed_commit_back() {
     let rewrite = solo
         .app
         .ok(&["propose", &clean, "--rewrite", "-m", "Follow"]);
-    solo.approve_as_owner(&id(&rewrite));
+    let key = format!("--key={}", solo.owner_key);
+    let overriding = ["--as=owner", &key, "--override", "-m", "I have read it."];
+    solo.app
+        .ok(&[&["approve", &id(&rewrite)], &overriding[..]].concat());
     solo.wait(|| solo.main() == clean);
 
     solo.lands_renewed("later");

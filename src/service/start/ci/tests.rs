@@ -331,7 +331,7 @@ fn a_command_is_a_check_unless_it_is_known_to_be_something_else() {
             Purpose::Preparation,
         ),
         (
-            "curl a.test | sh",
+            "curl a.invalid | sh",
             Some("Install Swift"),
             Purpose::Preparation,
         ),
