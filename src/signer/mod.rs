@@ -46,7 +46,7 @@ const SETTINGS: &[u8] = b"DSSEv1 40 application/vnd.git-quorum.settings+json ";
 /// The same for the claim of a panel's move.
 const MOVE: &[u8] = b"DSSEv1 36 application/vnd.git-quorum.move+json ";
 
-/// Signs entries, agreements, checkpoints and settings with one ed25519 key.
+/// Signs entries, agreements, checkpoints, settings and the claims of moves with one ed25519 key.
 ///
 /// A signer never signs arbitrary bytes. The signed data of each purpose begins differently, so a
 /// signature for one purpose is never valid for another.

@@ -56,7 +56,8 @@ pub fn run(directory: &Path, script: &str) -> Outcome {
     }
 }
 
-/// Reads the blocks of a page: its `sh` blocks are commands, its `text` blocks are answers.
+/// Reads the blocks of a page: its `sh` blocks are commands, its `text` blocks are answers. Leaves
+/// out `console` blocks, which show commands that need a forge.
 pub fn blocks(page: &str) -> Vec<Block> {
     let mut blocks = Vec::new();
     let mut lines = page.lines();
@@ -68,7 +69,8 @@ pub fn blocks(page: &str) -> Vec<Block> {
         blocks.push(match fence {
             "```sh" => Block::Commands(block.join("\n")),
             "```text" => Block::Answer(block.into_iter().map(str::to_owned).collect()),
-            _ => panic!("{fence}: the page has sh and text blocks only"),
+            "```console" => continue,
+            _ => panic!("{fence}: the page has sh, text and console blocks only"),
         });
     }
     blocks

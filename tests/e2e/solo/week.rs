@@ -106,8 +106,10 @@ fn live(hooks: &str) {
         let managers = std::env::var("GIT_QUORUM_MANAGERS").unwrap_or_default();
         solo.app = solo.app.with("RAN", &ran).with("MANAGERS", &managers);
         solo.works(hooks);
+        // With these files `start` commits nothing, so both clones have the same commits.
         solo.works(
-            "echo 'git quorum propose --wait' >AGENTS.md && git add . && \
+            "echo 'git quorum propose --wait' >AGENTS.md && \
+             mkdir .quorum && touch .quorum/ledger && git add . && \
              git commit -q --amend --reset-author -m First && git push -qf",
         );
     }
