@@ -117,7 +117,7 @@ fn each_missing_permission_is_named_and_nothing_is_created() {
         assert!(message.contains(permission), "{message}");
     }
     hosted.write_token(&["read:repository", "write:issue", "read:user"]);
-    assert!(refusal().contains("Git may not push"));
+    assert!(refusal().contains("permission write:repository, to write"));
     fs::write(solo.world.path("token"), "expired\n").unwrap();
     assert!(refusal().contains("does not accept the token"));
 
