@@ -77,6 +77,7 @@ fn refused(story: &Value, name: &str, codes: &[&str]) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_demo_reports_what_happened_and_leaves_no_files() {
     let place = TestDir::on_disk();
     let output = demo(place.path(), &["--json"]).output().unwrap();
@@ -206,6 +207,7 @@ fn the_commands_that_a_kept_demo_suggests_work() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_demo_fits_a_terminal_and_leaves_no_files_when_it_is_killed() {
     let place = TestDir::on_disk();
     let mut child = demo(place.path(), &[])

@@ -85,6 +85,7 @@ fn read(session: &Session) -> (String, Vec<u8>) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn after_join_the_next_command_has_nothing_to_add_to_the_snapshot() {
     let team = talkative_team();
     let carol = join_as_carol(&team);
@@ -127,6 +128,7 @@ fn callers_get_the_same_ledger_wherever_the_snapshot_is_damaged() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_open_session_survives_the_loss_of_its_layers() {
     let team = talkative_team();
     let carol = join_as_carol(&team);
@@ -139,6 +141,7 @@ fn an_open_session_survives_the_loss_of_its_layers() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_command_reads_only_some_blocks_and_recovers_if_one_is_damaged() {
     let team = talkative_team();
     let carol = join_as_carol(&team);

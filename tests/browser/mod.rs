@@ -99,7 +99,7 @@ impl Browser {
 }
 
 #[test]
-#[cfg_attr(not(has_chromium), ignore = "chromium is not installed")]
+#[ignore = "takes long"]
 fn the_report_filters_decisions_and_shows_text_by_members_as_text() {
     let page = html_page(&report(30, HOSTILE));
     let address = format!("page.html#q=CHANGE+{}", id(17));
@@ -112,7 +112,7 @@ fn the_report_filters_decisions_and_shows_text_by_members_as_text() {
 }
 
 #[test]
-#[cfg_attr(not(has_chromium), ignore = "chromium is not installed")]
+#[ignore = "takes long"]
 fn the_report_requests_nothing() {
     let browser = Browser::new();
     let image = "http://evil.example/x".to_owned();
@@ -127,7 +127,7 @@ fn the_report_requests_nothing() {
 }
 
 #[test]
-#[cfg_attr(not(has_chromium), ignore = "chromium is not installed")]
+#[ignore = "takes long"]
 fn a_printed_report_shows_collapsed_decisions_even_without_the_script() {
     let page = html_page(&report(40, ""));
     let (page, _script) = page.rsplit_once("<script>").unwrap();

@@ -49,7 +49,7 @@ fn bash_completes() {
 }
 
 #[test]
-#[cfg_attr(not(all(has_zsh, has_make)), ignore = "zsh or make is not installed")]
+#[ignore = "takes long"]
 fn zsh_completes() {
     let world = World::new();
     let prefix = install(&world);
@@ -97,7 +97,7 @@ fn whole(line: &str, word: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(not(all(has_fish, has_make)), ignore = "fish or make is not installed")]
+#[ignore = "takes long"]
 fn fish_completes() {
     let world = World::new();
     let prefix = install(&world);

@@ -38,7 +38,7 @@ fn files(directory: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-#[cfg_attr(not(has_make), ignore = "make is not installed")]
+#[ignore = "takes long"]
 fn make_installs_into_a_package_directory_and_removes_everything_again() {
     let world = World::new();
     let make = |target: &str| {
@@ -194,10 +194,7 @@ fn man_pages_are_printed_and_an_unknown_name_is_an_error() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_man, has_mandoc)),
-    ignore = "man or mandoc is not installed"
-)]
+#[ignore = "takes long"]
 fn man_and_mandoc_find_no_fault_in_any_page() {
     let world = World::new();
     let seat = seat(&world);

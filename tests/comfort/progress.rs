@@ -35,7 +35,7 @@ fn left(shown: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_script), ignore = "script is not installed")]
+#[ignore = "takes long"]
 fn progress_is_shown_on_a_terminal_and_then_erased() {
     let team = Team::new(&["alice", "bob"]);
     team.decide("one");

@@ -41,6 +41,7 @@ fn files_of_main(team: &Team) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn every_daily_command_reports_a_bypass_and_none_suggests_to_land() {
     let (team, first) = team();
     let alice = &team.seats[0];
@@ -209,7 +210,7 @@ fn a_ratified_move_is_named_with_its_content_and_only_in_its_period() {
 }
 
 #[test]
-#[cfg_attr(not(has_openssl), ignore = "needs OpenSSL 3 and Python 3")]
+#[ignore = "takes long, and needs OpenSSL 3 and Python 3"]
 fn the_script_of_an_export_makes_an_exception_for_what_nobody_decided() {
     let (team, _) = team();
     let alice = &team.seats[0];

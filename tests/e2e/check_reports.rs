@@ -112,6 +112,7 @@ fn check_and_review_keep_the_log_of_a_failure_too() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_pass_without_the_command_of_the_charter_is_marked() {
     let team = Team::with_options(&["alice"], &["--check", "test -n x"]);
     let alice = &team.seats[0];

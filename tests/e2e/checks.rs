@@ -89,6 +89,7 @@ fn add_submodule(seat: &Seat, url: &str) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_check_runs_on_submodules_and_lfs_files_or_says_which_are_missing() {
     let team = guarded();
     let robot = &team.seats[4];

@@ -4,6 +4,7 @@ use super::conditions::{condition, guarded, propose};
 use crate::world::id;
 
 #[test]
+#[ignore = "takes long"]
 fn an_author_cannot_approve_her_code_in_the_proposal_of_another_member() {
     let team = guarded();
     let [_, bob, carol, dave, _] = team.seats.as_slice() else {

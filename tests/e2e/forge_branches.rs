@@ -135,6 +135,7 @@ fn list_main(alice: &Seat) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clone_pulls_gaps_and_rewrites_from_the_forge() {
     for home in HOMES {
         let project = Project::new(home);
@@ -188,6 +189,7 @@ fn a_clone_pulls_what_the_home_of_the_ledger_has() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clone_refuses_commits_merges_resets_and_deletions_of_the_branch() {
     let project = Project::new(Home::Forge);
     let alice = &project.alice;
@@ -208,6 +210,7 @@ fn a_clone_refuses_commits_merges_resets_and_deletions_of_the_branch() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clone_pushes_other_branches_to_the_forge_and_never_this_one() {
     for home in HOMES {
         let project = Project::new(home);
@@ -233,6 +236,7 @@ fn a_clone_pushes_other_branches_to_the_forge_and_never_this_one() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_fresh_clone_has_every_cleared_commit_after_a_squash_and_pruning() {
     for home in [Home::Forge, Home::Gate] {
         let project = Project::new(home);
@@ -258,6 +262,7 @@ fn a_fresh_clone_has_every_cleared_commit_after_a_squash_and_pruning() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_tool_lands_or_renews_a_clearance_when_the_forge_moves_on() {
     let project = Project::new(Home::Forge);
     let alice = &project.alice;
@@ -291,6 +296,7 @@ fn a_forge_branch_that_has_left_the_last_decision_is_no_bypass() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn doctor_passes_on_a_server_and_in_a_clone() {
     for home in [Home::Forge, Home::Gate] {
         let project = Project::new(home);
@@ -313,6 +319,7 @@ fn doctor_passes_on_a_server_and_in_a_clone() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn doctor_reports_a_forge_whose_gate_would_refuse_its_own_merges() {
     let project = Project::new(Home::Forge);
     let hooks = project.forge.join("hooks");

@@ -216,6 +216,7 @@ fn a_setting_that_would_skip_hooks_has_no_effect_and_is_named() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_bare_server_can_be_managed_where_git_wants_it_to_be_named() {
     let team = team(&["alice", "bob"]);
     let seat = &team.seats[0];

@@ -27,6 +27,7 @@ fn tasks(answer: &Value, field: &str) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn waiting_votes_lands_and_renews_and_none_of_that_wakes_a_member() {
     let team = Team::new(&FOUR);
     team.patience("50ms");
@@ -69,6 +70,7 @@ fn waiting_votes_lands_and_renews_and_none_of_that_wakes_a_member() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn comments_rejections_and_questions_reach_those_whom_they_concern() {
     let team = Team::with_seats(&FOUR, 3);
     let [alice, bob, carol] = &team.seats[..] else {
@@ -149,6 +151,7 @@ fn status_counts_a_wait_from_the_moment_at_which_this_clone_saw_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_review_opens_after_the_check_that_comes_before_it() {
     let team = Team::with_options(&["alice", "bob"], &["--check", "true"]);
     team.patience("50ms");

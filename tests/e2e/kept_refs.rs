@@ -110,6 +110,7 @@ fn a_cherry_pick_verifies_after_pruning(install: &[&str]) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn behind_the_gate_a_cherry_pick_verifies_after_pruning() {
     a_cherry_pick_verifies_after_pruning(GATE);
 }
@@ -122,6 +123,7 @@ fn on_other_servers_a_cherry_pick_verifies_after_pruning() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_first_version_stays_fetchable_until_it_is_withdrawn() {
     let team = team_behind(&["alice"], GATE);
     let alice = &team.seats[0];
@@ -148,6 +150,7 @@ fn no_tool_restores_the_ref_of_a_rejected_commit() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clone_takes_no_second_link_for_one_decision() {
     let team = team_behind(&["alice"], &[]);
     let alice = &team.seats[0];

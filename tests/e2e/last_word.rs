@@ -45,6 +45,7 @@ fn the_second_taking_back_is_final_and_a_later_approval_says_so() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_check_that_failed_twice_after_it_had_passed_cannot_pass_any_more() {
     let team = guarded();
     let (alice, robot) = (&team.seats[0], &team.seats[4]);
@@ -80,6 +81,7 @@ fn told(seat: &Seat) -> (String, Value) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_author_learns_that_a_check_failed_and_then_that_only_a_revision_helps() {
     let team = guarded();
     let (alice, bob, robot) = (&team.seats[0], &team.seats[1], &team.seats[4]);

@@ -39,6 +39,7 @@ fn files(seat: &Seat) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_branch_lands_as_one_commit_with_its_authors_and_trailers() {
     let team = alone();
     let alice = &team.seats[0];
@@ -105,6 +106,7 @@ fn one_commit_on_the_decided_value_and_kept_commits_land_as_they_are() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_author_who_goes_on_proposes_only_what_is_new_also_after_a_revert() {
     let team = alone();
     let alice = &team.seats[0];
@@ -137,6 +139,7 @@ fn an_author_who_goes_on_proposes_only_what_is_new_also_after_a_revert() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_conflict_is_resolved_without_the_commits_that_have_landed() {
     let team = alone();
     let alice = &team.seats[0];

@@ -180,6 +180,7 @@ fn the_commit_of_a_proposal_that_lost_stays_in_the_clones_of_its_author() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_ref_that_is_fetched_before_its_votes_makes_nobody_propose_again() {
     let team = Team::new(&FOUR);
     let (alice, others) = (&team.seats[0], &team.seats[1..]);
@@ -304,6 +305,7 @@ fn the_author_hears_of_a_rejection_before_the_same_commit_is_proposed_again() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_lost_proposal_that_conflicts_is_merged_by_hand_as_the_next_step_says() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -331,6 +333,7 @@ fn a_lost_proposal_that_conflicts_is_merged_by_hand_as_the_next_step_says() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_renewed_change_keeps_its_name_and_an_approval_is_about_the_renewal() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");

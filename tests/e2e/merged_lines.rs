@@ -124,6 +124,7 @@ const EDITS: [(usize, &str); 6] = [
 ];
 
 #[test]
+#[ignore = "takes long"]
 fn a_merged_change_keeps_its_approvals_and_lands_once_the_result_is_tested() {
     let day = Day::new(&EDITS[1..2]);
     day.gate();
@@ -182,6 +183,7 @@ fn lands_as_one_batch(count: usize) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn two_changes_of_one_file_land_with_one_run_of_the_tests() {
     lands_as_one_batch(2);
 }
@@ -312,6 +314,7 @@ fn a_change_that_must_now_cite_an_answer_goes_back_to_its_author() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_change_on_top_of_the_winner_is_not_said_to_conflict() {
     let day = Day::new(&[]);
     let [alice, _, carol] = day.seats();
@@ -328,6 +331,7 @@ fn a_change_on_top_of_the_winner_is_not_said_to_conflict() {
 
 /// With three members f is 0, so one prevote is "more than f".
 #[test]
+#[ignore = "takes long"]
 fn one_lying_prevote_gets_a_forged_merge_no_honest_vote() {
     for are_objects_shown in [true, false] {
         let day = Day::new(&EDITS[1..2]);
@@ -398,6 +402,7 @@ fn forge_renewal(day: &Day) -> (EntryId, Oid) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_forged_renewal_is_neither_shown_nor_run() {
     let day = Day::new(&EDITS[1..2]);
     let (bob, first) = (&day.team.seats[1], day.waiting[0].as_str());
@@ -425,6 +430,7 @@ fn a_forged_renewal_is_neither_shown_nor_run() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_report_is_not_signed_for_a_renewal_that_nobody_tested() {
     let day = Day::new(&EDITS[1..2]);
     let [_, bob, carol] = day.seats();

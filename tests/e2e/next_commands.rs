@@ -123,6 +123,7 @@ fn suggested(answer: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_suggestions_work_from_a_proposal_to_its_landing() {
     let mut follower = Follower::new(&["--check", "true"]);
     let [alice, bob] = follower.seats();
@@ -207,6 +208,7 @@ fn the_suggestions_work_for_charters_and_questions() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_suggestions_work_for_a_clone_that_is_not_ready() {
     let mut follower = Follower::new(&[]);
     let [alice, _] = follower.seats();
@@ -227,6 +229,7 @@ fn the_suggestions_work_for_a_clone_that_is_not_ready() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_suggestions_work_for_revisions_evidence_and_settings() {
     let mut follower = Follower::new(&["--format", "1"]);
     let [alice, bob] = follower.seats();

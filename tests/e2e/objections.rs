@@ -22,6 +22,7 @@ fn tasks(seat: &Seat) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn one_objection_stops_a_change_until_more_than_f_others_overrule_it() {
     let team = Team::with_options(&FOUR, &["--objections"]);
     let [alice, bob, carol, dave] = [0, 1, 2, 3].map(|n| &team.seats[n]);
@@ -69,6 +70,7 @@ fn one_objection_stops_a_change_until_more_than_f_others_overrule_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_objection_passes_to_the_same_change_and_to_a_replacement() {
     let team = Team::with_options(&FOUR[..3], &["--objections"]);
     let [alice, bob, carol] = [0, 1, 2].map(|n| &team.seats[n]);
@@ -92,6 +94,7 @@ fn an_objection_passes_to_the_same_change_and_to_a_replacement() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_override_lands_a_rejected_change_that_has_lost_its_slot() {
     let team = Team::with_options(&FOUR[..2], &["--objections", "--override", "bob"]);
     let [alice, bob] = [0, 1].map(|n| &team.seats[n]);

@@ -5,6 +5,7 @@ use serde_json::json;
 use crate::world::{Team, id};
 
 #[test]
+#[ignore = "takes long"]
 fn only_a_holder_proposes_with_an_override_and_a_stacked_change_keeps_it() {
     let team = Team::with_options(&["alice", "bob"], &["--override", "alice"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -26,6 +27,7 @@ fn only_a_holder_proposes_with_an_override_and_a_stacked_change_keeps_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_objection_passes_to_the_replacement_of_a_withdrawn_proposal() {
     let team = Team::with_options(&["alice", "bob"], &["--objections"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

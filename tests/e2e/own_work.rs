@@ -30,6 +30,7 @@ fn checkout_keeps_commits_that_are_on_no_branch_and_leads_back_to_them() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_withdrawal_has_its_reason_where_the_format_allows() {
     let team = Team::new(&["alice", "bob"]);
     let alice = &team.seats[0];

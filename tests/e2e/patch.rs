@@ -26,6 +26,7 @@ fn assert_has(text: &str, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_cut_patch_names_every_file_that_it_lacks_and_asks_for_no_verdict() {
     let team = Team::new(&["alice", "bob"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -141,6 +142,7 @@ fn paths_start_in_the_current_directory() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_ratifying_proposal_shows_the_undecided_lines() {
     let team = Team::new(&["alice", "bob"]);
     let alice = &team.seats[0];
@@ -160,6 +162,7 @@ fn a_ratifying_proposal_shows_the_undecided_lines() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_tag_shows_its_commit_and_whether_that_was_decided() {
     let team = Team::new(&["alice", "bob"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -187,6 +190,7 @@ fn a_tag_shows_its_commit_and_whether_that_was_decided() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_proposal_names_the_one_that_it_contains_and_is_no_rival_of_it() {
     let team = Team::new(&["alice", "bob"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

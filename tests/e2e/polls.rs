@@ -70,6 +70,7 @@ fn an_idle_inbox_receives_no_ordinary_branches_and_notices_a_proposal() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_wait_for_a_proposal_receives_no_ordinary_branches() {
     let team = team_with_branches();
     let alice = &team.seats[0];

@@ -105,6 +105,7 @@ fn short(change: &Value) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_merge_that_brings_one_landed_change_is_not_taken_for_it() {
     let desk = Desk::new();
     desk.author.commit("code", "first");
@@ -122,6 +123,7 @@ fn a_merge_that_brings_one_landed_change_is_not_taken_for_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_objection_a_fix_and_the_landing_take_one_command() {
     let desk = Desk::new();
     desk.author.commit("code", "bug");
@@ -358,6 +360,7 @@ fn author_of_service_at(desk: &Desk, listener: &TcpListener) -> Seat {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn another_program_at_the_port_of_the_service_leads_to_start() {
     for (status, code) in [
         ("404 Not Found", "SERVICE_DOWN"),

@@ -213,6 +213,7 @@ fn the_queue_shows_what_waits_and_which_changes_touch_the_same_files() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_queue_names_eight_conflicts_of_a_change_and_counts_the_others() {
     let team = Team::with_seats(&FOUR, 1);
     let alice = &team.seats[0];

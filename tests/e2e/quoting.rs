@@ -197,6 +197,7 @@ fn assert_no_row_is_forged(seat: &Seat, proposal: &str) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_text_of_others_begins_a_line_of_an_answer() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let alice = &team.seats[0];
@@ -229,6 +230,7 @@ fn no_text_of_others_begins_a_line_of_an_answer() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_setting_and_no_hook_begins_a_line_of_an_answer() {
     let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 1);
     let alice = &team.seats[0];

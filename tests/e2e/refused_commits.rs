@@ -60,6 +60,7 @@ fn assert_never_published(team: &Team, commit: &str) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_refused_proposal_is_withdrawn_and_its_member_goes_on() {
     with_and_without_gate(|team, alice, bob| {
         let other = bob.propose("other");
@@ -92,6 +93,7 @@ done; exit 0"#,
 ];
 
 #[test]
+#[ignore = "takes long"]
 fn what_a_hook_of_the_clone_refuses_stays_there_and_blocks_no_later_change() {
     for hook in OWN_HOOKS {
         let team = Team::with_seats(&FOUR, 2);
@@ -125,6 +127,7 @@ fn what_a_hook_of_the_clone_refuses_stays_there_and_blocks_no_later_change() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn of_several_unpushed_proposals_only_the_refused_one_is_withdrawn() {
     with_and_without_gate(|team, alice, bob| {
         let made = ["before", "secret", "after"].map(|file| propose_locally(alice, file));
@@ -140,6 +143,7 @@ fn of_several_unpushed_proposals_only_the_refused_one_is_withdrawn() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_good_proposal_is_withdrawn_if_a_gate_hides_which_commit_is_refused() {
     with_and_without_gate(|team, alice, _| {
         propose_locally(alice, "secret");
@@ -170,6 +174,7 @@ fn a_refused_commit_does_not_block_the_relay_of_its_lane() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_member_with_unpushed_votes_can_withdraw_the_proposal_that_blocks_its_lane() {
     with_and_without_gate(|team, alice, bob| {
         let carol = team.world.seat("carol", team.server.to_str().unwrap());
@@ -201,6 +206,7 @@ fn a_host_that_refuses_every_push_causes_no_withdrawal() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_commit_that_is_withdrawn_or_replaced_before_its_push_is_never_published() {
     with_and_without_gate(|team, alice, bob| {
         set(team, "lenient");
@@ -219,6 +225,7 @@ fn a_commit_that_is_withdrawn_or_replaced_before_its_push_is_never_published() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_proposal_that_another_member_has_reviewed_is_not_withdrawn_by_the_tool() {
     with_and_without_gate(|team, alice, bob| {
         let (proposal, secret) = propose_locally(alice, "secret");

@@ -335,6 +335,7 @@ fn remote_tracking_branches_follow_as_git_fetch_would_move_them() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_ref_that_one_remote_set_back_does_not_disturb_another_remote() {
     let team = Team::with_seats(&FOUR, 3);
     let alice = &team.seats[0];

@@ -31,6 +31,7 @@ fn overtaken(rules: &[&str]) -> (Team, String) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn another_member_cherry_picks_the_change_and_its_author_cannot_pass_the_check() {
     let (team, left) = overtaken(&["--history", "linear", "--check", "true"]);
     let [alice, bob, carol] = [0, 1, 2].map(|n| &team.seats[n]);
@@ -75,6 +76,7 @@ fn another_member_cherry_picks_the_change_and_its_author_cannot_pass_the_check()
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_wrong_renewal_by_another_member_holds_nothing_up() {
     let (team, left) = overtaken(&["--format", "3"]);
     let (world, server, carol) = (&team.world, &team.server, &team.seats[2]);

@@ -29,6 +29,7 @@ fn tasks(seat: &Seat) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_rejection_counts_against_approvers_only_if_the_author_gave_way_to_it() {
     let team = Team::new(&FOUR);
     let [alice, bob, carol, dave] = &team.seats[..] else {

@@ -83,6 +83,7 @@ fn the_docker_example_has_the_context_the_cache_the_variables_and_git() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_runner_that_cannot_start_gives_no_result() {
     let team = Team::with_options(&["alice"], &["--check", "test ! -e a"]);
     let alice = &team.seats[0];

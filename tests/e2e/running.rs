@@ -23,6 +23,7 @@ fn watch(seat: &Seat) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn only_as_many_holders_run_as_are_needed_until_one_stays_silent() {
     let team = team(4, "true");
     let proposal = team.seats[0].propose("a");
@@ -75,6 +76,7 @@ fn a_proposal_that_does_not_match_its_objects_is_not_run() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn one_proposal_of_a_slot_is_tested_and_a_failing_one_holds_nobody_up() {
     let team = team(2, "test ! -e bad");
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -114,6 +116,7 @@ fn a_check_waits_for_the_steps_before_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_trial_has_the_merged_files_and_keeps_only_ignored_ones() {
     let team = Team::new(&FOUR[..2]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

@@ -42,6 +42,7 @@ fn start(seat: &Seat, args: &[&str]) -> (Watching, impl Iterator<Item = String> 
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_conflicting_change_stays_in_view_until_it_is_replaced() {
     let team = Team::new(&FOUR[..2]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

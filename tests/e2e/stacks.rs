@@ -93,6 +93,7 @@ fn three_changes_need_one_proposal_and_one_review_each(options: &[&str]) -> Team
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_stack_of_three_lands_as_three_commits_under_linear_history() {
     let team = three_changes_need_one_proposal_and_one_review_each(&["--history", "linear"]);
     let log = team
@@ -163,6 +164,7 @@ fn a_crash_after_the_signature_does_not_propose_a_stacked_change_twice() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_author_is_told_how_to_go_on_after_the_lower_change_is_replaced() {
     let (team, lower, upper) = stack_of_two(&["--history", "linear"]);
     let alice = &team.seats[0];

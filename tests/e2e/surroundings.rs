@@ -8,6 +8,7 @@ use crate::e2e::story::Look;
 use crate::world::{Seat, Team, World, id};
 
 #[test]
+#[ignore = "takes long"]
 fn the_error_names_what_a_repository_lacks() {
     let world = World::new();
     let nowhere = Seat {

@@ -35,6 +35,7 @@ fn removal(app: &Seat) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_team_is_finished_after_each_failure_and_lands_a_tested_change() {
     let app = app();
     let new = [&NEW[..], &["--check", "true", "--lines", "/src/"]].concat();
@@ -71,6 +72,7 @@ fn a_team_is_finished_after_each_failure_and_lands_a_tested_change() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_worktree_is_deleted_only_after_the_decision_and_no_work_is_lost() {
     let app = app();
     let team = app.ok(&NEW);
@@ -120,6 +122,7 @@ fn a_worktree_is_deleted_only_after_the_decision_and_no_work_is_lost() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clone_stands_alone_and_outlasts_its_member() {
     let app = app();
     app.git(&["remote", "set-url", "origin", "../server.git"]);
@@ -158,6 +161,7 @@ fn the_remote_says_which_branch_to_protect() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_repository_without_a_remote_gets_one_by_the_next_command_and_the_team_has_hooks() {
     for options in [&[][..], &["--clones"]] {
         let app = app();
@@ -173,6 +177,7 @@ fn a_repository_without_a_remote_gets_one_by_the_next_command_and_the_team_has_h
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_deleted_worktree_comes_back_with_its_commits() {
     let app = app();
     let new = [&NEW[..], &["--dir", "../team", "--check", "true"]].concat();

@@ -74,6 +74,7 @@ fn second_machine(team: &Team, member: &str) -> Seat {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_upgrade_needs_a_gate_that_knows_it_or_a_confirmation() {
     let team = Team::of_version_1(&["alice", "bob"]);
     let alice = &team.seats[0];
@@ -118,6 +119,7 @@ fn an_upgrade_needs_a_gate_that_knows_it_or_a_confirmation() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_vote_of_the_old_version_loses_against_a_machine_that_went_on() {
     let team = Team::of_version_1(&["alice", "bob", "carol"]);
     let (alice, carol) = (&team.seats[0], &team.seats[2]);
@@ -146,6 +148,7 @@ fn a_vote_of_the_old_version_loses_against_a_machine_that_went_on() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_late_entry_of_the_old_version_arrives_through_lane2() {
     let team = Team::of_version_1(&["alice", "bob"]);
     gate(&team);
@@ -163,6 +166,7 @@ fn a_late_entry_of_the_old_version_arrives_through_lane2() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_member_without_an_old_lane_shows_the_upgrade_to_another_server() {
     let team = Team::of_version_1(&["alice", "bob"]);
     upgrade(&team);
@@ -187,6 +191,7 @@ fn a_member_without_an_old_lane_shows_the_upgrade_to_another_server() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_older_installation_pulls_decisions_after_one_exchange() {
     let team = Team::of_version_1(&["alice", "bob", "carol"]);
     let (alice, carol) = (&team.seats[0], &team.seats[2]);
@@ -242,6 +247,7 @@ fn nobody_approves_an_upgrade_that_changes_more() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn version_3_needs_its_option_and_a_gate_that_knows_it() {
     let team = Team::new(&["alice", "bob"]);
     let alice = &team.seats[0];

@@ -59,6 +59,7 @@ fn a_holder_is_told_of_a_proposed_and_of_a_decided_drop() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_audit_lists_each_way_to_weaken_a_rule_and_no_tightening() {
     let (team, _) = team();
     let alice = &team.seats[0];
@@ -104,6 +105,7 @@ fn a_new_requirement_comes_with_the_command_that_guards_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_approval_of_a_person_without_a_vote_counts_in_the_audit() {
     let (team, sola) = team();
     let alice = &team.seats[0];

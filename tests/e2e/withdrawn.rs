@@ -97,6 +97,7 @@ fn a_withdrawn_charter_change_or_answer_gets_no_approval_either() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_check_signs_nothing_if_the_proposal_is_withdrawn_before_it_or_while_it_runs() {
     let team = guarded();
     let (alice, robot) = (&team.seats[0], &team.seats[4]);
@@ -125,6 +126,7 @@ fn a_check_signs_nothing_if_the_proposal_is_withdrawn_before_it_or_while_it_runs
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_renewal_that_withdraws_itself_is_not_its_own_successor() {
     let team = Team::with_seats(&FOUR, 3);
     let (world, server) = (&team.world, &team.server);

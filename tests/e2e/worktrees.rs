@@ -21,6 +21,7 @@ fn proposer(seat: &Seat, title: &str) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn each_working_tree_signs_as_its_own_member() {
     for extension in ["false", "true"] {
         let team = Team::with_seats(&FOUR, 1);

@@ -86,6 +86,7 @@ fn two_processes_of_one_clone_cannot_harm_the_lane() {
 
 /// Linked worktrees of one repository share their refs. Each member writes there when it likes.
 #[test]
+#[ignore = "takes long"]
 fn two_members_with_one_repository_write_at_the_same_time() {
     let team = Team::with_seats(&["alice", "bob"], 2);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

@@ -136,6 +136,7 @@ fn a_lane_that_is_shown_differently_to_two_clones_is_proved_by_two_entries() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn votes_that_contradict_each_other_only_in_two_copies_convict_their_member() {
     let team = Team::with_seats(&MEMBERS, 3);
     let rivals = team

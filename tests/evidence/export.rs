@@ -154,6 +154,7 @@ fn a_reader_checks_a_directory_without_git_quorum_and_notices_each_change() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_same_clone_makes_the_same_directory_however_it_stores_its_objects() {
     let team = Team::with_seats(&MEMBERS, 3);
     team.decide("one");

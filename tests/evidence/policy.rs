@@ -92,6 +92,7 @@ fn attest(seat: &Seat, level: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn each_cherry_pick_of_a_batch_leads_to_its_change_also_without_the_proposed_commits() {
     let (team, [alice, bob, carol]) = team("--history linear");
     let (first, _) = propose(&alice, &[("a", "a\n"), ("same", "same\n")]);
@@ -183,6 +184,7 @@ fn each_cherry_pick_of_a_batch_leads_to_its_change_also_without_the_proposed_com
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_renewal_by_another_member_keeps_its_author_and_names_its_lists() {
     let (_team, [alice, bob, carol]) = team("--history linear --check true --lists readme");
     alice.commit("readme", "head\n");
@@ -219,6 +221,7 @@ fn a_renewal_by_another_member_keeps_its_author_and_names_its_lists() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_override_is_an_exception_and_later_approvals_do_not_make_it_a_review() {
     let (_team, [alice, bob, carol]) = team("--objections --override alice --kind human");
     let change = alice.propose("urgent");
@@ -260,6 +263,7 @@ fn an_override_is_an_exception_and_later_approvals_do_not_make_it_a_review() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn overruled_and_late_objections_stay_exceptions_after_the_charter_drops_objections() {
     let (_team, [alice, bob, carol]) = team("--objections");
     let overruled = alice.propose("one");

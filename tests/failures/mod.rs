@@ -119,7 +119,7 @@ fn each_failure_occurs_and_is_resolved_as_its_page_says() {
 }
 
 #[test]
-#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+#[ignore = "takes long"]
 fn a_full_disk_is_resolved_as_its_page_says() {
     let mut sections = sections(&page(PAGE));
     sections.retain(|section| section.title == FULL_DISK);

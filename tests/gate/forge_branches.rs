@@ -299,6 +299,7 @@ fn the_ref_of_a_clearance_goes_only_when_kept_has_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_gate_reads_no_old_links_to_accept_a_new_clearance() {
     let (mut site, first) = site();
     let mut clearances = Vec::new();

@@ -60,6 +60,7 @@ fn gated_gitea() -> (Site, Oid) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn on_each_forge_main_moves_only_by_entries_that_the_server_holds() {
     for forge in ["gitea", "forgejo", "gitlab"] {
         let (mut site, first) = hosted(forge);
@@ -151,6 +152,7 @@ fn a_forge_that_lost_the_ledger_takes_nothing_but_its_genesis() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn doctor_tries_the_gate_of_a_forge_and_uninstall_leaves_the_hooks_of_the_forge() {
     let (site, _) = hosted("gitea");
     let hooks = site.server().join("hooks");

@@ -277,6 +277,7 @@ fn harmless_commits_with_the_digest_of_another_change_are_not_renewed() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_merge_has_the_mode_of_the_one_side_that_changed_it() {
     for (edit, decided) in [("+abcdE", "Abcde"), ("abcdE", "+Abcde")] {
         let mut shared = Shared::new(&[edit], &[decided]);

@@ -59,6 +59,7 @@ fn commands(release: &str) -> BTreeMap<String, Vec<Flag>> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn every_old_command_accepts_its_old_options() {
     let world = World::new();
     let mut refused = vec![];

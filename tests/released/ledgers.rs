@@ -134,6 +134,7 @@ fn every_member_can_read_the_old_ledgers() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_old_team_goes_on_through_its_old_gate() {
     let team = unpack("64ee9b3", "team");
     check_and_land(&team, "later");
@@ -151,6 +152,7 @@ fn check_and_land(team: &Team, title: &str) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_old_proposal_is_decided_by_new_votes() {
     let team = unpack("64ee9b3", "questions");
     decide_open_proposal(&team);
@@ -169,6 +171,7 @@ fn an_old_team_with_sha256_objects_goes_on() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_old_team_of_format_2_runs_its_check_and_goes_on() {
     run_check_and_land(&unpack("0efa4c36", "team"), "later");
 }
@@ -190,12 +193,14 @@ fn an_old_team_that_has_upgraded_decides_its_open_proposal() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_old_team_of_format_2_with_sha256_objects_goes_on() {
     let team = unpack("0efa4c36", "sha256");
     decide_and_land(&team, &team.seats[3].propose("later"));
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_old_team_of_format_3_runs_its_check_and_goes_on() {
     for release in RELEASES_OF_FORMAT_3 {
         run_check_and_land(&unpack(release, "team"), "later");

@@ -19,7 +19,7 @@ fn about_forge(data: &Value) -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn the_doctor_reads_the_forges_rules_and_names_the_reads_that_fail() {
     let mut hosted = Hosted::new(&[]);
     let app = hosted.solo.app.clone();

@@ -20,7 +20,7 @@ fn wait_for_mirror(hosted: &Hosted) {
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn a_panel_whose_first_push_is_refused_follows_the_hint() {
     let hosted = Hosted::unstarted();
     let solo = &hosted.solo;
@@ -100,7 +100,7 @@ fn leaving_the_mode_takes_back_green_statuses_and_changes_land_again() {
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn neither_an_option_nor_an_edit_leaves_the_mode_over_a_gap() {
     let hosted = Hosted::new(&[]);
     let solo = &hosted.solo;

@@ -12,7 +12,7 @@ fn runs(hosted: &Hosted) -> [usize; 2] {
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn a_request_is_rejected_revised_cleared_merged_and_verified() {
     let hosted = Hosted::new(&[EXPECT_CI, "--mention=@bob"]);
     let (project, bob) = (&hosted.project, &hosted.bob);

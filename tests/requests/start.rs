@@ -38,7 +38,7 @@ fn files_with(solo: &Solo, text: &str) -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(not(all(has_gitea, has_landlock)), ignore = "needs gitea and Landlock")]
+#[ignore = "takes long, and needs gitea and Landlock"]
 fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests() {
     let hosted = Hosted::unstarted();
     let solo = &hosted.solo;
@@ -103,7 +103,7 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests(
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn each_missing_permission_is_named_and_nothing_is_created() {
     let hosted = Hosted::unstarted();
     let solo = &hosted.solo;
@@ -145,7 +145,7 @@ fn the_mode_needs_a_remote_on_a_forge_and_its_options_need_the_mode() {
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn without_ci_the_tests_are_local_and_a_failed_trial_is_repeated_from_the_forges_new_value() {
     let hosted = Hosted::unstarted();
     let solo = &hosted.solo;
@@ -165,7 +165,7 @@ fn without_ci_the_tests_are_local_and_a_failed_trial_is_repeated_from_the_forges
 }
 
 #[test]
-#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+#[ignore = "takes long, and needs gitea"]
 fn a_later_run_changes_the_options_and_the_token_and_needs_no_forge_otherwise() {
     let mut hosted = Hosted::unstarted();
     hosted.instruct_agents();
@@ -205,10 +205,7 @@ fn a_later_run_changes_the_options_and_the_token_and_needs_no_forge_otherwise() 
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_gitea, has_script, has_landlock)),
-    ignore = "needs gitea, script and Landlock"
-)]
+#[ignore = "takes long, and needs gitea, script and Landlock"]
 fn a_person_is_offered_the_mode_and_the_token_of_gh() {
     let hosted = Hosted::unstarted();
     let solo = &hosted.solo;

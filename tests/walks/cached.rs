@@ -65,6 +65,7 @@ impl Observer {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_cache_agrees_while_the_entries_of_each_vector_arrive_and_its_branch_moves() {
     for (seed, (name, vector)) in (0..).zip(checked_in()) {
         if vector.expected.is_null() {

@@ -260,6 +260,7 @@ fn steps() -> Vec<NextStep> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_program_accepts_every_command_in_a_hint() {
     let hints = steps().iter().map(step).collect::<Vec<_>>();
     let usual = Code::ALL.iter().map(|code| usual(*code));

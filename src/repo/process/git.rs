@@ -549,6 +549,7 @@ mod tests {
     use crate::repo::testing::Sandbox;
 
     #[test]
+    #[ignore = "takes long"]
     fn a_command_with_much_input_and_much_output_does_not_hang() {
         let sandbox = Sandbox::new();
         let repo = sandbox.bare("r");

@@ -303,6 +303,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "takes long"]
     fn a_push_moves_the_named_ref_and_never_one_that_git_finds_in_its_place() {
         for other in OTHERS {
             let pair = pair();

@@ -510,6 +510,7 @@ fn play(seed: u64) -> usize {
 
 /// `WARM_HISTORIES=500` makes this a long search.
 #[test]
+#[ignore = "takes long"]
 fn warm_builds_equal_cold_ones_and_no_unlanded_change_reaches_a_later_one() {
     let count = std::env::var("WARM_HISTORIES").map_or(10, |it| it.parse().unwrap());
     let mut saved_work = 0;

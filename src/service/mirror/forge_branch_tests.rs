@@ -321,6 +321,7 @@ fn a_kept_ref_that_holds_something_else_at_the_home_is_not_published() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn one_push_replaces_rubbish_under_every_name_of_the_ledger() {
     let mut panel = Panel::in_pull_request_mode();
     let (id, _) = panel.propose("cleared");

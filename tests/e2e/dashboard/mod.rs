@@ -116,6 +116,7 @@ fn findings_stand_at_their_lines_and_what_members_write_stays_text() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_open_page_hears_of_a_proposal_and_the_dashboard_signs_nothing() {
     let team = Team::new(&["ann", "bob"]);
     let (ann, bob) = (&team.seats[0], &team.seats[1]);

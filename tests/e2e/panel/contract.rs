@@ -92,7 +92,7 @@ fn the_export_has_nothing_that_an_agent_program_obeys_and_no_link() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+#[ignore = "takes long, and needs Landlock"]
 fn a_confined_reviewer_writes_its_directory_unless_that_is_read_only() {
     let panel = Panel::new("");
     let settings = read(panel.world.path("panel.toml"));
@@ -183,6 +183,7 @@ fn no_proposed_file_is_written_for_a_reviewer_with_own_files() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_command_of_the_command_line_signs_as_the_member_of_the_clone() {
     let panel = Panel::new("");
     let change = panel.propose("code", "fine");

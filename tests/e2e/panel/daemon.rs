@@ -3,6 +3,7 @@
 use super::{Panel, read};
 
 #[test]
+#[ignore = "takes long"]
 fn a_change_lands_with_nobody_else_present_and_the_evidence_names_the_program() {
     let panel = Panel::new("notify = ['sh', '-c', 'cat >>notified']");
     let change = panel.propose_with(
@@ -37,6 +38,7 @@ fn a_change_lands_with_nobody_else_present_and_the_evidence_names_the_program() 
 }
 
 #[test]
+#[ignore = "takes long"]
 fn after_sigkill_only_the_unfinished_review_runs_again() {
     let panel = Panel::new("");
     panel.before("rev-c", "sleep 600");

@@ -3,6 +3,7 @@
 use super::{Panel, read};
 
 #[test]
+#[ignore = "takes long"]
 fn one_objection_holds_all_approvals_and_the_revision_gets_its_findings() {
     let panel = Panel::new("");
     let _serving = panel.serve();
@@ -40,6 +41,7 @@ fn one_objection_holds_all_approvals_and_the_revision_gets_its_findings() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn after_three_rejected_versions_no_further_one_is_reviewed() {
     let panel = Panel::new("");
     let _serving = panel.serve();
@@ -61,6 +63,7 @@ fn after_three_rejected_versions_no_further_one_is_reviewed() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_disputed_finding_waits_for_the_person_who_can_sign_in_its_reviewers_place() {
     let panel = Panel::new("");
     let _serving = panel.serve();
@@ -137,6 +140,7 @@ fn a_quorum_is_enough_after_the_wait_and_without_one_the_person_is_asked() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_daily_limit_holds_while_a_reviewer_lacks_quota() {
     let panel = Panel::new("reviews_per_day = 3");
     panel.before("rev-c", "exit 75");

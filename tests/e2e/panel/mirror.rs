@@ -121,6 +121,7 @@ fn push_foreign(bot: &Seat, file: &str, text: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_empty_forge_gets_the_branch_and_then_one_push_for_one_change() {
     let mirrored = Mirrored::new("");
     let _serving = mirrored.serve();

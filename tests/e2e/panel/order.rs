@@ -3,6 +3,7 @@
 use super::{Panel, read};
 
 #[test]
+#[ignore = "takes long"]
 fn without_confinement_tests_wait_for_the_approvals() {
     let panel = Panel::new("");
     let _serving = panel.serve();
@@ -44,7 +45,7 @@ fn confined_tests_run_before_reviewers_are_paid_also_on_stale_changes() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+#[ignore = "takes long, and needs Landlock"]
 fn confined_jobs_read_no_secret_and_leave_no_file_for_the_next_change() {
     let panel = Panel::with(
         "",

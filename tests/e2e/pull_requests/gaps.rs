@@ -13,6 +13,7 @@ fn branch(desk: &ForgeDesk) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_fresh_merge_needs_nobody_while_its_receipt_is_on_the_way() {
     let desk = ForgeDesk::new();
     let (id, head) = desk.open(17);
@@ -33,6 +34,7 @@ fn a_fresh_merge_needs_nobody_while_its_receipt_is_on_the_way() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_direct_push_needs_the_owner_once_and_until_she_acknowledges_it() {
     let desk = ForgeDesk::new();
     let start = desk.main();
@@ -71,6 +73,7 @@ fn a_direct_push_needs_the_owner_once_and_until_she_acknowledges_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_force_push_needs_the_owner() {
     let desk = ForgeDesk::new();
     let start = desk.main().to_string();

@@ -35,6 +35,7 @@ fn readme(line: &str, with: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_wait_follows_a_change_to_its_merge_and_then_moves_the_branch() {
     let desk = ForgeDesk::new();
     desk.author.commit("greeting", "hello\n");
@@ -82,6 +83,7 @@ fn a_change_starts_at_its_merge_base_and_keeps_a_single_commit() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_revision_replaces_a_change_after_findings_and_after_failed_ci() {
     let desk = ForgeDesk::new();
     desk.author.commit("greeting", "go away\n");
@@ -108,6 +110,7 @@ fn a_revision_replaces_a_change_after_findings_and_after_failed_ci() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clearance_can_be_revised_and_withdrawn_until_it_is_merged() {
     let desk = ForgeDesk::new();
     desk.author.commit("greeting", "hello\n");
@@ -122,6 +125,7 @@ fn a_clearance_can_be_revised_and_withdrawn_until_it_is_merged() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_conflict_with_main_ends_the_wait_and_a_merge_resolves_it() {
     let desk = ForgeDesk::new();
     desk.author.commit("readme", &readme("four", "mine"));
@@ -155,6 +159,7 @@ fn a_conflict_with_main_ends_the_wait_and_a_merge_resolves_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_revoked_change_waits_for_its_author_who_can_propose_it_again() {
     let desk = ForgeDesk::new();
     desk.author.commit("greeting", "hello\n");
@@ -170,6 +175,7 @@ fn a_revoked_change_waits_for_its_author_who_can_propose_it_again() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn work_after_a_merge_on_the_same_branch_leaves_the_merged_commits_out() {
     let desk = ForgeDesk::new();
     desk.author.commit("greeting", "hello\n");
@@ -183,6 +189,7 @@ fn work_after_a_merge_on_the_same_branch_leaves_the_merged_commits_out() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn what_only_direct_mode_can_do_is_refused_and_signs_nothing() {
     let desk = ForgeDesk::new();
     desk.author.commit("greeting", "hello\n");

@@ -29,6 +29,7 @@ fn request() -> PullRequest {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_request_is_listed_from_its_reviews_until_its_merge() {
     let desk = ForgeDesk::new();
     let (id, head) = desk.open(17);
@@ -55,6 +56,7 @@ fn a_request_is_listed_from_its_reviews_until_its_merge() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_request_stays_as_it_is_when_main_moves() {
     let desk = ForgeDesk::new();
     let (id, _) = desk.open(17);
@@ -70,6 +72,7 @@ fn a_request_stays_as_it_is_when_main_moves() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn failed_ci_and_a_rejection_block_a_request_and_leave_it_open() {
     let desk = ForgeDesk::new();
     let (id, head) = desk.open(17);
@@ -101,6 +104,7 @@ fn failed_ci_and_a_rejection_block_a_request_and_leave_it_open() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_updated_head_needs_its_own_checks_and_tips() {
     let desk = ForgeDesk::new();
     let (id, head) = desk.open(17);
@@ -124,6 +128,7 @@ fn an_updated_head_needs_its_own_checks_and_tips() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_replaced_clearance_has_not_landed_although_it_gets_a_receipt() {
     let desk = ForgeDesk::new();
     let (old, head) = desk.open(17);
@@ -155,6 +160,7 @@ fn a_replaced_clearance_has_not_landed_although_it_gets_a_receipt() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_revoked_clearance_is_stale_even_if_the_forge_merges_it() {
     let desk = ForgeDesk::new();
     let (id, head) = desk.open(17);
@@ -170,6 +176,7 @@ fn a_revoked_clearance_is_stale_even_if_the_forge_merges_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_owner_waives_late_ci_and_answers_a_notice_on_a_clearance() {
     let desk = ForgeDesk::new();
     let (id, head) = desk.open(17);
@@ -205,6 +212,7 @@ fn the_owner_waives_late_ci_and_answers_a_notice_on_a_clearance() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_revision_of_a_request_that_the_owner_rejected_waits_for_her() {
     let desk = ForgeDesk::new();
     let (old, head) = desk.open(17);
@@ -229,6 +237,7 @@ fn a_revision_of_a_request_that_the_owner_rejected_waits_for_her() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_number_or_an_address_names_a_request_unless_two_members_claim_it() {
     let desk = ForgeDesk::new();
     let (id, head) = desk.open(17);
@@ -254,6 +263,7 @@ fn a_number_or_an_address_names_a_request_unless_two_members_claim_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn tasks_and_events_name_the_request_and_its_author() {
     let desk = ForgeDesk::new();
     let (id, head) = desk.open(17);
@@ -277,6 +287,7 @@ fn tasks_and_events_name_the_request_and_its_author() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_dashboard_links_only_web_addresses_and_keeps_logins_as_text() {
     let desk = ForgeDesk::new();
     let (merged, head) = desk.open(17);

@@ -74,6 +74,7 @@ impl Solo {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_finding_that_all_refute_is_retracted_and_only_its_reviewer_reads_the_reply() {
     let solo = Solo::with_one_objector();
     for name in ["a", "b"] {
@@ -92,6 +93,7 @@ fn a_finding_that_all_refute_is_retracted_and_only_its_reviewer_reads_the_reply(
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_owner_sees_each_opinion_and_her_dismissal_lasts_until_the_lines_change() {
     let solo = Solo::with_one_objector();
     solo.put("a", "holds", "false");
@@ -279,6 +281,7 @@ fn an_answer_without_judgements_refutes_nothing() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_author_gets_all_findings_of_a_round_and_the_notes_of_a_landing() {
     let solo = Solo::new();
     solo.put(

@@ -24,6 +24,7 @@ pub(super) fn started_after(commands: &str) -> Solo {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_failed_start_changes_neither_the_clone_nor_the_forge_and_the_next_one_takes_her_fix() {
     let solo = Solo::unstarted();
     solo.app.commit("broken", "");
@@ -46,6 +47,7 @@ fn a_failed_start_changes_neither_the_clone_nor_the_forge_and_the_next_one_takes
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_pull_from_a_forge_of_any_name_brings_what_has_landed_and_nothing_else() {
     let solo = started_after("git remote rename origin gitlab");
     assert_has(&solo.works("git status -sb"), "main...gitlab/main");

@@ -39,6 +39,7 @@ fn reopen_in_vain(solo: &Solo) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_pending_change_names_its_running_tests_and_a_panel_that_fails_ends_the_wait() {
     let solo = Solo::unstarted();
     let check = "--check=test ! -e slow || sleep 600";

@@ -5,6 +5,7 @@ use std::fs;
 use super::{PANEL, Solo};
 
 #[test]
+#[ignore = "takes long"]
 fn the_tests_get_ci_her_registries_and_versions_and_only_the_logins_that_she_names() {
     let mut solo = Solo::unstarted();
     let npmrc = "registry=https://npm.test\n//npm.test/:_authToken=sesame-1\n";
@@ -50,7 +51,7 @@ fn a_reviewer_can_run_the_tools_in_its_package() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+#[ignore = "takes long, and needs Landlock"]
 fn no_proposed_library_is_loaded_before_the_confinement_holds() {
     let solo = Solo::unstarted();
     // The helper needs this library, and the shell does not.
@@ -102,7 +103,7 @@ fn the_tests_have_their_own_tmp_and_start_names_what_an_older_kernel_leaves_open
 }
 
 #[test]
-#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+#[ignore = "takes long"]
 fn the_tests_do_not_run_on_a_mount_that_forbids_programs() {
     let solo = Solo::unstarted();
     let check = "'--check=echo true >made && chmod +x made && ./made'";

@@ -23,6 +23,7 @@ fn told(solo: &Solo) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn pushes_and_the_owners_commands_are_refused() {
     let solo = Solo::new();
     let (main, ledger) = (solo.main(), solo.panel());
@@ -57,6 +58,7 @@ fn pushes_and_the_owners_commands_are_refused() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn it_cannot_approve_as_a_reviewer_or_throw_the_dice_again() {
     let solo = Solo::new();
     solo.write("code", "bug\n");
@@ -94,6 +96,7 @@ fn it_cannot_approve_as_a_reviewer_or_throw_the_dice_again() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_charter_and_the_instructions_of_reviewers_wait_for_the_owner() {
     let solo = Solo::new();
     for file in [

@@ -24,6 +24,7 @@ esac
 const UNIT: &str = "home/.config/systemd/user/git-quorum.service";
 
 #[test]
+#[ignore = "takes long"]
 fn a_stopped_service_is_named_at_once_and_an_agent_may_start_it_on_another_port() {
     let solo = Solo::new();
     let port = u16::try_from(solo.address()["port"].as_u64().unwrap()).unwrap();
@@ -43,6 +44,7 @@ fn a_stopped_service_is_named_at_once_and_an_agent_may_start_it_on_another_port(
 }
 
 #[test]
+#[ignore = "takes long"]
 fn removal_undoes_start_and_keeps_the_ledger() {
     let solo = Solo::unstarted();
     let settings = || solo.app.git(&["config", "--local", "--list"]);

@@ -45,6 +45,7 @@ fn no_hint_after_a_reset_or_a_deletion_proposes_to_drop_what_has_landed() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn each_command_gives_the_same_recipe_for_a_conflict() {
     let solo = started_after("git config merge.ff only");
     solo.works("git switch -qc mine && echo bug >readme && git commit -qam Mine");

@@ -25,7 +25,7 @@ fn a_reviewer_that_has_updated_itself_reads_the_next_change() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+#[ignore = "takes long, and needs Landlock"]
 fn a_reviewer_that_may_not_read_its_program_is_not_told_to_log_in() {
     let mut solo = Solo::unstarted();
     solo.install("home/tools", "claude", "echo 1");

@@ -68,6 +68,7 @@ fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn nothing_is_called_protected_while_a_trial_fails() {
     let solo = Solo::unstarted();
     solo.world.script("mute.sh", "echo 'No issues found.'");

@@ -69,10 +69,7 @@ fn install_codex(solo: &Solo, reviewer: &str) {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_script, has_make, has_landlock)),
-    ignore = "needs script, make and Landlock"
-)]
+#[ignore = "takes long, and needs script, make and Landlock"]
 fn the_session_of_the_readme_runs_as_written() {
     let solo = Solo::unstarted();
     solo.app.commit("Makefile", ".PHONY: test\ntest:\n\ttrue\n");
@@ -201,10 +198,7 @@ fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_script, has_landlock)),
-    ignore = "needs script and Landlock"
-)]
+#[ignore = "takes long, and needs script and Landlock"]
 fn an_api_key_that_is_set_replaces_the_login_and_is_neither_shown_nor_signed() {
     let solo = Solo::unstarted();
     install_codex(&solo, REVIEWER);

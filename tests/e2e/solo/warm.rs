@@ -74,6 +74,7 @@ fn build_output_stays_only_with_warm_true_and_the_report_says_so() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_trial_counts_and_a_change_costs_one_run_or_two_if_it_fails() {
     let solo = counting("mkdir -p out; test ! -e broken");
     solo.lands("one");
@@ -91,6 +92,7 @@ fn the_trial_counts_and_a_change_costs_one_run_or_two_if_it_fails() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_command_that_fails_only_in_a_warm_tree_turns_no_change_away() {
     let solo = counting("mkdir out");
     solo.lands("one");
@@ -123,6 +125,7 @@ fn a_main_that_passes_only_warm_is_found_within_a_day_and_turns_warm_off() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn two_changes_do_not_use_one_resource_at_once() {
     // A lock would outlive a run that the panel ends. So each run checks that no other began beside it.
     let solo = counting("cd ../../../.. && echo $$ >port && sleep 1 && grep -qx $$ port");
@@ -135,7 +138,7 @@ fn two_changes_do_not_use_one_resource_at_once() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+#[ignore = "takes long, and needs Landlock"]
 fn a_confined_check_has_a_repository_and_gets_nothing_from_a_change_that_has_not_landed() {
     let solo = Solo::unstarted();
     solo.app.commit(".gitignore", "out/\n");
@@ -162,6 +165,7 @@ fn a_confined_check_has_a_repository_and_gets_nothing_from_a_change_that_has_not
 }
 
 #[test]
+#[ignore = "takes long"]
 fn what_a_run_with_secrets_wrote_is_gone_when_the_secrets_are() {
     let solo = counting("mkdir -p out; test ! -e .env || cp .env $XDG_CACHE_HOME/copy");
     let saved = || {

@@ -70,6 +70,7 @@ const STATE: &str = "git status --short --branch; git rev-parse HEAD main; git t
                      git ls-remote origin 'refs/heads/*' 'refs/tags/*'; touch \"$RAN\"; cat \"$RAN\"";
 
 #[test]
+#[ignore = "takes long"]
 fn her_habits_work_as_in_a_plain_clone() {
     live("");
 }

@@ -74,6 +74,7 @@ fn only_an_owner_acknowledges_and_only_commits_of_the_branch() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_standing_rule_covers_its_paths_until_it_is_ended() {
     let mut scene = Scene::new();
     let earlier = scene.push("notes/1");

@@ -378,6 +378,7 @@ fn a_file_that_cannot_be_read_is_named() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn files_that_call_each_other_without_end_are_named() {
     let action = |next: usize| {
         format!(

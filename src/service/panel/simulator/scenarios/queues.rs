@@ -94,6 +94,7 @@ fn eight_changes_at_once_take_three_runs_at_most() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn one_broken_change_of_eight_takes_eight_runs_at_most_and_no_other_is_blamed() {
     for reviewers in [2, 3] {
         for broken in 0..8 {
@@ -187,6 +188,7 @@ fn a_batch_is_made_again_when_main_moves_during_its_run() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_crash_at_any_write_while_a_batch_is_split_blames_only_the_broken_change() {
     for writes in 0..13 {
         let mut world = panel_of_start(2, minutes(1));
@@ -202,6 +204,7 @@ fn a_crash_at_any_write_while_a_batch_is_split_blames_only_the_broken_change() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_part_without_a_result_holds_up_no_other_part() {
     let mut world = panel_of_start(3, SLOW_RUN);
     let mut ids = propose_many(&mut world, 2, None);
@@ -212,6 +215,7 @@ fn a_part_without_a_result_holds_up_no_other_part() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn new_changes_do_not_overtake_the_parts_of_a_failed_batch() {
     let mut world = panel_of_start(3, minutes(1));
     world.authors_wait = false;

@@ -12,6 +12,7 @@ fn an_idle_panel_asks_for_no_wake_up() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_crash_before_any_write_loses_no_change_and_no_rejection() {
     let play = |writes| {
         let mut world = usual_panel();

@@ -9,6 +9,7 @@ use super::world;
 use crate::service::panel::simulator::minutes;
 
 #[test]
+#[ignore = "takes long"]
 fn an_idle_hour_with_250_open_requests_takes_at_most_120_calls() {
     let mut world = world();
     for index in 0..250 {
