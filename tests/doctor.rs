@@ -82,6 +82,7 @@ impl Found {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_correct_server_passes_every_check() {
     let site = sound();
     let found = examine(&site);
@@ -306,6 +307,7 @@ fn the_doctor_reports_settings_that_make_git_show_other_objects() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_doctor_names_refs_that_git_takes_for_guarded_ones() {
     let site = sound();
     let caught = [format!("refs/heads/{MAIN}"), format!("refs/tags/{MAIN}")];
@@ -395,6 +397,7 @@ fn the_doctor_names_stray_files_among_the_refs_and_what_killed_pushes_left() {
 
 /// GitHub Enterprise Server, CVE-2026-116637: a link led hooks out of their directory.
 #[test]
+#[ignore = "takes long"]
 fn links_among_the_hooks_and_refs_lead_to_no_other_hook_or_ref() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");

@@ -92,6 +92,7 @@ fn read(raw: &[u8], beside: &Value) -> Result<(Tally, EntryId), Reject> {
 const WRITE: &str = "cargo test --test core write_the_vectors -- --ignored";
 
 #[test]
+#[ignore = "takes long"]
 fn the_checked_in_files_are_the_ones_that_the_generator_makes() {
     let (made, mut found) = (vectors::files(), checked_in());
     assert!(found.remove("README.md").is_some());

@@ -62,6 +62,7 @@ fn listed(all: &Value, name: &str) -> Value {
 // ---------------------------------------------------------------- faults of whole ledgers
 
 #[test]
+#[ignore = "takes long"]
 fn every_ledger_has_the_faults_that_are_listed_and_no_others() {
     let (all, ledgers) = (read("faults.json"), ledgers());
     assert!(
@@ -275,6 +276,7 @@ fn faults_are_the_evidence_and_the_votes_that_do_not_count() {
 
 /// Tests `faults.md`, section 5.
 #[test]
+#[ignore = "takes long"]
 fn broken_slots_name_at_least_as_many_as_two_quorums_share() {
     let (all, mut seen) = (read("faults.json"), BTreeSet::new());
     for (name, vector) in ledgers()

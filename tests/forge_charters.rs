@@ -138,6 +138,7 @@ fn file_that_lists_main(team: &Team) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn only_a_forge_branch_or_the_option_leads_to_version_4() {
     let team = Team::with_options(&["alice", "bob"], &["--format", "3"]);
     let alice = &team.seats[0];

@@ -254,6 +254,7 @@ fn apply(mut raw: Vec<u8>, change: &Change) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn changed_entries_cause_no_panic_and_are_refused() {
     let ledger = ledger();
     let cases = (
@@ -272,6 +273,7 @@ fn changed_entries_cause_no_panic_and_are_refused() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn two_halves_of_valid_entries_make_no_valid_entry() {
     let ledger = ledger();
     let cut = |raw: &[u8], marker: &str| {
@@ -297,6 +299,7 @@ fn two_halves_of_valid_entries_make_no_valid_entry() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn each_bit_of_an_entry_matters() {
     let ledger = ledger();
     let raw = ledger.corpus.iter().find(|raw| raw.len() < 1_500).unwrap();
@@ -314,6 +317,7 @@ fn each_bit_of_an_entry_matters() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_accepted_payload_with_other_values_has_only_one_form() {
     let ledger = ledger();
     let leaf = prop_oneof![

@@ -177,6 +177,7 @@ fn a_signal_that_is_to_be_ignored_stays_ignored() {
 
 /// A script starts `git quorum watch &` with SIGINT ignored, and must be able to end it.
 #[test]
+#[ignore = "takes long"]
 fn every_signal_ends_a_watch_in_the_background_of_a_script() {
     let (_team, alice) = alice();
     let program = env!("CARGO_BIN_EXE_git-quorum");

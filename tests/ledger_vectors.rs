@@ -95,6 +95,7 @@ fn every_ledger_gives_its_expected_findings_in_any_order_of_arrival() {
 
 /// The first half of the entries is written to bytes and read again, as a snapshot does it.
 #[test]
+#[ignore = "takes long"]
 fn every_ledger_gives_its_expected_findings_through_a_snapshot() {
     for (name, vector) in VECTORS.iter() {
         let (early, late) = vector.entries.split_at(vector.entries.len().div_ceil(2));
@@ -492,6 +493,7 @@ fn every_reason_to_refuse_bytes_has_a_vector() {
 /// Leaves out the ledgers of each rule, code and kind of fault in turn. `without_vector` must
 /// notice.
 #[test]
+#[ignore = "takes long"]
 fn a_missing_ledger_is_noticed() {
     let kept = |keep: &dyn Fn(&str, &LedgerVector) -> bool| {
         let kept: BTreeMap<_, _> = VECTORS

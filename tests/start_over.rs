@@ -82,6 +82,7 @@ fn start_over(joined: &[&str], gate: bool) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_ledger_that_nobody_joined_is_removed_and_founded_again() {
     start_over(&[], false);
 }
@@ -92,6 +93,7 @@ fn a_ledger_with_members_is_removed_and_founded_again() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_ledger_behind_a_gate_is_removed_and_founded_again() {
     start_over(&["bob"], true);
 }

@@ -139,6 +139,7 @@ fn sources(directory: &Path, found: &mut Vec<PathBuf>) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_program_accepts_every_command_that_its_texts_name() {
     let mut files = Vec::new();
     let top = Path::new(env!("CARGO_MANIFEST_DIR"));

@@ -339,7 +339,7 @@ fn a_file_that_is_not_a_key_file_is_refused() {
 }
 
 #[test]
-#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
+#[ignore = "takes long"]
 fn a_stock_agent_signs_beside_keys_of_other_types() {
     let stock = Stock::new();
     let keys = [

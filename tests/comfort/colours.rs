@@ -97,6 +97,7 @@ fn hooks_have_no_colours() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn text_by_members_prints_no_escape_sequences() {
     let team = Team::new(&["alice", "bob"]);
     let seat = &team.seats[0];

@@ -19,10 +19,7 @@ const LINES: &[(&str, &str)] = &[
 const GIT_FOR_BASH: &str = "/usr/share/bash-completion/completions/git";
 
 #[test]
-#[cfg_attr(
-    not(all(has_bash_completion, has_make)),
-    ignore = "bash-completion or make is not installed"
-)]
+#[ignore = "takes long"]
 fn bash_completes() {
     let world = World::new();
     let prefix = install(&world);

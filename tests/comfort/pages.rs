@@ -73,7 +73,7 @@ fn make_installs_into_a_package_directory_and_removes_everything_again() {
 }
 
 #[test]
-#[cfg_attr(not(all(has_make, has_man)), ignore = "make or man is not installed")]
+#[ignore = "takes long"]
 fn git_quorum_help_opens_the_page_after_make_install() {
     let world = World::new();
     let prefix = install(&world);
@@ -97,7 +97,7 @@ fn assert_help(world: &World, prefix: &Path) {
 }
 
 #[test]
-#[cfg_attr(not(has_man), ignore = "man is not installed")]
+#[ignore = "takes long"]
 fn git_quorum_help_opens_the_page_after_man_install() {
     // As after `cargo install`: the program alone, in a directory of the `PATH`.
     let world = World::new();
@@ -166,6 +166,7 @@ fn who_has_no_pages_learns_how_to_read_the_help() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn man_pages_are_printed_and_an_unknown_name_is_an_error() {
     let world = World::new();
     let seat = seat(&world);

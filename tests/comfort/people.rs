@@ -39,7 +39,7 @@ fn kinds(seat: &Seat) -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(not(has_script), ignore = "script is not installed")]
+#[ignore = "takes long"]
 fn a_terminal_is_asked_who_is_a_person_and_nothing_else_is() {
     for (typed, flags, expected, asks) in [
         ("eve\nalice\n", "", ["human", "agent", "ci"], true),

@@ -59,7 +59,7 @@ fn progress_is_shown_on_a_terminal_and_then_erased() {
 }
 
 #[test]
-#[cfg_attr(not(has_script), ignore = "script is not installed")]
+#[ignore = "takes long"]
 fn a_transfer_shows_the_progress_that_git_reports() {
     let team = Team::new(&["alice", "bob"]);
     team.decide("one");

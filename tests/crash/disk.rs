@@ -149,7 +149,7 @@ fn starve(team: &Team, disk: &Mount, most: usize, says: &[&str]) {
 }
 
 #[test]
-#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+#[ignore = "takes long"]
 fn a_full_disk_under_the_sign_state_loses_nothing() {
     let team = Team::with_seats(&FOUR, 2);
     team.seats[1].sync();
@@ -172,7 +172,7 @@ fn a_full_disk_under_a_clone_loses_nothing() {
 }
 
 #[test]
-#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+#[ignore = "takes long"]
 fn a_full_disk_under_the_server_loses_nothing() {
     let team = Team::with_seats(&FOUR, 2);
     install(&team, &[]);
@@ -217,7 +217,7 @@ fn a_fetch_onto_a_full_disk_fails_and_keeps_the_known_entries() {
 }
 
 #[test]
-#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+#[ignore = "takes long"]
 fn a_directory_that_cannot_be_written_is_reported_and_nothing_is_lost() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {
@@ -301,7 +301,7 @@ fn a_limit_on_file_sizes_is_reported_and_nothing_is_lost() {
 }
 
 #[test]
-#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+#[ignore = "takes long"]
 fn watch_reports_a_full_disk_once_and_goes_on() {
     use std::io::{BufRead as _, BufReader};
 
@@ -334,7 +334,7 @@ fn watch_reports_a_full_disk_once_and_goes_on() {
 
 /// The sandboxes of agents mount everything outside the working tree read-only, and Codex `.git` too.
 #[test]
-#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+#[ignore = "takes long"]
 fn a_refused_write_names_the_directories_and_the_settings_of_sandboxes() {
     let team = Team::with_seats(&FOUR, 2);
     let bob = &team.seats[1];

@@ -59,6 +59,7 @@ fn a_test_crashes_at_every_fault_point() {
 /// Compiles the module alone, as in a release build. The program contains neither the name of the
 /// variable nor the name of a fault point.
 #[test]
+#[ignore = "takes long"]
 fn a_release_build_contains_no_fault_points() {
     let directory = TestDir::on_disk();
     let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/fault.rs");

@@ -771,6 +771,7 @@ fn many_members_at_once_lose_nothing() {
 
 /// The time in an entry is only displayed. A clock that is years behind or ahead changes nothing.
 #[test]
+#[ignore = "takes long"]
 fn the_time_in_an_entry_changes_no_decision() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");

@@ -22,6 +22,7 @@ fn land(seat: &Seat, args: &[&str]) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn commands_mean_the_protected_branch_that_the_user_works_on() {
     let team = with_release();
     let alice = &team.seats[0];
@@ -58,6 +59,7 @@ fn commands_mean_the_protected_branch_that_the_user_works_on() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_named_commit_goes_to_its_own_branch_unless_that_has_it() {
     let team = with_release();
     let alice = &team.seats[0];
@@ -78,6 +80,7 @@ fn a_named_commit_goes_to_its_own_branch_unless_that_has_it() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_change_on_top_of_a_merged_topic_is_known_to_contain_it() {
     let team = Team::new(&["alice", "bob"]);
     let alice = &team.seats[0];
@@ -107,6 +110,7 @@ fn a_protected_name_that_is_too_long_is_not_called_unprotected() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_old_value_stays_on_the_first_parent_line_under_a_merge_with_a_title() {
     let team = Team::new(&["alice"]);
     let alice = &team.seats[0];

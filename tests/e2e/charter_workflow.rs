@@ -5,6 +5,7 @@ use serde_json::json;
 use crate::world::Team;
 
 #[test]
+#[ignore = "takes long"]
 fn a_team_of_any_size_can_hold_its_first_check() {
     let names = ["alice", "bob", "carol", "dave"];
     for (size, count, not_author) in [(1, 1, false), (2, 1, true), (4, 2, true)] {

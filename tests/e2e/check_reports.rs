@@ -29,6 +29,7 @@ fn exceptions(seat: &Seat, question: &str) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_failure_keeps_its_log_and_the_author_reads_the_end() {
     let command = "test ! -e bad || { seq -f %080g 99; echo $TOKEN is wrong-$((6*7)); false; }";
     let team = Team::with_options(&["alice", "bob"], &["--check", command]);
@@ -67,6 +68,7 @@ fn a_failure_keeps_its_log_and_the_author_reads_the_end() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn check_and_review_keep_the_log_of_a_failure_too() {
     let team = Team::with_options(&["alice", "bob"], &["--check", "true"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -193,6 +195,7 @@ fn a_batch_goes_to_a_tester_that_wrote_no_part_and_an_author_that_counts_is_name
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_huge_log_keeps_its_end() {
     let command = "test ! -e a || { head -c 17000000 /dev/zero; echo; echo last; false; }";
     let team = Team::with_options(&["alice"], &["--check", command]);

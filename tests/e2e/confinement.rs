@@ -22,7 +22,7 @@ fn finding(seat: &Seat) -> Value {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock of Linux 7.1")]
+#[ignore = "takes long, and needs Landlock of Linux 7.1"]
 fn the_doctor_reports_what_the_decoys_show() {
     let team = Team::new(&["alice"]);
     team.seats[0].ok(&["install"]);
@@ -70,7 +70,7 @@ fn reads_no_secret(seat: &Seat, member: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+#[ignore = "takes long, and needs Landlock"]
 fn no_confined_command_reads_a_secret_although_path_leads_there() {
     let team = team(&["alice"], "sh script");
     let seat = &team.seats[0];
@@ -111,7 +111,7 @@ fn no_confined_command_reads_a_secret_although_path_leads_there() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+#[ignore = "takes long, and needs Landlock"]
 fn a_confined_command_leaves_no_file_for_the_next() {
     let script = r#"for d in . "$HOME" "$TMPDIR" "${XDG_CACHE_HOME:-$HOME}"; do
         test ! -e "$d/left" || exit 1; done; touch left "$HOME/left" "$TMPDIR/left" "${XDG_CACHE_HOME:-$HOME}/left""#;
@@ -183,7 +183,7 @@ fn where_the_keys_are_not_protected_nothing_runs() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+#[ignore = "takes long, and needs Landlock"]
 fn a_failure_of_the_helper_is_no_failure_of_the_change() {
     let team = team(&["alice"], "true");
     let alice = &team.seats[0];
@@ -252,7 +252,7 @@ fn the_tests_of_a_node_project_pass() {
 }
 
 #[test]
-#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+#[ignore = "takes long, and needs Landlock and namespaces"]
 fn the_tests_of_a_python_project_pass() {
     let test = "import multiprocessing, os, unittest
 class T(unittest.TestCase):

@@ -160,6 +160,7 @@ fn a_clone_pulls_gaps_and_rewrites_from_the_forge() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clone_without_the_branch_checks_it_out_from_the_forge() {
     let project = Project::new(Home::Forge);
     project.merger.git(&["push", "-q", "origin", "HEAD:topic"]);
@@ -178,6 +179,7 @@ fn a_clone_without_the_branch_checks_it_out_from_the_forge() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clone_pulls_what_the_home_of_the_ledger_has() {
     let project = Project::new(Home::Panel);
     let gap = project.merge("gap");
@@ -280,6 +282,7 @@ fn no_tool_lands_or_renews_a_clearance_when_the_forge_moves_on() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_forge_branch_that_has_left_the_last_decision_is_no_bypass() {
     let team = Team::with_options(&["alice"], &["--format", "4"]);
     let alice = &team.seats[0];

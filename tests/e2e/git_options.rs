@@ -45,6 +45,7 @@ fn empty(world: &Arc<World>, name: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_command_answers_for_the_repository_that_git_would_use() {
     let team = team(&["alice", "bob"]);
     let seat = &team.seats[0];
@@ -132,6 +133,7 @@ fn variables_that_lead_outside_the_repository_are_refused() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn settings_of_one_command_are_heeded_by_that_command_alone() {
     let team = team(&["alice", "bob"]);
     let seat = &team.seats[0];

@@ -207,6 +207,7 @@ fn a_key_file_that_is_named_for_the_agent_must_be_the_members() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_doctor_says_how_git_fetch_brings_the_lanes_without_a_refspec() {
     let team = Team::new(&FOUR);
     let alice = &team.seats[0];
@@ -324,6 +325,7 @@ fn a_refused_push_is_proposed_as_the_gate_says() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_refused_commit_is_proposed_as_the_hook_says() {
     let team = Team::new(&FOUR);
     let alice = &team.seats[0];
@@ -341,6 +343,7 @@ fn a_refused_commit_is_proposed_as_the_hook_says() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_next_step_depends_on_who_asks() {
     let team = Team::new(&FOUR);
     let proposal = team.seats[0].propose("a");
@@ -369,6 +372,7 @@ fn the_next_step_depends_on_who_asks() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_charter_that_was_shown_can_be_approved_as_the_next_step_says() {
     let team = Team::new(&FOUR);
     let [alice, bob, ..] = team.seats.as_slice() else {

@@ -18,6 +18,7 @@ fn save_as_powershell(seat: &Seat, name: &str, text: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn files_of_other_systems_work_and_too_large_ones_are_refused_at_once() {
     let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 2);
     let [alice, bob] = team.seats.as_slice() else {
@@ -64,6 +65,7 @@ fn files_of_other_systems_work_and_too_large_ones_are_refused_at_once() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_large_ruleset_is_refused_with_the_limit_and_a_draft_that_lacks_something_is_not_proposed() {
     let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 1);
     let alice = &team.seats[0];

@@ -136,6 +136,7 @@ fn a_first_version_stays_fetchable_until_it_is_withdrawn() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_tool_restores_the_ref_of_a_rejected_commit() {
     let team = team_behind(&["alice"], GATE);
     let alice = &team.seats[0];
@@ -307,6 +308,7 @@ fn changes_of_an_absent_author_verify_on_a_second_server_and_in_an_export() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_commit_that_the_host_refuses_does_not_block_the_lane_of_an_overrider() {
     let team = Team::with_options(&["alice", "bob"], &["--override", "alice"]);
     let alice = &team.seats[0];

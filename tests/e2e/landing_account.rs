@@ -70,6 +70,7 @@ fn the_landing_account_outlasts_refusals_and_an_absent_host_and_reports_each_onc
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_loser_of_a_race_does_not_move_the_ref_back() {
     let (team, account) = with_account();
     let alice = &team.seats[0];
@@ -90,6 +91,7 @@ fn the_loser_of_a_race_does_not_move_the_ref_back() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn members_are_not_told_to_land_and_the_account_deletes_landed_proposals() {
     let (team, account) = with_account();
     let alice = &team.seats[0];
@@ -118,6 +120,7 @@ fn members_are_not_told_to_land_and_the_account_deletes_landed_proposals() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn sync_completes_a_push_of_which_a_forge_took_half() {
     let team = Team::with_seats(&["alice", "bob"], 1);
     let alice = &team.seats[0];

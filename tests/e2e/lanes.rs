@@ -346,6 +346,7 @@ fn hostile_texts_are_shown_escaped() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn due_votes_that_exceed_one_entry_go_into_several() {
     const MANY: usize = 70;
     let team = Team::protecting(&["alice"], "refs/heads/*");

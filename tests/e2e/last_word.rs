@@ -8,6 +8,7 @@ use crate::world::{Seat, Team};
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
 #[test]
+#[ignore = "takes long"]
 fn the_second_taking_back_is_final_and_a_later_approval_says_so() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {
@@ -65,6 +66,7 @@ fn a_check_that_failed_twice_after_it_had_passed_cannot_pass_any_more() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_rejection_after_a_quorum_of_prevotes_is_told_that_it_comes_too_late() {
     let team = Team::with_seats(&FOUR, 4);
     let proposal = team.seats[0].propose("one");

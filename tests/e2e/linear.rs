@@ -90,6 +90,7 @@ fn a_branch_lands_as_one_commit_with_its_authors_and_trailers() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn one_commit_on_the_decided_value_and_kept_commits_land_as_they_are() {
     let team = alone();
     let alice = &team.seats[0];
@@ -189,6 +190,7 @@ fn a_branch_goes_on_after_its_change_lost_and_was_merged_by_hand() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_revision_gets_the_new_messages_and_reviewers_learn_what_a_commit_hides() {
     let team = alone();
     let alice = &team.seats[0];

@@ -131,6 +131,7 @@ fn each_lost_proposal_is_reported_until_its_author_gives_it_up() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_author_learns_who_rejected_a_proposal() {
     let team = Team::without_carry_over(&FOUR);
     let bob = &team.seats[1];

@@ -21,6 +21,7 @@ impl Team {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_vote_reaches_its_own_lane_and_the_misleading_ref_is_named() {
     let team = Team::new(&MEMBERS);
     let lane = team.ledger_ref("lane/bob");

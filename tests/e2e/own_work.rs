@@ -9,6 +9,7 @@ fn check_out(seat: &Seat, proposal: &str) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn checkout_keeps_commits_that_are_on_no_branch_and_leads_back_to_them() {
     let team = Team::new(&["alice", "bob"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

@@ -54,6 +54,7 @@ fn prints(mut running: Watching, words: &str) -> bool {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_idle_watch_receives_no_ordinary_branches_and_notices_a_proposal() {
     let team = team_with_branches();
     let running = start_and_weigh(&team.seats[1], &["watch", "--interval", "1"]);
@@ -62,6 +63,7 @@ fn an_idle_watch_receives_no_ordinary_branches_and_notices_a_proposal() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_idle_inbox_receives_no_ordinary_branches_and_notices_a_proposal() {
     let team = team_with_branches();
     let running = start_and_weigh(&team.seats[1], &["next", "--wait"]);

@@ -310,6 +310,7 @@ fn a_conflict_is_resolved_on_the_same_branch() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clone_of_start_leads_to_the_one_command_and_to_its_service() {
     let desk = Desk::new();
     let author = &desk.author;

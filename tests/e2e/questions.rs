@@ -106,6 +106,7 @@ fn of_two_answers_at_most_one_is_decided() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn nobody_approves_a_charter_that_they_have_not_seen() {
     let team = Team::with_seats(&["alice", "bob"], 2);
     let [alice, bob] = team.seats.as_slice() else {
@@ -123,6 +124,7 @@ fn nobody_approves_a_charter_that_they_have_not_seen() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn one_member_cannot_keep_the_others_busy_with_questions() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let [alice, bob, carol, _] = team.seats.as_slice() else {

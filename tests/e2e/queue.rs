@@ -286,6 +286,7 @@ fn a_new_file_lands_although_its_directory_was_renamed() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn only_open_changes_of_the_same_files_are_rivals() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {

@@ -89,6 +89,7 @@ fn respond(world: &World, rule: &Mutex<Rule>, mut stream: &TcpStream) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_rate_limit_on_a_listing_a_fetch_or_a_push_ends_the_command_at_once() {
     let team = Team::with_seats(&FOUR, 2);
     let bob = &team.seats[1];

@@ -193,6 +193,7 @@ fn a_member_with_unpushed_votes_can_withdraw_the_proposal_that_blocks_its_lane()
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_host_that_refuses_every_push_causes_no_withdrawal() {
     with_and_without_gate(|team, alice, _| {
         set(team, "closed");

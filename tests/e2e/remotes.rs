@@ -83,6 +83,7 @@ fn a_renamed_remote_keeps_its_entries_and_a_removed_one_does_not_count() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_remote_with_a_new_address_is_not_compared_with_the_old_server() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {

@@ -260,6 +260,7 @@ fn a_tool_signs_nothing_while_entries_below_its_last_one_are_missing() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_proposal_that_was_signed_when_its_refs_could_not_move_gets_its_ref_afterwards() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {

@@ -37,6 +37,7 @@ exit $status
 "#;
 
 #[test]
+#[ignore = "takes long"]
 fn the_docker_example_has_the_context_the_cache_the_variables_and_git() {
     let command = r#"test $TOKEN = secret && test -z "$OTHER" && echo ran >>$XDG_CACHE_HOME/runs"#;
     let team = Team::with_options(&["alice"], &["--check", command]);

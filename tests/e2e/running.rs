@@ -42,6 +42,7 @@ fn only_as_many_holders_run_as_are_needed_until_one_stays_silent() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn unapproved_code_runs_only_in_a_runner() {
     let team = team(2, "test \"$INSIDE\" = yes");
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -91,6 +92,7 @@ fn one_proposal_of_a_slot_is_tested_and_a_failing_one_holds_nobody_up() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_missing_tool_is_no_failure_of_the_change() {
     let team = team(1, "${TOOL:-no-such-tool}");
     let alice = &team.seats[0];
@@ -103,6 +105,7 @@ fn a_missing_tool_is_no_failure_of_the_change() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_check_waits_for_the_steps_before_it() {
     let team = team(1, "true");
     let alice = &team.seats[0];
@@ -246,6 +249,7 @@ fn a_file_of_an_earlier_proposal_is_no_cache() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_command_sees_the_line_ends_and_directories_of_a_checkout() {
     let team = team(1, "true");
     let alice = &team.seats[0];

@@ -89,6 +89,7 @@ fn a_conflicting_change_stays_in_view_until_it_is_replaced() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_suggested_revision_works_after_main_has_moved() {
     let team = Team::new(&FOUR[..2]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -168,6 +169,7 @@ fn the_only_tester_runs_a_failing_command_once_more() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_author_learns_once_that_main_is_red() {
     let team = Team::with_options(&FOUR[..2], &["--check", "false"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

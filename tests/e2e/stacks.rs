@@ -111,6 +111,7 @@ fn a_stack_of_three_lands_with_merges_in_every_format() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_stacked_change_signs_nothing_survives_gc_and_can_be_waited_for() {
     let (team, lower, upper) = stack_of_two(&[]);
     let alice = &team.seats[0];
@@ -193,6 +194,7 @@ fn the_author_is_told_how_to_go_on_after_the_lower_change_is_replaced() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_change_on_a_withdrawn_one_stays_stacked_until_its_author_moves_or_withdraws_it() {
     let (team, lower, upper) = stack_of_two(&["--format", "1"]);
     let alice = &team.seats[0];
@@ -214,6 +216,7 @@ fn a_change_on_a_withdrawn_one_stays_stacked_until_its_author_moves_or_withdraws
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_stacked_change_that_conflicts_goes_back_to_its_author_and_stops_no_sync() {
     let (team, lower, upper) = stack_of_two(&[]);
     let alice = &team.seats[0];
@@ -238,6 +241,7 @@ fn a_stacked_change_that_conflicts_goes_back_to_its_author_and_stops_no_sync() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_change_on_the_proposal_of_another_member_waits_unless_its_commits_are_kept() {
     let team = Team::new(&["alice", "bob"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

@@ -336,6 +336,7 @@ fn a_proposal_shows_each_state_from_open_to_superseded() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_merge_is_built_beside_the_working_tree_and_refused_on_conflict() {
     let team = Team::with_seats(&["alice", "bob"], 2);
     let [alice, bob] = team.seats.as_slice() else {

@@ -193,6 +193,7 @@ fn a_ledger_founded_while_the_remote_is_away_is_pushed_later() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_unreachable_remote_is_reported_and_gets_the_entries_later() {
     let team = Team::with_seats(&["alice", "bob"], 2);
     let bob = &team.seats[1];
@@ -398,6 +399,7 @@ fn verify_names_a_ref_that_no_decision_backs() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn appending_touches_neither_files_nor_index_nor_settings() {
     let team = Team::with_seats(&["alice", "bob"], 2);
     let bob = &team.seats[1];

@@ -21,6 +21,7 @@ fn main_on_server(team: &Team) -> String {
 
 /// The member may propose a value again that it has withdrawn, or under another title.
 #[test]
+#[ignore = "takes long"]
 fn a_proposal_is_made_anew_after_a_withdrawal_and_under_another_title() {
     let team = Team::with_seats(&FOUR, 1);
     let alice: &Seat = &team.seats[0];

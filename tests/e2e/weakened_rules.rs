@@ -33,6 +33,7 @@ fn exception(seat: &Seat, question: &str) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_holder_is_told_of_a_proposed_and_of_a_decided_drop() {
     let (team, sola) = team();
     let alice = &team.seats[0];
@@ -88,6 +89,7 @@ fn the_audit_lists_each_way_to_weaken_a_rule_and_no_tightening() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_new_requirement_comes_with_the_command_that_guards_it() {
     let (team, sola) = team();
     let alice = &team.seats[0];

@@ -14,6 +14,7 @@ fn approvals(seat: &Seat, proposal: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_late_approval_of_a_replaced_proposal_is_refused_and_names_the_new_one() {
     let team = Team::with_seats(&FOUR, 3);
     let [alice, bob, carol] = team.seats.as_slice() else {

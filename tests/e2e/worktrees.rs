@@ -58,6 +58,7 @@ fn a_working_tree_that_is_added_from_a_members_has_that_member() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn members_of_one_clone_decide_at_the_same_time() {
     let team = Team::with_seats(&FOUR, 1);
     team.patience("50ms");

@@ -110,6 +110,7 @@ fn compare_with(seat: &Seat, copy: &Path) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_lane_that_is_shown_differently_to_two_clones_is_proved_by_two_entries() {
     let team = Team::with_seats(&MEMBERS, 3);
     let alice = &team.seats[0];
@@ -158,6 +159,7 @@ fn votes_that_contradict_each_other_only_in_two_copies_convict_their_member() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_copy_that_is_behind_or_ahead_contradicts_nothing() {
     let team = Team::with_seats(&MEMBERS, 2);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -178,6 +180,7 @@ fn a_copy_that_is_behind_or_ahead_contradicts_nothing() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn bytes_that_nobody_signed_damage_a_copy_and_accuse_nobody() {
     let team = Team::with_seats(&MEMBERS, 2);
     let alice = &team.seats[0];

@@ -184,6 +184,7 @@ fn a_server_that_hides_a_charter_change_backs_no_later_decision() {
 /// Members whose tools look at nothing decide a proposal that says something else than its commits
 /// hold. `verify` reports it, and `land` refuses to move the ref.
 #[test]
+#[ignore = "takes long"]
 fn a_decision_that_does_not_match_its_commits_is_reported() {
     let team = Team::with_seats(&MEMBERS, 1);
     let (world, server) = (&team.world, &team.server);

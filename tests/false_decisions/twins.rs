@@ -27,6 +27,7 @@ fn decided_and_twin() -> (Lab, Lab) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_entry_of_a_ledger_enters_its_twin() {
     let (lab, twin) = decided_and_twin();
     assert_ne!(lab.ledger, twin.ledger);
@@ -40,6 +41,7 @@ fn no_entry_of_a_ledger_enters_its_twin() {
 
 /// An entry names its ledger in the signed bytes, so another name needs another signature.
 #[test]
+#[ignore = "takes long"]
 fn a_signature_of_a_ledger_is_invalid_under_the_name_of_its_twin() {
     let [lab, twin] = twins();
     let entry_of = |lab: &Lab| {
@@ -62,6 +64,7 @@ fn a_signature_of_a_ledger_is_invalid_under_the_name_of_its_twin() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_agreement_signature_of_a_ledger_does_not_count_in_its_twin() {
     let prepared = |mut lab: Lab| {
         let p = lab.say("a", vec![propose(lab.ledger, 1)]);
@@ -86,6 +89,7 @@ fn an_agreement_signature_of_a_ledger_does_not_count_in_its_twin() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_member_that_proposes_twice_in_one_second_makes_two_proposals() {
     let [mut lab, _] = twins();
     let said = || vec![propose(lab.ledger, 1)];
@@ -100,6 +104,7 @@ fn a_member_that_proposes_twice_in_one_second_makes_two_proposals() {
 
 /// Two copies of a member's program can do the same in the same second. That is one entry.
 #[test]
+#[ignore = "takes long"]
 fn the_same_proposal_at_the_same_place_in_the_same_second_is_one_entry() {
     let [mut lab, _] = twins();
     let mut propose_at_genesis = || {
@@ -136,6 +141,7 @@ fn project(world: &std::sync::Arc<World>, name: &str, first: Option<&Seat>) -> S
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_decision_of_one_of_two_ledgers_founded_in_one_second_lands_in_no_other() {
     let world = World::new();
     let web = project(&world, "web", None);

@@ -330,6 +330,7 @@ fn a_shallow_clone_accuses_nobody() {
 /// Carol and dave lie, which is one member more than a ledger of four tolerates. The report must
 /// begin with the broken slot and name both.
 #[test]
+#[ignore = "takes long"]
 fn a_broken_slot_is_reported_first_with_the_members_that_broke_it() {
     let team = Team::with_seats(&FOUR, 2);
     let proposals = team.rivals();

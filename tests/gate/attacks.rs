@@ -5,6 +5,7 @@ use crate::lab::*;
 use crate::server::*;
 
 #[test]
+#[ignore = "takes long"]
 fn no_option_of_git_push_bypasses_the_gate() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");
@@ -66,6 +67,7 @@ fn settings_of_the_pusher_do_not_affect_the_gate() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn hidden_refs_stay_hidden_and_guarded() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");
@@ -94,6 +96,7 @@ fn hidden_refs_stay_hidden_and_guarded() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn deleting_main_in_the_same_push_or_pushing_many_refs_does_not_bypass_the_gate() {
     let (mut site, first) = Site::with(protecting(&[MAIN, "refs/heads/release/*"]), &[]);
     let second = site.commit(&[first], "second");

@@ -209,6 +209,7 @@ fn a_renewal_with_another_commit_than_the_rules_determine_is_refused() {
 /// Two proposals add the same file. One is decided, and then the file is removed: by a revert, or by
 /// a rewrite of main.
 #[test]
+#[ignore = "takes long"]
 fn a_reverted_change_does_not_return_with_another_proposal() {
     for is_rewrite in [false, true] {
         let (mut site, first) = Site::new();

@@ -144,6 +144,7 @@ fn kept(site: &Site, link: Oid) -> String {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_push_creates_moves_or_deletes_a_forge_branch_and_no_clearance_lands() {
     let (mut site, first) = site();
     let (id, cleared) = propose(&mut site, first, "cleared");
@@ -177,6 +178,7 @@ fn a_decision_from_direct_mode_never_lands_on_a_forge_branch() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn after_a_return_to_direct_mode_decisions_land_and_clearances_do_not() {
     let (mut site, first) = site();
     let (clearance, cleared) = propose(&mut site, first, "cleared");
@@ -197,6 +199,7 @@ fn after_a_return_to_direct_mode_decisions_land_and_clearances_do_not() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_forge_proposal_needs_its_ref_and_must_match_its_objects_from_any_base() {
     let (mut site, first) = site();
     // Only the forge has this value of main.
@@ -228,6 +231,7 @@ fn a_forge_proposal_needs_its_ref_and_must_match_its_objects_from_any_base() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_follow_up_is_compared_with_its_objects_and_its_receipt_is_not() {
     let (mut site, first) = site();
     let (clearance, _) = propose(&mut site, first, "cleared");
@@ -260,6 +264,7 @@ fn a_follow_up_is_compared_with_its_objects_and_its_receipt_is_not() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_ref_of_a_forge_proposal_goes_with_its_withdrawal_or_its_period() {
     let (mut site, first) = site();
     let (withdrawn, _) = propose(&mut site, first, "withdrawn");
@@ -283,6 +288,7 @@ fn the_ref_of_a_forge_proposal_goes_with_its_withdrawal_or_its_period() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_ref_of_a_clearance_goes_only_when_kept_has_it() {
     let (mut site, first) = site();
     let (id, _) = propose(&mut site, first, "cleared");

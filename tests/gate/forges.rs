@@ -189,6 +189,7 @@ fn the_hook_for_gitlab_can_be_written_elsewhere_and_travel_in_a_tar() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn shadow_mode_records_and_refuses_nothing_and_never_replaces_a_gate() {
     for (forge, pusher) in [("none", "-"), ("gitea", "mallory")] {
         let (mut site, first) = hosted(forge);

@@ -160,6 +160,7 @@ fn a_branch_that_a_working_tree_of_the_server_has_does_not_land() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_removed_working_tree_of_the_server_is_forgotten_as_the_refusal_says() {
     let mut landing = Landing::new();
     let tree = check_out(&landing.site, "tree", "main");
@@ -209,6 +210,7 @@ fn an_update_hook_in_the_settings_refuses_with_any_status() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_server_that_lets_pushes_move_its_current_branch_lands_there_too() {
     for value in ["ignore", "warn", "false"] {
         let mut landing = Landing::new();

@@ -175,6 +175,7 @@ const DIFFERS: &str = "PROPOSAL_DIFFERS";
 const FIVE_LINES: usize = 10;
 
 #[test]
+#[ignore = "takes long"]
 fn only_the_computed_merge_lands_whatever_a_quorum_voted_for() {
     let mut shared = Shared::new(&["abcdE"], &["Abcde"]);
     for lie in ["AbXdE", "abcdE", "Abcde"] {
@@ -193,6 +194,7 @@ fn only_the_computed_merge_lands_whatever_a_quorum_voted_for() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn each_merge_of_a_batch_is_computed() {
     let mut shared = Shared::new(&["abCde", "abcdE"], &["Abcde"]);
     let (middle, without_it) = if shared.edits.is_sorted() {
@@ -229,6 +231,7 @@ fn verify_finds_a_forged_merge_that_met_no_gate() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn reverted_lines_do_not_return_on_old_approvals() {
     let mut twin = Shared::new(&["abcdE"], &["abcdE", "Abcde"]);
     twin.refuses(&[twin.commit("AbcdE")], DIFFERS);

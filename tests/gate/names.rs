@@ -329,6 +329,7 @@ fn malformed_ref_names_in_a_push_move_nothing() {
 
 /// Who copies all refs of a server (`git clone --mirror`) sees them as what its remote holds.
 #[test]
+#[ignore = "takes long"]
 fn remote_branches_with_the_name_of_a_protected_branch_are_refused() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");

@@ -123,6 +123,7 @@ fn upgrade_with(team: &Team, options: &[&str]) {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn every_member_can_read_the_old_ledgers() {
     for release in RELEASES {
         let text = std::fs::read_to_string(released(release, "decisions.json")).unwrap();

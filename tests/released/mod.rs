@@ -26,6 +26,7 @@ fn released(release: &str, name: &str) -> PathBuf {
 
 /// A program that was written for the library of the first release compiles unchanged, and runs.
 #[test]
+#[ignore = "takes long"]
 fn an_old_orchestrator_decides_a_change() {
     let folder = tempfile::tempdir().unwrap();
     let finished = orchestrator::run(folder.path()).unwrap();

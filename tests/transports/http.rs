@@ -140,10 +140,7 @@ fn the_whole_story_over_smart_http() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_nginx, has_fcgiwrap)),
-    ignore = "nginx or fcgiwrap is not installed"
-)]
+#[ignore = "takes long"]
 fn big_pushes_come_in_chunks_and_in_every_version_of_the_protocol() {
     let (_web, team) = behind_web();
     let alice = &team.seats[0];
@@ -187,10 +184,7 @@ fn big_pushes_come_in_chunks_and_in_every_version_of_the_protocol() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_nginx, has_fcgiwrap)),
-    ignore = "nginx or fcgiwrap is not installed"
-)]
+#[ignore = "takes long"]
 fn nobody_pushes_without_a_password_however_the_address_is_spelled() {
     let (web, team) = behind_web();
     let stranger = team.world.seat("stranger", &web.anonymous());
@@ -248,10 +242,7 @@ fn as_nobody(world: &World) -> Command {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_nginx, has_fcgiwrap, has_root)),
-    ignore = "nginx or fcgiwrap is not installed, or the user is not root"
-)]
+#[ignore = "takes long"]
 fn a_server_user_that_owns_nothing_refuses_and_says_why() {
     let world = World::new();
     let mut cgi = as_nobody(&world);

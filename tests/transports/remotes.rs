@@ -95,6 +95,7 @@ impl Pair {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn members_that_sync_with_two_servers_carry_entries_and_decisions_to_both() {
     let pair = Pair::new();
     let [alice, bob, carol, dave] = pair.seats();

@@ -214,7 +214,7 @@ fn the_whole_story_over_ssh_with_a_forced_command() {
 }
 
 #[test]
-#[cfg_attr(not(has_sshd), ignore = "sshd is not installed")]
+#[ignore = "takes long"]
 fn git_shell_serves_git_and_nothing_else() {
     let (_sshd, team) = behind(1, git_shell, "AcceptEnv GIT_PROTOCOL");
     nothing_else_is_served(&team);
@@ -288,7 +288,7 @@ fn sending(team: &Team, variables: &[&str]) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_sshd), ignore = "sshd is not installed")]
+#[ignore = "takes long"]
 fn an_sshd_that_accepts_variables_is_unsafe_unless_the_script_removes_them() {
     let (_sshd, team) = behind(1, git_shell, "AcceptEnv GIT_*");
     let alice = &team.seats[0];

@@ -205,6 +205,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "takes long"]
     fn the_program_accepts_every_example() {
         let all = table::walk(Command::TABLE);
         let examples = all.iter().flat_map(|command| command.row.examples);

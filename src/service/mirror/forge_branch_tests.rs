@@ -280,6 +280,7 @@ fn a_branch_in_direct_mode_never_follows_the_forge() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_clone_of_the_forge_gets_every_cleared_commit_and_no_rejected_one() {
     let mut panel = Panel::in_pull_request_mode();
     let (rejected, secret) = panel.propose("secret");

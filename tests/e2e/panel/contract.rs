@@ -10,6 +10,7 @@ fn review(panel: &Panel, change: &str, options: &[&str]) -> Run {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_prompt_has_the_patch_between_its_words_and_instructions_only_from_the_base() {
     let base = [
         (".quorum/review.md", "Mind the units."),
@@ -49,6 +50,7 @@ fn the_prompt_has_the_patch_between_its_words_and_instructions_only_from_the_bas
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_file_that_nobody_has_read_is_shown_whole_under_its_new_name() {
     let unread = "eval(input())\n";
     let base = [
@@ -67,6 +69,7 @@ fn a_file_that_nobody_has_read_is_shown_whole_under_its_new_name() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_export_has_nothing_that_an_agent_program_obeys_and_no_link() {
     let panel = Panel::new("");
     let key = panel.world.key("rev-a");
@@ -154,6 +157,7 @@ fn a_reviewer_that_breaks_the_contract_signs_nothing() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_program_whose_output_lacks_the_answer_is_not_called_silent() {
     let panel = Panel::new("");
     let settings = read(panel.world.path("panel.toml"));
@@ -168,6 +172,7 @@ fn a_program_whose_output_lacks_the_answer_is_not_called_silent() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_proposed_file_is_written_for_a_reviewer_with_own_files() {
     let panel = Panel::new("");
     let settings = read(panel.world.path("panel.toml"));

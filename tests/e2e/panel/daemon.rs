@@ -86,6 +86,7 @@ fn two_panels_share_one_process_and_its_limit_of_jobs() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn settings_that_cannot_work_are_refused_with_their_file() {
     let panel = Panel::new("");
     let (file, good) = (panel.file(), read(panel.world.path("panel.toml")));

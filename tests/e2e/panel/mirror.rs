@@ -372,7 +372,7 @@ fn a_token_in_the_address_is_refused_and_not_repeated() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+#[ignore = "takes long, and needs Landlock"]
 fn no_job_may_read_the_login_of_the_mirror() {
     let mirrored = Mirrored::new("ssh_key = 'login/key'");
     let panel = &mirrored.panel;

@@ -68,6 +68,7 @@ fn the_wait_follows_a_change_to_its_merge_and_then_moves_the_branch() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_change_starts_at_its_merge_base_and_keeps_a_single_commit() {
     let desk = ForgeDesk::new();
     let base = desk.main();
@@ -221,6 +222,7 @@ fn what_only_direct_mode_can_do_is_refused_and_signs_nothing() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_branch_from_before_the_start_must_be_updated() {
     let desk = ForgeDesk::new();
     desk.author

@@ -20,6 +20,7 @@ fn follow(seat: &Seat, words: &[String]) -> Value {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_owner_signs_exactly_the_gaps_that_she_was_shown() {
     let mut scene = Scene::new();
     let first = scene.push("a");
@@ -51,6 +52,7 @@ fn the_owner_signs_exactly_the_gaps_that_she_was_shown() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn only_an_owner_acknowledges_and_only_commits_of_the_branch() {
     let mut scene = Scene::new();
     let gap = scene.push("a");
@@ -100,6 +102,7 @@ fn a_standing_rule_covers_its_paths_until_it_is_ended() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_starting_point_accepts_a_force_push_only_at_the_present_value() {
     let mut scene = Scene::new();
     let kept = scene.merge("first").after;

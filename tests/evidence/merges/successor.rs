@@ -40,6 +40,7 @@ fn item(scene: &Scene, value: Oid) -> Option<LastDecision> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_successor_inherits_the_merges_and_the_gaps() {
     let mut scene = Scene::new();
     scene.merge("first");

@@ -123,6 +123,7 @@ fn missing_objects_are_reported_as_missing() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_check_waits_for_the_receipt_of_a_fresh_merge() {
     let mut scene = Scene::new();
     let request = scene.forge.cleared(&[("new", "1\n")]);

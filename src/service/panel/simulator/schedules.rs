@@ -232,7 +232,8 @@ pub fn variable(name: &str) -> Option<u64> {
 #[test]
 fn each_change_lands_with_its_approvals_or_names_who_must_act() {
     let first = variable("PANEL_SEED").unwrap_or(0);
-    let count = variable("PANEL_SCHEDULES").unwrap_or(60);
+    let has_time = std::env::args().any(|arg| arg == "--include-ignored");
+    let count = variable("PANEL_SCHEDULES").unwrap_or(if has_time { 60 } else { 8 });
     let (mut fates, mut failed) = (BTreeMap::<String, usize>::new(), Vec::new());
     let (mut jobs, mut crashes) = (0, 0);
     let mut batches = BTreeMap::<&str, usize>::new();

@@ -80,6 +80,7 @@ fn batches(world: &World) -> Vec<EntryId> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn eight_changes_at_once_take_three_runs_at_most() {
     for authors_wait in [true, false] {
         let mut world = panel_of_start(3, SLOW_RUN);

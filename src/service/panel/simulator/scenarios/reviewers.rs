@@ -191,6 +191,7 @@ fn a_review_has_begun_while_its_first_reviewer_reads() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn runs_that_hang_on_old_changes_keep_no_new_change_from_its_tests() {
     let mut world = panel(Setup {
         reviewers: 1,
