@@ -259,7 +259,7 @@ fn decided_content_that_does_not_match_its_object_id_is_not_certified() {
             found["message"]
                 .as_str()
                 .unwrap()
-                .contains("its commits cannot be read"),
+                .contains("cannot be checked, because evidence is missing"),
             "{what}: {found}"
         );
     }
