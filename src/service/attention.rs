@@ -23,7 +23,8 @@ pub(crate) fn attention(
 ) -> Result<Vec<Need>> {
     let mut needs = needs_in_ledger(session, open)?;
     if let Some(health) = health {
-        let (owner, paused) = (owner_here(session)?, session.paused_reviewers());
+        let owner = owner_here(session)?;
+        let paused = session.paused_reviewers();
         needs.extend(needs_of_panel(session, health, owner, &paused));
         needs.extend(replacement_notices(&session.loaded.tally));
         needs.retain(|need| !health.dismissed.contains(&need.subject()));

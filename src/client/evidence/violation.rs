@@ -69,7 +69,8 @@ pub(super) fn verify_with_progress(
     refs: Vec<RefAudit>,
     policy: Strictness,
 ) -> Verification {
-    let (loaded, watcher) = (&session.loaded, session.repo.watcher());
+    let loaded = &session.loaded;
+    let watcher = session.repo.watcher();
     crate::audit::verify(&loaded.tally, loaded.objects(), refs, policy, |done, of| {
         watcher.at("Auditing decisions", done, Some(of));
     })

@@ -349,9 +349,11 @@ fn one_push_replaces_rubbish_under_every_name_of_the_ledger() {
 fn entries_that_only_the_forge_has_stay_there() {
     let mut panel = Panel::in_pull_request_mode();
     panel.publish();
-    let (lane, known) = (panel.lane(), panel.last.1);
+    let lane = panel.lane();
+    let known = panel.last.1;
     panel.propose("ahead");
-    let (forge, ahead) = (panel.forge(), panel.last.1);
+    let forge = panel.forge();
+    let ahead = panel.last.1;
     let refspec = format!("{lane}:{lane}");
     panel.home.copy_into(&forge, &[refspec]).unwrap();
     set(&panel.home, &lane, known);
@@ -369,7 +371,9 @@ fn only_an_entry_of_its_own_members_shows_a_panel_that_it_is_behind() {
     let mut settings = panel.settings();
     settings.publish_ledger = true;
     let own = ["a".parse().unwrap()];
-    let (forge, lane, known) = (panel.forge(), panel.lane(), panel.last.1);
+    let forge = panel.forge();
+    let lane = panel.lane();
+    let known = panel.last.1;
     let rubbish = panel.sandbox.commit_text(&forge, &[known], &[("a", "a")]);
     set(&forge, &lane, rubbish);
     assert!(!is_forge_ahead(panel.sync(), &settings, &own).unwrap());
