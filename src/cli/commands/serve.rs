@@ -36,8 +36,8 @@ const GRACE: Duration = Duration::from_secs(5);
 ///   key = "keys/ci"
 ///
 /// Jobs are confined, so they cannot open keys or the clone. The command prints a line for each
-/// event. SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0. docs/reference/panels.md has
-/// all settings, and the contract for your own program.
+/// event. SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0. docs/reference/panels.md
+/// links to all settings, and to the contract for your own program.
 #[derive(Debug, clap::Args)]
 #[command(verbatim_doc_comment)]
 pub struct ServeArgs {

@@ -1,4 +1,4 @@
-//! The settings file of a panel (`docs/reference/panels.md`, "Settings").
+//! The settings file of a panel (`docs/reference/panel-settings.md`).
 
 use std::collections::BTreeMap;
 use std::num::{NonZeroU8, NonZeroU64};
