@@ -138,6 +138,20 @@ pub(crate) fn extend_grace(grace: Duration) {
     let _ = LONG_GRACE.set(grace);
 }
 
+/// Waits until no process below this one is left, or until `limit` has passed.
+pub(crate) fn wait_for_children(limit: Duration) {
+    let start = Instant::now();
+    let own = std::process::id();
+    while start.elapsed() < limit {
+        let running = processes::running();
+        // Without `/proc`, the list has the `ps` that made it.
+        if running.iter().all(|it| it.parent != own || it.name == "ps") {
+            return;
+        }
+        thread::sleep(Duration::from_millis(20));
+    }
+}
+
 /// Returns whether a mask of signals contains `signal`. The lowest bit is signal 1.
 fn is_in_mask(signal: i32, mask: u64) -> bool {
     mask & (1 << (signal - 1)) != 0

@@ -49,6 +49,11 @@ pub fn at_site(
     })
 }
 
+/// Shows some lines and a question, and returns the line that the user types.
+pub fn ask_at_terminal(lines: &[String], question: &str) -> Result<String> {
+    Terminal::default().ask(lines, question)
+}
+
 /// Returns the command that runs, without `--json` and the values of `--env`.
 fn command_line() -> String {
     let mut line = "git quorum".to_owned();

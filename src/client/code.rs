@@ -206,7 +206,7 @@ codes! {
     NoResult "NO_RESULT" Failed Never "The reviewer program gave no well-formed answer, or may not judge the proposal. Nothing was signed.";
     NoSuchMember "NO_SUCH_MEMBER" NotFound Never "No charter of this ledger lists the member.";
     NoWorkTree "NO_WORK_TREE" Usage Never "The repository is bare, so it is not a clone to work in.";
-    Objected "OBJECTED" No Never "A member objects to the proposal, so it was not approved, or does not land. The output shows the objection.";
+    Objected "OBJECTED" No Never "A member objects to the proposal, so it was not approved, or does not land. For `preview`: a reviewer objects. The output shows the objection.";
     ObjectFormat "OBJECT_FORMAT" Failed Never "The repository uses an object format that git-quorum cannot read.";
     OtherFormat "OTHER_FORMAT" Failed Never "The remote and this repository have different object formats (SHA-1, SHA-256).";
     OtherLedger "OTHER_LEDGER" Unverified Never "The ledger of the repository or file is not the expected one.";

@@ -22,6 +22,7 @@ mod repository;
 mod scratch;
 mod settings;
 mod sharing;
+mod snapshot;
 mod sources;
 #[cfg(test)]
 pub(crate) mod testing;
@@ -86,6 +87,7 @@ pub(crate) use remotes::unattended::Login;
 pub use repository::Repo;
 pub use settings::hooks::HOOKS_PATH;
 pub use sharing::{FileKind, Sharing};
+pub(crate) use snapshot::UntrackedFile;
 pub use text::{clean_text, is_unprintable};
 pub(crate) use warm::{Checkout, Keeping, WarmDirectory, Warmth, prune_cache};
 

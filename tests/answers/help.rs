@@ -66,6 +66,7 @@ fn the_summary_fits_a_terminal_of_40_lines_and_80_columns() {
 fn the_summary_begins_with_what_one_person_needs_and_names_every_command() {
     let summary = help_in_columns(&[], "-h", 80);
     let first = [
+        "preview",
         "start",
         "propose",
         "next",

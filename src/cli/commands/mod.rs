@@ -37,6 +37,7 @@ mod man;
 mod next;
 mod pause;
 mod policy_args;
+mod preview;
 mod prime;
 mod propose;
 mod questions;
@@ -74,6 +75,7 @@ pub use hook::HookArgs;
 command_table! {
     pub enum Command;
 
+    Preview(preview::PreviewArgs) "preview" in Start;
     Start(start::StartArgs) "start" in Start;
     Propose(propose::ProposeArgs) "propose" in Start;
     Next(next::NextArgs) "next" in Start;

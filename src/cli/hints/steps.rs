@@ -321,7 +321,8 @@ pub fn step(next: &NextStep) -> Hint {
             format!("git -C {} status --ignored", shell_path(folder)),
         ),
         NextStep::JoinOrInit => Hint::both(
-            "`git quorum start` protects this repository; if a team has a ledger on the remote, join it",
+            "`git quorum preview` shows what reviewers would say, without setting anything up\n\
+             `git quorum start` protects this repository; if a team has a ledger on the remote, join it",
             "git quorum join --as NAME --key FILE",
         ),
         NextStep::TellMembers(ledger) => Hint::both(

@@ -47,13 +47,18 @@ pub fn usage(usage: &Usage, which: &str) -> String {
         tokens @ ..1_000_000 => parts.push(format!("{}k tokens", tokens / 1000)),
         tokens => parts.push(format!("{:.1}M tokens", tokens as f64 / 1e6)),
     }
+    parts.extend(cost(usage));
+    parts.join(" · ")
+}
+
+/// Says what the runs have cost. `None` if no program has reported that.
+pub fn cost(usage: &Usage) -> Option<String> {
     let is_whole = usage.priced_runs >= usage.runs;
     let bound = if is_whole { "" } else { "at least " };
-    parts.extend(usage.cost.map(|dollars| match dollars {
+    usage.cost.map(|dollars| match dollars {
         0.0001..0.01 => format!("{bound}${dollars:.4}"),
         _ => format!("{bound}${dollars:.2}"),
-    }));
-    parts.join(" · ")
+    })
 }
 
 pub fn state(state: &PanelState) -> String {

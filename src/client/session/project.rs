@@ -88,7 +88,8 @@ pub(super) fn no_ledger(repo: &Repo) -> Error {
     }
     let error = Error::from(LoadError::NoLedger);
     if matches!(repo.has_remotes(), Ok(false)) {
-        let next = "protect it: git quorum start; for a team with a server: git quorum init -h";
+        let next = "see what reviewers would say, without setting anything up: git quorum preview\n\
+                    protect it: git quorum start; for a team with a server: git quorum init -h";
         return error.next(NextStep::Do(next.to_owned()));
     }
     error

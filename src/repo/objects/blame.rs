@@ -10,7 +10,7 @@ use std::path::Path;
 use super::database::{ObjectKind, Objects};
 use crate::id::Oid;
 use crate::quote::unquoted_path;
-use crate::repo::process::git::{GitCommand, parse_oid, unreadable};
+use crate::repo::process::git::{GitCommand, parse_oid, parse_oids, unreadable};
 use crate::repo::{Repo, RepoError};
 
 /// The number of bytes in which Git looks for a zero byte, to recognise a binary file.
@@ -143,6 +143,41 @@ impl Repo {
             .args([commit.to_string(), "--".to_owned(), path.to_owned()])
             .run()?;
         parse_blame(&output.stdout)
+    }
+
+    /// Returns the first commit after `start`, along the first parents of `end`, that changes or
+    /// removes a line that a file has in `start`. Returns `None` if there is no such commit.
+    pub(crate) fn next_change_of_line(
+        &self,
+        (start, end): (Oid, Oid),
+        path: &str,
+        line: u64,
+    ) -> Result<Option<Oid>, RepoError> {
+        let range = format!("{start}..{end}");
+        let listing = self
+            .git("rev-list")
+            .args(["--first-parent", "--parents", &range]);
+        let text = listing.run()?.text();
+        let mut children = HashMap::new();
+        for row in text.lines() {
+            if let [commit, parent, ..] = *parse_oids("rev-list", row.as_bytes())?.as_slice() {
+                children.insert(parent, commit);
+            }
+        }
+        if !children.contains_key(&start) {
+            return Ok(None);
+        }
+        // In reverse, Git names the last commit that still has the line.
+        let output = plain(self.git("blame"))
+            .without_work_tree()
+            .args(["--reverse", "--first-parent", "--porcelain"])
+            .args(["--no-textconv", "--ignore-revs-file="])
+            .args([&format!("-L{line},{line}"), &range, "--", path])
+            .run()?;
+        let blamed = parse_blame(&output.stdout)?;
+        Ok(blamed
+            .first()
+            .and_then(|it| children.get(&it.commit).copied()))
     }
 
     /// Compares the lines of a checked-out file with those of a commit. Returns `None` if the file

@@ -40,6 +40,30 @@ impl Repo {
         Ok(parse_oids("rev-list", &output.stdout)?)
     }
 
+    /// Counts the directories and files of these commits that the repository lacks. Fetches none.
+    pub(crate) fn count_missing_files(
+        &self,
+        commits: impl Iterator<Item = Oid>,
+    ) -> Result<usize, RepoError> {
+        let listed: String = commits.map(|oid| format!("{oid}\n")).collect();
+        let output = self
+            .git("rev-list")
+            .args([
+                "--objects",
+                "--no-walk",
+                "--missing=print",
+                "--quiet",
+                "--stdin",
+            ])
+            .input(listed.into_bytes())
+            .run()?;
+        Ok(output
+            .text()
+            .lines()
+            .filter(|it| it.starts_with('?'))
+            .count())
+    }
+
     /// Returns all best common ancestors of two commits, sorted. The list is empty if they have no
     /// common history.
     pub fn merge_bases(&self, one: Oid, other: Oid) -> Result<Vec<Oid>, RepoError> {

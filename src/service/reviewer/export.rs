@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use super::fingerprint::fingerprint;
 use super::no_result::{NoResult, Reaction, RunResult};
 use crate::client::Error;
 use crate::client::file::{create_private_directory, directory_of, replace};
@@ -61,13 +62,26 @@ pub(super) struct Export {
     base: Option<Oid>,
     commit: Option<Oid>,
     created: SystemTime,
+    /// The state of the files after they were written. `None` if nobody else can write them.
+    fingerprint: Option<u64>,
 }
 
 /// Exports that are kept for reviewers which cannot write them. Reviews of one commit share one.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Exports(Arc<Mutex<Vec<Arc<Export>>>>);
+pub(crate) struct Exports {
+    all: Arc<Mutex<Vec<Arc<Export>>>>,
+    pub(super) is_checked: bool,
+}
 
 impl Exports {
+    /// Returns exports for reviewers that could write them. One that was changed is never used again.
+    pub fn checked() -> Self {
+        Self {
+            is_checked: true,
+            ..Self::default()
+        }
+    }
+
     /// Returns an export of a commit. If one is not in use, only the difference is written.
     /// Fails early when `stop` is set.
     pub(super) fn of(
@@ -77,10 +91,11 @@ impl Exports {
         scratch: &Path,
         stop: &AtomicBool,
     ) -> RunResult<Arc<Export>> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|it| {
             it.created.elapsed().is_ok_and(|age| age < LIFETIME)
                 && it.files.join(WORD_FILE).exists()
+                && it.is_untouched()
         });
         if let Some(same) = all
             .iter()
@@ -93,7 +108,12 @@ impl Exports {
             Some(old) => old,
             None => Export::empty(scratch).map_err(|error| Error::file(scratch, error))?,
         };
-        let export = Arc::new(old.moved_to(objects, (base, commit), stop)?);
+        let mut moved = old.moved_to(objects, (base, commit), stop)?;
+        if self.is_checked {
+            let state = fingerprint(&moved.files).map_err(|it| Error::file(&moved.files, it))?;
+            moved.fingerprint = Some(state);
+        }
+        let export = Arc::new(moved);
         all.push(export.clone());
         Ok(export)
     }
@@ -119,7 +139,15 @@ impl Export {
             base: None,
             commit: None,
             created: SystemTime::now(),
+            fingerprint: None,
         })
+    }
+
+    fn is_untouched(&self) -> bool {
+        match self.fingerprint {
+            Some(written) => fingerprint(&self.files).is_ok_and(|now| now == written),
+            None => true,
+        }
     }
 
     /// Adds a file below [`DESIGN_DIRECTORY`], whole or not at all. Another review may be reading it.

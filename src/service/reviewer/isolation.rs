@@ -131,6 +131,15 @@ pub(crate) struct Isolation {
 }
 
 impl Isolation {
+    /// Lets jobs run with all rights of the user.
+    pub fn none() -> Self {
+        Self {
+            confinement: None,
+            runner: Vec::new(),
+            secrets: Vec::new(),
+        }
+    }
+
     /// Tries the confinement with a decoy. The clone and `secrets` must never be readable.
     ///
     /// # Errors

@@ -9,6 +9,7 @@ mod briefing;
 pub(crate) mod conclusion;
 mod design;
 pub(crate) mod export;
+mod fingerprint;
 pub(crate) mod installation;
 pub(crate) mod isolation;
 pub(crate) mod lock_files;

@@ -52,7 +52,7 @@ impl ReviewerSettings {
 
     /// Takes the shell from a Codex without a sandbox, because a command could ask systemd or Docker
     /// to start a program outside the confinement. Codex has no other tool that reads files.
-    pub(super) fn remove_shell(&mut self) {
+    pub(crate) fn remove_shell(&mut self) {
         if let Some(args) = &mut self.confined_args
             && let Some(mode) = args.iter_mut().find(|it| *it == "danger-full-access")
         {

@@ -62,6 +62,8 @@ pub(crate) struct Program {
     home: PathBuf,
     /// The exports that it shares with other reviewers, if it cannot write them.
     pub exports: Exports,
+    /// The user's own variables, if it runs with her login. It then gets her `HOME` too.
+    pub inherited: Vec<(OsString, OsString)>,
 }
 
 /// The program and the directories of one run.
@@ -119,6 +121,7 @@ impl Program {
             settings,
             home,
             exports: Exports::default(),
+            inherited: Vec::new(),
         })
     }
 
@@ -128,7 +131,7 @@ impl Program {
     }
 
     pub fn shares_exports(&self) -> bool {
-        self.is_read_only() && self.settings.own_files.is_none()
+        (self.is_read_only() || self.exports.is_checked) && self.settings.own_files.is_none()
     }
 
     /// Writes the shared export of a commit, so that the next review needs only a difference.
@@ -155,6 +158,7 @@ impl Program {
             environment: self.environment.clone(),
             home: self.home.clone(),
             exports: self.exports.clone(),
+            inherited: self.inherited.clone(),
         }
     }
 
@@ -330,12 +334,12 @@ impl Program {
         time_limit: Duration,
         stop: &AtomicBool,
     ) -> RunResult<Filtered> {
-        let mut environment = self.environment.clone();
+        let home = self.host.home_of(&self.settings, &self.home);
+        let mut environment = [&self.inherited[..], &self.environment].concat();
+        if self.inherited.iter().all(|(name, _)| name != "HOME") {
+            environment.push(("HOME".into(), home.into()));
+        }
         environment.extend([
-            (
-                "HOME".into(),
-                self.host.home_of(&self.settings, &self.home).into(),
-            ),
             ("TMPDIR".into(), workspace.temporary.clone().into()),
             (
                 "GIT_CEILING_DIRECTORIES".into(),

@@ -90,20 +90,32 @@ pub(crate) fn review_key(tally: &Tally, id: EntryId) -> Option<Digest> {
 impl Assignment {
     /// Describes a harmless change that belongs to no ledger. It shows whether a reviewer answers.
     pub fn trial(repo: &Repo) -> Result<Self> {
-        Ok(Self {
+        let to = repo.commit_of_one_file("greeting.txt", "Hello.\n")?;
+        let claim = "Add a greeting".to_owned();
+        Ok(Self::without_ledger(repo, (None, to), None, claim))
+    }
+
+    /// Describes the difference between two commits, for the `branch` with this full name.
+    pub fn without_ledger(
+        repo: &Repo,
+        (from, to): (Option<Oid>, Oid),
+        branch: Option<&str>,
+        claim: String,
+    ) -> Self {
+        Self {
             digest: Digest::of(b""),
             repo: repo.clone(),
-            from: None,
-            to: repo.commit_of_one_file("greeting.txt", "Hello.\n")?,
-            claim: "Add a greeting".to_owned(),
-            background: Vec::new(),
+            from,
+            to,
+            claim,
+            background: Vec::from_iter(branch.map(|name| format!("The change is for {name}."))),
             briefing: String::new(),
             asked: Vec::new(),
             dismissed: Vec::new(),
             is_dispute: false,
             design: DesignBriefing::default(),
             decision: None,
-        })
+        }
     }
 
     /// Describes the first version of a change for a reviewer. `earlier` are rejected changes that

@@ -27,22 +27,40 @@ const PREFERRED: [&str; 2] = ["claude", "codex"];
 
 /// Adds installed presets to a request that names no reviewer.
 pub(super) fn add_reviewers(site: &Site<'_>, request: &mut Start) -> Result<()> {
-    for (name, preset) in presets()? {
-        let command = preset.command.as_ref();
-        if command.is_some_and(|it| Installation::of(it, &request.directory, site.host).is_ok()) {
-            request.reviewers.push(name);
-        }
-    }
-    if request.reviewers.is_empty() {
-        let names = with_and(presets()?.keys());
-        let message = format!("PATH has none of {names}, so nobody could review.");
-        let next = "install one, or name your own: git quorum start --reviewer NAME=COMMAND";
-        return Err(usage(message, next));
-    }
-    for name in remove_others(&mut request.reviewers) {
-        site.tell(&format!("PATH also has {name}. --reviewer {name} adds it."));
+    let own = "git quorum start --reviewer NAME=COMMAND";
+    let (found, notes) = installed_presets(&request.directory, site.host, own)?;
+    request.reviewers.extend(found);
+    for note in notes {
+        site.tell(&note);
     }
     Ok(())
+}
+
+/// Returns the installed presets that review by default, and a note for each other one. If none is
+/// installed, the error names the command `own`.
+pub(crate) fn installed_presets(
+    directory: &Path,
+    host: &Host,
+    own: &str,
+) -> Result<(Vec<String>, Vec<String>)> {
+    let mut found = Vec::new();
+    for (name, preset) in presets()? {
+        let command = preset.command.as_ref();
+        if command.is_some_and(|it| Installation::of(it, directory, host).is_ok()) {
+            found.push(name);
+        }
+    }
+    if found.is_empty() {
+        let names = with_and(presets()?.keys());
+        let message = format!("PATH has none of {names}, so nobody could review.");
+        return Err(usage(
+            message,
+            &format!("install one, or name your own: {own}"),
+        ));
+    }
+    let others = remove_others(&mut found).into_iter();
+    let notes = others.map(|name| format!("PATH also has {name}. --reviewer {name} adds it."));
+    Ok((found, notes.collect()))
 }
 
 /// Keeps only the preferred presets, if there are any. Returns those that it removed.
@@ -52,7 +70,7 @@ fn remove_others(found: &mut Vec<String>) -> Vec<String> {
 }
 
 /// Parses `PRESET:MODEL`. Returns `None` for a command, also for a program that has such a name.
-pub(super) fn preset_and_model<'a>(
+pub(crate) fn preset_and_model<'a>(
     line: &'a str,
     directory: &Path,
     host: &Host,
@@ -125,7 +143,7 @@ pub(super) fn ask_for_tests(person: &dyn Person, request: &mut Start) -> Result<
 }
 
 /// Returns the remote that is taken for the forge.
-pub(super) fn forge_remote(repo: &Repo) -> Result<Option<String>> {
+pub(crate) fn forge_remote(repo: &Repo) -> Result<Option<String>> {
     Ok(repo.usual_remote(REMOTE)?)
 }
 

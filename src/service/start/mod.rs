@@ -60,6 +60,7 @@ pub(crate) use ci::{CiCommand, Coverage, Purpose};
 pub(crate) use command::{Started, start};
 pub(crate) use comparison::show_ci;
 pub(crate) use departure::finish_moves;
+pub(crate) use detect::{forge_remote, installed_presets, preset_and_model};
 pub(crate) use export::export;
 pub(crate) use forge_access::{Access, token_advice};
 pub(crate) use forge_address::note_on_mirror;

@@ -1,0 +1,98 @@
+//! Stores the files of the user's working tree as a commit, and writes nothing into the repository.
+
+use std::fs::File;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+
+use super::process::git::{GitCommand, parse_oid};
+use super::text::os_string;
+use super::{Repo, RepoError};
+use crate::id::Oid;
+
+/// A file or a symbolic link that Git neither tracks nor ignores.
+#[derive(Debug)]
+pub(crate) struct UntrackedFile {
+    pub path: Vec<u8>,
+    pub bytes: u64,
+}
+
+impl Repo {
+    /// Lists the untracked files, without nested repositories and devices.
+    pub(crate) fn untracked_files(&self) -> Result<Vec<UntrackedFile>, RepoError> {
+        let listing = self
+            .git("ls-files")
+            .config("core.fsmonitor", "false")
+            .args(["-z", "--others", "--exclude-standard"])
+            .run()?;
+        let mut files = Vec::new();
+        for path in listing.stdout.split(|byte| *byte == 0) {
+            // A file that has vanished meanwhile is no part of the working tree.
+            if let Ok(found) = self.work_dir.join(os_string(path)).symlink_metadata()
+                && (found.is_file() || found.is_symlink())
+            {
+                files.push(UntrackedFile {
+                    path: path.to_vec(),
+                    bytes: found.len(),
+                });
+            }
+        }
+        Ok(files)
+    }
+
+    /// Commits the tracked files as they are on disk, and the `untracked` ones. Returns the commit,
+    /// and a view of this repository that has it among its temporary objects.
+    pub(crate) fn snapshot(
+        &self,
+        parent: Option<Oid>,
+        untracked: &[UntrackedFile],
+    ) -> Result<(Repo, Oid), RepoError> {
+        let repo = self.with_scratch_objects()?;
+        let temporary = self.env.temp_dir();
+        let directory = tempfile::tempdir_in(&temporary).map_err(RepoError::io(&temporary))?;
+        let private = directory.path();
+        let index = self.own_dir.join("index");
+        copy_index(&index, &private.join("index")).map_err(RepoError::io(&index))?;
+
+        repo.git_aside("add", private).arg("--update").run()?;
+        let paths = untracked.iter().flat_map(|it| it.path.iter().chain(b"\0"));
+        repo.git_aside("update-index", private)
+            .args(["--add", "--remove", "--replace", "-z", "--stdin"])
+            .input(paths.copied().collect())
+            .run()?;
+        // A partial clone would fetch the files that it lacks, only to see that they exist.
+        let write_tree = repo.git_aside("write-tree", private).arg("--missing-ok");
+        let tree = parse_oid("write-tree", write_tree.run()?.stdout.trim_ascii())?;
+
+        let parent = parent.map_or(String::new(), |oid| format!("parent {oid}\n"));
+        let by = "git-quorum <> 0 +0000";
+        let raw =
+            format!("tree {tree}\n{parent}author {by}\ncommitter {by}\n\nUncommitted edits\n");
+        let commit = repo.objects()?.write_commit(raw.as_bytes())?;
+        Ok((repo, commit))
+    }
+
+    /// Returns a command that keeps its index, and all else that it writes, in `private`.
+    fn git_aside(&self, name: &'static str, private: &Path) -> GitCommand {
+        self.git(name)
+            .env("GIT_INDEX_FILE", private.join("index"))
+            // Otherwise Git refreshes the index of each submodule.
+            .env("GIT_OPTIONAL_LOCKS", "0")
+            .config("core.splitIndex", "false")
+            .config("core.fsmonitor", "false")
+            .config("core.safecrlf", "false")
+            // No hook runs, and the filter of Git LFS installs its own there.
+            .config("core.hooksPath", &private.join("hooks").to_string_lossy())
+            .config("lfs.storage", &private.join("lfs").to_string_lossy())
+    }
+}
+
+/// Copies an index with its time, by which Git decides which cached file times it can trust.
+fn copy_index(from: &Path, to: &Path) -> io::Result<()> {
+    let mut original = match File::open(from) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        opened => opened?,
+    };
+    let mut copy = File::create_new(to)?;
+    io::copy(&mut original, &mut copy)?;
+    copy.set_modified(original.metadata()?.modified()?)
+}

@@ -1,0 +1,16 @@
+//! `preview`: what the reviewers say about a change, without a ledger, a key or a service
+//! ([ADR 0030](../../../docs/internals/adr/0030-preview.md)).
+//!
+//! It writes nothing into the repository, and its verdicts count for no panel.
+
+mod reviewers;
+mod run;
+mod selection;
+mod view;
+
+pub(crate) use reviewers::choose_reviewers;
+pub(crate) use run::{Observer, preview};
+pub(crate) use selection::Selection;
+pub(crate) use view::{
+    Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview,
+};

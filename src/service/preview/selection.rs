@@ -1,0 +1,371 @@
+//! Finds the changes that a preview reviews: the current branch, or what the revisions name.
+
+use std::collections::HashSet;
+
+use crate::charter::RefName;
+use crate::client::excerpt::clipped;
+use crate::client::{Code, Error, NextStep, Result};
+use crate::id::Oid;
+use crate::quote;
+use crate::repo::objects::history::CommitText;
+use crate::repo::{Objects, Repo, UntrackedFile};
+use crate::service::start::forge_remote;
+use crate::wording::counted;
+
+/// The most untracked files that are read.
+const UNTRACKED_FILES: usize = 2_000;
+
+/// The most bytes in all untracked files.
+const UNTRACKED_BYTES: u64 = 256 << 20;
+
+/// The most bytes of commit messages that a reviewer gets.
+const CLAIM_BYTES: usize = 16_000;
+
+/// The changes to review.
+pub(crate) struct Selection {
+    /// The repository. Its temporary objects hold the uncommitted edits.
+    pub(super) repo: Repo,
+    /// The full name of the default branch. `None` if it is not known.
+    pub(super) branch: Option<String>,
+    pub(super) changes: Vec<Change>,
+    /// What the user should know about this choice.
+    pub notes: Vec<String>,
+}
+
+/// The difference between two commits.
+pub(super) struct Change {
+    pub from: Option<Oid>,
+    pub to: Oid,
+    /// Whether `to` is a temporary commit with the files of the working tree.
+    pub is_uncommitted: bool,
+    pub title: String,
+    /// The commits whose messages are the author's words, the oldest first.
+    described_by: Vec<Oid>,
+    /// The end of the range that the change belongs to.
+    pub range_end: Oid,
+}
+
+/// The default branch, with the commits that it has here and on the forge.
+struct DefaultBranch {
+    name: String,
+    local: Option<Oid>,
+    remote: Option<Oid>,
+}
+
+impl Selection {
+    /// Without `revisions`, selects the current branch with its uncommitted edits.
+    pub fn of(repo: &Repo, revisions: &[String]) -> Result<Self> {
+        let branch = default_branch(repo)?;
+        let mut selection = Self {
+            repo: repo.clone(),
+            branch: branch.as_ref().map(|it| it.name.clone()),
+            changes: Vec::new(),
+            notes: Vec::new(),
+        };
+        if revisions.is_empty() {
+            selection.add_current_branch(branch.as_ref())?;
+        }
+        for text in revisions {
+            selection.add_named(text)?;
+        }
+        selection.remove_empty_and_repeated()?;
+        if selection.changes.is_empty() {
+            let message = "There is nothing to review, because no file differs.";
+            let next = "edit a file, or name commits: git quorum preview HEAD~5..HEAD";
+            return Err(Error::new(Code::NotFound, message).next(advice(next)));
+        }
+        Ok(selection)
+    }
+
+    pub fn count(&self) -> usize {
+        self.changes.len()
+    }
+
+    /// Fails if the clone lacks files of the changes. Fetching them would write into it.
+    pub(super) fn require_files(&self) -> Result<()> {
+        let ends = self.changes.iter().flat_map(|it| [it.from, Some(it.to)]);
+        let missing = self.repo.count_missing_files(ends.flatten())?;
+        if missing == 0 {
+            return Ok(());
+        }
+        let message = format!(
+            "This clone lacks {} of these commits, and a preview fetches nothing.",
+            counted(missing, "object")
+        );
+        let next = "if it is a partial clone, complete it: git fetch --refetch --no-filter";
+        Err(Error::new(Code::Incomplete, message).next(advice(next)))
+    }
+
+    fn add_current_branch(&mut self, branch: Option<&DefaultBranch>) -> Result<()> {
+        let head = self.repo.resolve("HEAD")?;
+        let edits = self.commit_edits(head)?;
+        let base = match (head, branch) {
+            (Some(head), Some(branch)) => Some(self.base_of(head, branch)?),
+            _ => head,
+        };
+        let mut commits = match (base, head) {
+            (Some(base), Some(head)) => self.repo.commits_between(&[base], head)?,
+            _ => Vec::new(),
+        };
+        commits.reverse();
+        let Some(to) = edits.or(head) else {
+            return Ok(());
+        };
+        if edits.is_none() && commits.is_empty() {
+            self.notes.push(
+                "There are no uncommitted edits and no commits beyond a default branch, so this \
+                 reviews the last commit. For more, name a range such as HEAD~5..HEAD."
+                    .to_owned(),
+            );
+            return self.add_commit(&self.repo.objects()?, to, to);
+        }
+        let name = branch.map_or("", |it| RefName::shorten(&it.name));
+        let committed = format!("{} beyond {name}", counted(commits.len(), "commit"));
+        let title = match edits {
+            None => committed,
+            Some(_) if commits.is_empty() => "uncommitted edits".to_owned(),
+            Some(_) => format!("{committed}, and uncommitted edits"),
+        };
+        self.changes.push(Change {
+            from: base,
+            to,
+            is_uncommitted: edits.is_some(),
+            title,
+            described_by: commits,
+            range_end: to,
+        });
+        Ok(())
+    }
+
+    /// Returns a temporary commit with the working tree. `None` if nothing is uncommitted.
+    fn commit_edits(&mut self, head: Option<Oid>) -> Result<Option<Oid>> {
+        if self.repo.is_bare() {
+            return Ok(None);
+        }
+        let untracked = self.repo.untracked_files()?;
+        check_size(&untracked)?;
+        let (repo, commit) = self.repo.snapshot(head, &untracked)?;
+        let changed = repo.objects()?.changed_paths(head, Some(commit))?;
+        if changed.is_empty() {
+            return Ok(None);
+        }
+        self.repo = repo;
+        Ok(Some(commit))
+    }
+
+    /// Returns the last commit of `head` that the default branch has, here or on the forge.
+    fn base_of(&self, head: Oid, branch: &DefaultBranch) -> Result<Oid> {
+        // On the default branch itself, the change is what the forge lacks.
+        let tips = if self.repo.head()?.as_ref() == Some(&branch.name) {
+            [branch.remote.or(branch.local), None]
+        } else {
+            [branch.local, branch.remote]
+        };
+        let mut bases = Vec::new();
+        for tip in tips.into_iter().flatten() {
+            bases.extend(self.repo.merge_bases(tip, head)?);
+        }
+        let mut latest = None;
+        for base in bases {
+            let distance = self.repo.commits_between(&[base], head)?.len();
+            if latest.is_none_or(|(shortest, _)| distance < shortest) {
+                latest = Some((distance, base));
+            }
+        }
+        match latest {
+            Some((_, base)) => Ok(base),
+            None => Err(self.no_merge_base(RefName::shorten(&branch.name), "HEAD")),
+        }
+    }
+
+    fn add_named(&mut self, text: &str) -> Result<()> {
+        if let Some((base, tip)) = text.split_once("...") {
+            self.add_as_one(base, tip)
+        } else if let Some((base, tip)) = text.split_once("..") {
+            self.add_each(self.resolve(base)?, self.resolve(tip)?)
+        } else {
+            let commit = self.resolve(text)?;
+            self.add_commit(&self.repo.objects()?, commit, commit)
+        }
+    }
+
+    /// Adds what `git diff BASE...TIP` shows.
+    fn add_as_one(&mut self, base: &str, tip: &str) -> Result<()> {
+        let to = self.resolve(tip)?;
+        let Some(&from) = self.repo.merge_bases(self.resolve(base)?, to)?.first() else {
+            return Err(self.no_merge_base(or_head(base), or_head(tip)));
+        };
+        let mut commits = self.repo.commits_between(&[from], to)?;
+        commits.reverse();
+        let count = counted(commits.len(), "commit");
+        self.changes.push(Change {
+            from: Some(from),
+            to,
+            is_uncommitted: false,
+            title: format!("{count} beyond {}", or_head(base)),
+            described_by: commits,
+            range_end: to,
+        });
+        Ok(())
+    }
+
+    /// Adds the commits of a range along first parents, so a merge stands for all that it brought.
+    fn add_each(&mut self, base: Oid, tip: Oid) -> Result<()> {
+        let objects = self.repo.objects()?;
+        let range: HashSet<Oid> = HashSet::from_iter(self.repo.commits_between(&[base], tip)?);
+        let mut line = Vec::new();
+        let mut next = Some(tip);
+        while let Some(commit) = next.filter(|it| range.contains(it)) {
+            let parents = objects.parents(commit)?;
+            next = parents.first().copied();
+            // A merge of the base into a topic brings nothing that belongs to the range.
+            let mut brings_news = parents.len() < 2;
+            for merged in parents.iter().skip(1) {
+                brings_news |= range.contains(merged) || !objects.contains(*merged)?;
+            }
+            if brings_news {
+                line.push(commit);
+            }
+        }
+        for commit in line.into_iter().rev() {
+            self.add_commit(&objects, commit, tip)?;
+        }
+        Ok(())
+    }
+
+    fn add_commit(&mut self, objects: &Objects, commit: Oid, range_end: Oid) -> Result<()> {
+        // The raw commit names its parent even where Git hides it, at the end of a shallow clone.
+        let parent = objects.parents(commit)?.first().copied();
+        if let Some(parent) = parent
+            && self.repo.is_shallow()
+            && !objects.contains(parent)?
+        {
+            let what = format!(
+                "the parent of {}, so its change is not known",
+                commit.short()
+            );
+            return Err(too_shallow(&what, "git fetch --deepen=1"));
+        }
+        self.changes.push(Change {
+            from: parent,
+            to: commit,
+            is_uncommitted: false,
+            title: objects.commit_head(commit)?.title,
+            described_by: vec![commit],
+            range_end,
+        });
+        Ok(())
+    }
+
+    fn remove_empty_and_repeated(&mut self) -> Result<()> {
+        let objects = self.repo.objects()?;
+        let mut seen = HashSet::new();
+        for change in std::mem::take(&mut self.changes) {
+            let before = match change.from {
+                Some(commit) => objects.tree_of(commit)?,
+                None => self.repo.object_format().empty_tree(),
+            };
+            if before != objects.tree_of(change.to)? && seen.insert((change.from, change.to)) {
+                self.changes.push(change);
+            }
+        }
+        Ok(())
+    }
+
+    fn resolve(&self, text: &str) -> Result<Oid> {
+        if let Some(commit) = self.repo.resolve(or_head(text))? {
+            return Ok(commit);
+        }
+        let name = quote::line(or_head(text));
+        if self.repo.is_shallow() {
+            let message = format!("{name} names no commit in this shallow clone.");
+            let next =
+                "check the name, fetch that branch, or get more history: git fetch --deepen=50";
+            return Err(Error::new(Code::NotFound, message).next(advice(next)));
+        }
+        let message = format!("{name} names no commit in this repository.");
+        let next =
+            "name a commit, or a range such as main..HEAD; `git log --oneline` lists commits";
+        Err(Error::new(Code::NotFound, message).next(advice(next)))
+    }
+
+    fn no_merge_base(&self, one: &str, other: &str) -> Error {
+        let both = format!("{} and {}", quote::line(one), quote::line(other));
+        if self.repo.is_shallow() {
+            let what = format!("the common ancestor of {both}");
+            return too_shallow(&what, "git fetch --unshallow");
+        }
+        let next = "name the commits to review: git quorum preview HEAD";
+        Error::new(Code::NotFound, format!("{both} have no common history.")).next(advice(next))
+    }
+}
+
+impl Change {
+    /// Returns the author's words: the messages of the commits.
+    pub fn claim(&self, objects: &Objects) -> Result<String> {
+        let mut parts = Vec::new();
+        for &commit in &self.described_by {
+            let message = CommitText::read(objects, commit)?.message;
+            parts.push(message.trim().to_owned());
+        }
+        let mut claim = clipped(parts.join("\n\n"), CLAIM_BYTES);
+        if self.is_uncommitted {
+            claim += "\n\n(The patch has uncommitted edits, which no message describes.)";
+        }
+        Ok(claim.trim_start().to_owned())
+    }
+}
+
+fn default_branch(repo: &Repo) -> Result<Option<DefaultBranch>> {
+    let forge = forge_remote(repo)?.unwrap_or_else(|| "origin".to_owned());
+    for name in repo.likely_main_branches(&forge)? {
+        let local = repo.read(&name)?;
+        let remote = repo.read(&format!("refs/remotes/{forge}/{}", RefName::shorten(&name)))?;
+        if local.is_some() || remote.is_some() {
+            return Ok(Some(DefaultBranch {
+                name,
+                local,
+                remote,
+            }));
+        }
+    }
+    Ok(None)
+}
+
+/// Refuses a working tree whose build output or data is not ignored, before any of it is read.
+fn check_size(untracked: &[UntrackedFile]) -> Result<()> {
+    let bytes: u64 = untracked.iter().map(|it| it.bytes).sum();
+    if untracked.len() <= UNTRACKED_FILES && bytes <= UNTRACKED_BYTES {
+        return Ok(());
+    }
+    let largest = untracked.iter().max_by_key(|it| it.bytes);
+    let path = String::from_utf8_lossy(largest.map_or(&[], |it| it.path.as_slice()));
+    let message = format!(
+        "The working tree has {} with {} MiB, and the limits are {UNTRACKED_FILES} files and {} MiB. \
+         The largest is {}.",
+        counted(untracked.len(), "untracked file"),
+        bytes >> 20,
+        UNTRACKED_BYTES >> 20,
+        quote::path(&*path),
+    );
+    let next = "list them in .gitignore, or review only commits: git quorum preview HEAD";
+    Err(Error::new(Code::TooLarge, message).next(advice(next)))
+}
+
+fn too_shallow(what: &str, command: &str) -> Error {
+    let message = format!("This shallow clone lacks {what}.");
+    Error::new(Code::Incomplete, message).next(advice(&format!("get more history: {command}")))
+}
+
+/// An empty side of a range stands for `HEAD`, as in Git.
+fn or_head(revision: &str) -> &str {
+    if revision.is_empty() {
+        "HEAD"
+    } else {
+        revision
+    }
+}
+
+fn advice(text: &str) -> NextStep {
+    NextStep::Do(text.to_owned())
+}
