@@ -8,6 +8,7 @@ mod answer_schema;
 mod briefing;
 pub(crate) mod conclusion;
 mod design;
+pub(crate) mod endpoint;
 pub(crate) mod export;
 mod fingerprint;
 pub(crate) mod installation;

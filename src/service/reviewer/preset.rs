@@ -24,7 +24,10 @@ impl ReviewerSettings {
                 // Whoever adds an API key must not lose the preset's safeguards. A later value wins.
                 let variables = preset.env.iter().chain(&self.env).flatten();
                 self.env = Some(variables.cloned().collect());
-                Ok(self.or(preset))
+                if self.command.is_some() {
+                    return Ok(self.or(preset));
+                }
+                self.or(preset).with_endpoint()
             }
             None => {
                 let message = format!(

@@ -95,7 +95,10 @@ reviewer_settings! {
     /// Without it and without a command, the member's name is the preset.
     preset: String,
     command: Words,
+    /// The model's name. For a preset, `MODEL@URL` also names its server.
     model: String,
+    /// What replaces a preset's command for `MODEL@URL`. The URL becomes its last argument.
+    endpoint_command: Words,
     /// The program that reads while this one is paused or cannot run.
     stand_in: Box<ReviewerSettings>,
     /// Whether the answer must repeat a word from a file.

@@ -19,6 +19,7 @@ use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, Result, parse_name};
 use crate::quote;
 use crate::service::panel::check_settings;
+use crate::service::reviewer::endpoint::Endpoint;
 use crate::service::reviewer::preset::presets;
 use crate::service::reviewer::settings::{ReviewerSettings, Words};
 use crate::service::state::PanelHome;
@@ -161,6 +162,12 @@ impl Document {
         table.entry("key").or_insert(value(format!("keys/{name}")));
         let chosen = preset_and_model(line.unwrap_or_default(), directory, site.host)?;
         if let Some((preset, model)) = chosen {
+            // A later check would blame the file for a wrong endpoint.
+            let typed = ReviewerSettings {
+                model: Some(model.to_owned()),
+                ..ReviewerSettings::default()
+            };
+            typed.with_preset(preset)?;
             table.remove("command");
             table.insert("preset", value(preset));
             table.insert("model", value(model));
@@ -181,13 +188,18 @@ impl Document {
         Ok(())
     }
 
-    /// Returns a reviewer's preset with its model. It is empty if there is none.
+    /// Returns a reviewer's preset with its model. It is empty if there is none, and for an
+    /// endpoint, which must not get the keys of the preset's provider.
     fn preset_of(&mut self, reviewer: &str) -> Result<ReviewerSettings> {
         let table = self.table(&["reviewers", reviewer])?;
+        let model = table.get("model").and_then(Item::as_str);
+        if model.and_then(Endpoint::parse).is_some() {
+            return Ok(ReviewerSettings::default());
+        }
         let preset = table.get("preset").and_then(Item::as_str);
         let row = presets()?.remove(preset.unwrap_or(reviewer));
         let mut row = row.unwrap_or_default();
-        row.model = table.get("model").and_then(Item::as_str).map(String::from);
+        row.model = model.map(String::from);
         Ok(row)
     }
 

@@ -270,6 +270,35 @@ fn another_preset_gets_its_own_api_key_and_not_that_of_the_last_one() {
 }
 
 #[test]
+#[ignore = "takes long, and needs script and Landlock"]
+fn an_endpoint_needs_no_login_and_loses_the_api_key_of_the_last_model() {
+    let solo = Solo::unstarted();
+    let llm = format!(
+        "case \"$OPENAI_API_KEY $*\" in\n\
+         'made-up-key prompt '* | ' openai endpoint '*' --model m http://127.0.0.1/v1') ;;\n\
+         *) exit 77\n\
+         esac\n{REVIEWER}"
+    );
+    fs::create_dir(solo.world.path("bin")).unwrap();
+    solo.world.script("bin/llm", &llm);
+    let start = "env OPENAI_API_KEY=made-up-key git quorum start --reviewer";
+    let answers = [
+        ("in place of a login? [y/N] ", "y"),
+        ("New passphrase: ", "sesame"),
+        ("The same again: ", "sesame"),
+    ];
+    let first = format!("{start} r=llm:m --port 0 --check true");
+    converse(&solo, &first, &answers);
+
+    let answers = [("[y/N] ", "y"), ("owner's key: ", "sesame")];
+    let second = format!("{start} r=llm:m@http://127.0.0.1/v1");
+    let shown = converse(&solo, &second, &answers);
+    assert!(shown.contains("r approves"), "{shown}");
+    assert!(!shown.to_lowercase().contains("login"), "{shown}");
+    solo.lands("one");
+}
+
+#[test]
 #[ignore = "takes long, and needs script"]
 fn her_hooks_can_ask_her_a_question() {
     let solo = super::habits::started_after("true");

@@ -35,7 +35,7 @@ const RARE: &str = "Less common";
 #[derive(Debug, clap::Args)]
 pub struct StartArgs {
     /// Add a reviewer: a preset (claude, codex, copilot, gemini, llm, opencode),
-    /// NAME=PRESET:MODEL, or NAME=COMMAND. Repeat for each.
+    /// NAME=PRESET:MODEL, NAME=llm:MODEL@URL for a local server, or NAME=COMMAND. Repeat for each.
     #[arg(long = "reviewer", value_name = "REVIEWER")]
     reviewers: Vec<String>,
     /// The shell command of the tests.
