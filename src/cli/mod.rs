@@ -9,6 +9,7 @@ mod confining;
 mod dashboard;
 mod design_news;
 mod environment;
+mod forge_wait;
 mod help;
 mod hints;
 mod logging;

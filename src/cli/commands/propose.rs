@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use crate::cli::forge_wait::await_delivery;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
@@ -243,6 +244,7 @@ fn run_and_wait(
             _ => ControlFlow::Continue(()),
         }
     })?;
+    let delivery = await_delivery(repo, &answer.view.progress);
     let panel = panel_health::read(repo);
     if let Some(health) = &panel
         && depends_on_panel
@@ -259,7 +261,7 @@ fn run_and_wait(
     let notes = Vec::from_iter(red.map(|it| format!("{it}\n{}", it.text)));
     reply(
         WithPanel::answer(answer, panel),
-        |it| texts::progress::awaited(&it.view, it.panel.as_ref()),
+        |it| texts::progress::awaited(&it.view, it.panel.as_ref(), delivery),
         |it| texts::progress::summary(&it.view.progress, it.panel.as_ref()),
     )
     .map_err(|failure| failure.with_notes(notes).shown_as_result())

@@ -17,6 +17,7 @@ use crate::consensus::ConditionKind;
 use crate::id::EntryId;
 use crate::quote;
 use crate::service::health::{PanelHealth, PanelState};
+use crate::service::mirror::Delivery;
 use crate::wording::with_and;
 
 /// How many findings of one reviewer are printed.
@@ -28,20 +29,23 @@ const NOTES_SHOWN: usize = 5;
 /// How many uncommitted paths and newer commits are named.
 const LEFT_OUT_SHOWN: usize = 3;
 
-pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
+pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>, delivery: Option<Delivery>) -> Text {
     let role = match awaited.progress.stage {
         Stage::Landed => Role::Good,
         Stage::Pending | Stage::NeedsPerson => Role::Pending,
         _ => Role::Bad,
     };
     let mut lines = vec![Text::of(role, summary(&awaited.progress, panel))];
-    if awaited.progress.stage == Stage::Landed
-        && let Some(mirror) = panel.and_then(|health| health.mirror.as_ref())
-        && mirror.holds_landings_back()
-    {
-        let why = quote::continued(&mirror.describe());
-        lines.push(format!("nobody can pull it from the forge yet, because {why}").into());
-        lines.push("tell the owner; `git quorum next` shows her what to do".into());
+    match (delivery, panel.and_then(|health| health.mirror.as_ref())) {
+        (Some(Delivery::HeldBack), Some(mirror)) => {
+            let why = quote::continued(&mirror.describe());
+            lines.push(format!("nobody can pull it from the forge yet, because {why}").into());
+            lines.push("tell the owner; `git quorum next` shows her what to do".into());
+        }
+        (None | Some(Delivery::Confirmed), _) => {}
+        (Some(_), _) => lines.push(
+            "the forge has not confirmed it yet; `git quorum status` shows when it has".into(),
+        ),
     }
     if let Some(outage) = &awaited.outage {
         lines.push(format!("syncs fail: {}", quote::line(&outage.reason)).into());
@@ -194,7 +198,7 @@ fn failure_lines(progress: &Progress, id: EntryId) -> Vec<String> {
     if progress.may_retry {
         lines
             .push("if a test is flaky, run it once more: git quorum propose --wait --retry".into());
-    } else if failures.iter().any(|it| it.retry.is_some()) {
+    } else if progress.is_retry_used {
         lines.push(format!(
             "no retry is left; if the failure is wrong: git quorum comment {} -m WHY",
             id.short()

@@ -12,7 +12,7 @@ use super::forge::clearance::why_stale;
 use super::notices::is_disputed;
 use super::objection::{failed_version, failures};
 use super::proposal::{ProposalState, ProposalView};
-use super::retry::due_retries;
+use super::retry::{due_retries, is_retried};
 use super::status::{Blocker, Duty};
 use super::test_result::{TestResult, test_results};
 use crate::audit::cherry_picks::tool_commits;
@@ -98,6 +98,9 @@ pub(crate) struct Progress {
     /// Whether `propose --wait --retry` runs the failed checks once more. Absent if it does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_retry: bool,
+    /// Whether a check has failed, and the author has had her retry.
+    #[serde(skip)]
+    pub is_retry_used: bool,
     /// Why it needs the owner, or why a change for a pull request is stale. Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
@@ -140,6 +143,8 @@ impl Progress {
             results: test_results(&session.loaded.tally, deciding.id),
             branch_lacks: None,
             may_retry: false,
+            is_retry_used: stage == Stage::FailedCheck
+                && is_retried(&session.loaded.tally, deciding.id),
             commit: None,
             not_read_by: BTreeSet::new(),
             stood_in_for: BTreeSet::new(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use super::condition::MirrorCondition;
+use super::pace::PushPace;
 use super::settings::MirrorSettings;
 use crate::charter::RefName;
 use crate::client::Result;
@@ -24,6 +25,8 @@ pub(in crate::service) struct ForgeRemote {
     pub repo: Repo,
     url: String,
     token_file: Option<PathBuf>,
+    /// `None` outside of a running panel.
+    pace: Option<PushPace>,
 }
 
 impl ForgeRemote {
@@ -32,7 +35,14 @@ impl ForgeRemote {
             repo: clone.unattended(&settings.url, settings.login())?,
             url: settings.url.clone(),
             token_file: settings.token_file.clone(),
+            pace: None,
         })
+    }
+
+    /// Returns a connection whose pushes share a limit with the other ones of its panel.
+    pub fn paced(self, pace: &PushPace) -> Self {
+        let pace = Some(pace.clone());
+        Self { pace, ..self }
     }
 
     /// Returns the values of the branch and of all ledgers.
@@ -99,8 +109,19 @@ impl ForgeRemote {
         pushed.map_err(|error| self.condition_of(&error))
     }
 
-    /// Updates refs in one push, which need not be atomic.
+    /// Updates refs in one push, which need not be atomic. Fails with `Pending` if the push has to
+    /// be repeated later, for example because the panel has just pushed.
     pub fn push(&self, updates: &[RefPush]) -> ForgeResult<()> {
+        match &self.pace {
+            Some(pace) if !updates.is_empty() => {
+                let sent = pace.admit(|| self.send(updates));
+                sent.unwrap_or(Err(MirrorCondition::Pending))
+            }
+            _ => self.send(updates),
+        }
+    }
+
+    fn send(&self, updates: &[RefPush]) -> ForgeResult<()> {
         let pushed = self.repo.push(&self.url, updates, false);
         let report = pushed.map_err(|error| self.condition_of(&error))?;
         if report.is_ok() {

@@ -2,13 +2,16 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use ed25519_dalek::{Signer as _, SigningKey};
 use serde_json::json;
 
+use super::forge::forward;
 use super::tracker::{Setup, Tracker};
 use super::{
-    ForgeRemote, Mirror, MirrorSettings, MirrorState, Publisher, follow_forge, is_forge_ahead,
+    ForgeRemote, Mirror, MirrorCondition, MirrorSettings, MirrorState, Publisher, PushPace,
+    follow_forge, is_forge_ahead,
 };
 use crate::charter::{Charter, ProposedCharter, RefName};
 use crate::client::runtime::jobs::Alarm;
@@ -387,13 +390,31 @@ fn only_an_entry_of_its_own_members_shows_a_panel_that_it_is_behind() {
 }
 
 #[test]
+fn two_connections_of_a_panel_share_one_limit_of_pushes() {
+    let panel = Panel::direct();
+    let commit = panel.sync().ref_value(MAIN).unwrap().unwrap();
+    let pace = PushPace::new(Duration::from_secs(3600), panel.context().clock);
+    let forge = ForgeRemote::new(&panel.clone, &panel.settings()).unwrap();
+    let first = forge.clone().paced(&pace);
+    let second = forge.paced(&pace);
+    assert_eq!(second.push(&[]), Ok(()), "an empty push does not count");
+    assert_eq!(first.push(&[forward(MAIN, commit)]), Ok(()));
+    let branch = "refs/heads/request";
+    let early = second.create_branch(&branch.parse().unwrap(), commit);
+    assert_eq!(early, Err(MirrorCondition::Pending));
+    assert_eq!(panel.forge().read(branch).unwrap(), None);
+}
+
+#[test]
 fn the_mirror_pushes_no_forge_branch_even_if_the_mode_changes_while_it_runs() {
     let mut panel = Panel::direct();
     let context = panel.context();
     let settings = panel.settings();
     let directory = panel.sandbox.path().to_owned();
     let options = WriteOptions::default();
+    let pace = PushPace::new(settings.push_interval(), context.clock.clone());
     let setup = Setup {
+        pace: pace.clone(),
         settings: settings.clone(),
         directory: directory.clone(),
         context: &context,
@@ -410,7 +431,7 @@ fn the_mirror_pushes_no_forge_branch_even_if_the_mode_changes_while_it_runs() {
     assert!(state.condition.words().unwrap().contains("forge merges"));
     assert_eq!(state.last_push, None, "no visit has started");
 
-    let mut fresh = Mirror::of(Some((&settings, options)), &directory, &context).unwrap();
+    let mut fresh = Mirror::of(Some((&settings, options, pace)), &directory, &context).unwrap();
     let error = fresh.step(&session, &alarm, |_, _| {}).unwrap_err();
     assert_eq!(error.code, Code::BadConfig);
 }

@@ -5,6 +5,7 @@
 //! visit uses the network, and no step waits for one.
 
 mod condition;
+mod delivery;
 mod dry_push;
 mod follow;
 mod forge;
@@ -13,6 +14,7 @@ mod forge_branch_tests;
 mod intake;
 mod landed;
 mod merge;
+mod pace;
 mod publish;
 mod relay;
 mod removal;
@@ -27,9 +29,11 @@ mod updates;
 mod visit;
 
 pub(crate) use condition::MirrorCondition;
+pub(crate) use delivery::Delivery;
 pub(crate) use dry_push::{DryPush, ForgeBranch, dry_push, is_forge_ahead};
 pub(crate) use follow::follow_forge;
 pub(in crate::service) use forge::{ForgeRemote, ForgeResult};
+pub(crate) use pace::PushPace;
 pub(in crate::service) use publish::{Publication, Publisher};
 pub(crate) use relay::Relay;
 pub(crate) use running::Mirror;

@@ -8,8 +8,10 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, TryRecvError, channel};
 use std::time::{Duration, Instant};
 
+use super::condition::MirrorCondition;
 use super::forge::ForgeRemote;
 use super::intake::Intake;
+use super::pace::PushPace;
 use super::settings::MirrorSettings;
 use crate::charter::MemberName;
 use crate::client::runtime::jobs::Alarm;
@@ -35,7 +37,7 @@ impl Relay {
     /// `home` is the panel's remote, if its settings name one, and `own` are its members. `alarm` is
     /// called when the gate has taken entries, or when the failures have changed.
     pub fn start(
-        settings: &MirrorSettings,
+        (settings, pace): (&MirrorSettings, &PushPace),
         (session, home): (&Session, Option<&str>),
         own: Vec<MemberName>,
         context: &Context,
@@ -48,7 +50,7 @@ impl Relay {
             return Ok(None);
         };
         let poller = Poller {
-            forge: ForgeRemote::new(&session.repo.polling(), settings)?,
+            forge: ForgeRemote::new(&session.repo.polling(), settings)?.paced(pace),
             clone: session.repo.clone(),
             home,
             own,
@@ -146,8 +148,11 @@ impl Poller {
                 .tidied_at
                 .is_none_or(|at| at.elapsed() >= self.mirror_interval)
             {
-                self.tidied_at = Some(Instant::now());
-                if let Err(condition) = self.forge.push(&outcome.deletions) {
+                let pushed = self.forge.push(&outcome.deletions);
+                if pushed != Err(MirrorCondition::Pending) {
+                    self.tidied_at = Some(Instant::now());
+                }
+                if let Err(condition) = pushed {
                     tracing::info!(?condition, "refs on the forge were not deleted");
                 }
             }

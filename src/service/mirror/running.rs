@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use super::pace::PushPace;
 use super::settings::MirrorSettings;
 use super::state::MirrorState;
 use super::tracker::{Setup, Tracker};
@@ -21,11 +22,11 @@ pub(crate) struct Mirror<'a> {
 impl<'a> Mirror<'a> {
     /// Returns the mirror of a panel. If the panel has none, turns an earlier one off.
     pub fn of(
-        settings: Option<(&MirrorSettings, WriteOptions)>,
+        settings: Option<(&MirrorSettings, WriteOptions, PushPace)>,
         directory: &Path,
         context: &'a Context,
     ) -> Option<Self> {
-        let Some((settings, options)) = settings else {
+        let Some((settings, options, pace)) = settings else {
             if let Err(error) = MirrorState::turn_off(directory) {
                 // The file then shows an outdated condition, and nothing is pushed.
                 tracing::warn!("{error}");
@@ -37,6 +38,7 @@ impl<'a> Mirror<'a> {
             directory: directory.to_owned(),
             context,
             options,
+            pace,
         };
         let tracker = None;
         Some(Self { setup, tracker })

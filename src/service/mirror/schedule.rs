@@ -16,6 +16,9 @@ pub(super) struct Schedule {
     pub last_push: Option<i64>,
     /// Whether a clone has asked for a poll. It then waits only as long as a push.
     pub is_poll_wanted: bool,
+    /// Since when the ledger has entries that no visit has offered to the forge. They wait for one
+    /// push interval, so that a landing which follows them need not wait for their push.
+    pub entries_since: Option<i64>,
     /// `None` while the forge responds.
     outage: Option<Backoff>,
     /// `None` while the forge accepts pushes.
@@ -30,6 +33,7 @@ impl Schedule {
             last_visit: None,
             last_push,
             is_poll_wanted: false,
+            entries_since: None,
             outage: None,
             refusal: None,
         }
@@ -46,6 +50,9 @@ impl Schedule {
         let mut poll = left(self.last_visit, self.poll_interval);
         if self.is_poll_wanted {
             poll = poll.min(left(self.last_visit, self.push_interval));
+        }
+        if self.entries_since.is_some() {
+            poll = poll.min(left(self.entries_since, self.push_interval));
         }
         let due = match (self.outage, self.refusal) {
             (Some(outage), _) => outage.left(now),
@@ -119,6 +126,15 @@ mod tests {
             schedule.succeed(now);
         });
         assert_eq!(busy, Vec::from_iter((0..3600).step_by(10)));
+    }
+
+    #[test]
+    fn new_entries_wait_for_a_landing_and_a_landing_waits_for_nothing() {
+        let mut schedule = Schedule::new(Duration::from_secs(300), Duration::from_secs(10), None);
+        schedule.succeed(0);
+        schedule.entries_since = Some(60_000);
+        assert_eq!(schedule.until_visit(61_000, false), Duration::from_secs(9));
+        assert_eq!(schedule.until_visit(61_000, true), Duration::ZERO);
     }
 
     #[test]

@@ -34,6 +34,9 @@ pub(crate) struct MirrorState {
     pub(super) memory: Option<ForgeMemory>,
     /// When the last push ended, or when a running visit began, in milliseconds since 1970.
     pub last_push: Option<i64>,
+    /// Whether a landing waits for its push, because the last push is too recent. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_push_delayed: bool,
     /// The last merge of foreign commits, for a day. It may land before the owner looks.
     pub recent_merge: Option<RecentMerge>,
 }
@@ -106,7 +109,7 @@ impl MirrorState {
     }
 
     /// Returns whether something is known to keep a new landing from the forge.
-    pub fn holds_landings_back(&self) -> bool {
+    pub(super) fn holds_landings_back(&self) -> bool {
         self.next_step().is_some() && !self.is_only_ledger_refused()
     }
 

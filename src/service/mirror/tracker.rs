@@ -8,6 +8,7 @@ use super::condition::MirrorCondition;
 use super::forge::ForgeRemote;
 use super::landed::{LandedBranch, refuse_forge_branch};
 use super::merge::ForgeMerger;
+use super::pace::PushPace;
 use super::publish::{Publication, Publisher};
 use super::removal::ForgeMemory;
 use super::schedule::Schedule;
@@ -29,6 +30,9 @@ const HAS_RUN_KEY: &str = "quorum.mirrored";
 /// For how long the state names a merge of foreign commits.
 const RECENT: Duration = Duration::from_secs(24 * 3600);
 
+/// The longest delay of a push that an author still waits for.
+const SHORT_DELAY: Duration = Duration::from_secs(2);
+
 /// What a mirror is made of.
 #[derive(Clone)]
 pub(super) struct Setup<'a> {
@@ -38,6 +42,7 @@ pub(super) struct Setup<'a> {
     pub context: &'a Context,
     /// How the member of the mirror writes.
     pub options: WriteOptions,
+    pub pace: PushPace,
 }
 
 /// A mirror whose branch is known.
@@ -91,6 +96,7 @@ impl<'a> Tracker<'a> {
             mirrored: None,
             memory: None,
             last_push,
+            is_push_delayed: false,
             recent_merge: None,
         });
         state.memory = Some(memory);
@@ -101,7 +107,7 @@ impl<'a> Tracker<'a> {
         let (polls, pushes) = (settings.poll_interval(), settings.push_interval());
         Ok(Self {
             setup: setup.clone(),
-            forge: ForgeRemote::new(&session.repo, settings)?,
+            forge: ForgeRemote::new(&session.repo, settings)?.paced(&setup.pace),
             merger: ForgeMerger::new(context, settings.member.clone(), setup.options.clone()),
             schedule: Schedule::new(polls, pushes, last_push),
             maybe_pushed: landed.commit,
@@ -147,7 +153,16 @@ impl<'a> Tracker<'a> {
         }
         let recent = &mut self.state.recent_merge;
         recent.take_if(|it| time_between(it.time, now) > RECENT);
-        let is_due = self.pause().is_some_and(|pause| pause.is_zero());
+        // Only a forge that gets pushes needs a visit for new entries.
+        if self.state.condition == MirrorCondition::Current
+            && self.offered != *self.publisher.publication()
+        {
+            self.schedule.entries_since.get_or_insert(now);
+        }
+        let pause = self.pause();
+        let is_due = pause.is_some_and(|pause| pause.is_zero());
+        self.state.is_push_delayed = self.state.condition == MirrorCondition::Pending
+            && pause.is_some_and(|pause| pause > SHORT_DELAY);
         if is_due {
             // The visit may push, and a crash would hide that from the next process.
             self.state.last_push = Some(now);
@@ -166,6 +181,7 @@ impl<'a> Tracker<'a> {
                 self.maybe_pushed = self.landed.commit;
             }
             self.offered = self.publisher.publication().clone();
+            self.schedule.entries_since = None;
             self.visit = Some(self.next_visit(now).start(alarm.clone()));
         }
         Ok(())
@@ -176,10 +192,7 @@ impl<'a> Tracker<'a> {
         if self.setup.settings.paused || !self.landed.is_decided || self.visit.is_some() {
             return None;
         }
-        // Only a forge that gets pushes needs a visit for new entries.
-        let has_entries = self.state.condition == MirrorCondition::Current
-            && self.offered != *self.publisher.publication();
-        let has_news = has_entries || self.visited != Some(self.landed.commit);
+        let has_news = self.visited != Some(self.landed.commit);
         let now = self.setup.context.clock.now();
         Some(self.schedule.until_visit(now, has_news))
     }

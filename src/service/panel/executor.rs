@@ -24,7 +24,7 @@ use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glan
 use crate::client::runtime::tick::{Tick, Ticker};
 use crate::client::{Code, Context, Error, Result, Session, WriteOptions};
 use crate::id::{EntryId, Oid};
-use crate::service::mirror::{Mirror, Relay};
+use crate::service::mirror::{Mirror, PushPace, Relay};
 use crate::service::requests::{LiveProposal, Orders, Requests, Step};
 use crate::service::state::Health;
 use crate::service::state::directory::Directory;
@@ -124,18 +124,25 @@ impl<'a> Panel<'a> {
         if settings.testers.is_empty() && !checks_with_commands(session.charter()?.1).is_empty() {
             reason += ". The panel has no [testers.NAME], so other members must run the checks";
         }
-        let mirror = settings.mirror.as_ref();
-        let requests = settings.pull_requests.clone().zip(mirror.cloned());
-        let requests = requests.map(|(requests, mirror)| {
-            Requests::new(requests, mirror, settings.keys.keys().cloned().collect())
-        });
+        let mut requests = None;
         let mut relay = None;
-        if let Some(mirror) = mirror {
+        let mut mirror = None;
+        if let Some(forge) = &settings.mirror {
+            let pace = PushPace::new(forge.push_interval(), context.clock.clone());
+            let own = Vec::from_iter(settings.keys.keys().cloned());
+            if let Some(table) = settings.pull_requests.clone() {
+                requests = Some(Requests::new(
+                    table,
+                    forge.clone(),
+                    pace.clone(),
+                    own.clone(),
+                ));
+            }
             let home = (&session, settings.remote.as_deref());
-            let own = settings.keys.keys().cloned().collect();
-            relay = Relay::start(mirror, home, own, context, link.queue.waker.push_alarm())?;
+            let alarm = link.queue.waker.push_alarm();
+            relay = Relay::start((forge, &pace), home, own, context, alarm)?;
+            mirror = Some((forge, settings.options_of(&forge.member), pace));
         }
-        let mirror = mirror.map(|it| (it, settings.options_of(&it.member)));
         let duties = LoopOptions {
             lander: settings.land.then(Lander::default),
             is_observer: true,

@@ -130,6 +130,11 @@ impl<'a> Writes<'a> {
 }
 
 impl Action {
+    /// Returns whether the action needs a push, which the branch of a new request does.
+    pub(super) fn pushes(&self) -> bool {
+        matches!(self, Self::Open(..))
+    }
+
     /// Says what the action does, for an error.
     pub(super) fn describe(&self) -> String {
         match self {

@@ -24,7 +24,9 @@ use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Error, Result};
 use crate::consensus::Period;
 use crate::id::EntryId;
-use crate::service::mirror::{ForgeRemote, MirrorSettings, Publication, Publisher, follow_forge};
+use crate::service::mirror::{
+    ForgeRemote, MirrorSettings, Publication, Publisher, PushPace, follow_forge,
+};
 
 /// The longest pause after a visit that has failed.
 const LONGEST_PAUSE: Duration = Duration::from_secs(300);
@@ -33,6 +35,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(300);
 pub(crate) struct Requests {
     settings: RequestSettings,
     mirror: MirrorSettings,
+    pace: PushPace,
     /// The members whose keys the panel has.
     members: Vec<MemberName>,
     /// `None` until the token is read, and after the forge has refused it.
@@ -74,11 +77,13 @@ impl Requests {
     pub fn new(
         settings: RequestSettings,
         mirror: MirrorSettings,
+        pace: PushPace,
         members: Vec<MemberName>,
     ) -> Self {
         Self {
             settings,
             mirror,
+            pace,
             members,
             forge: None,
             reader: Reader::default(),
@@ -165,12 +170,37 @@ impl Requests {
             pause = Duration::ZERO;
         }
         for action in &self.plan.actions {
-            pause = pause.min(self.attempts.pause_before(action, now));
+            pause = pause.min(self.pause_before(action, now));
         }
         if self.is_unpublished || self.offered != *self.publisher.publication() {
-            pause = pause.min(left(self.pushed_at, self.mirror.push_interval()));
+            pause = pause.min(self.until_push(now));
         }
         Some(pause.max(self.outage.left(now)))
+    }
+
+    fn until_push(&self, now: i64) -> Duration {
+        let interval = self.mirror.push_interval();
+        interval.saturating_sub(time_between(self.pushed_at, now))
+    }
+
+    fn pause_before(&self, action: &Action, now: i64) -> Duration {
+        let pause = self.attempts.pause_before(action, now);
+        if action.pushes() {
+            return pause.max(self.until_push(now));
+        }
+        pause
+    }
+
+    /// Returns the actions of the next visit. At most one of them pushes.
+    fn due_actions(&self, now: i64) -> Vec<Action> {
+        let mut due: Vec<Action> = Vec::new();
+        for action in &self.plan.actions {
+            let is_second_push = action.pushes() && due.iter().any(Action::pushes);
+            if !is_second_push && self.pause_before(action, now).is_zero() {
+                due.push(action.clone());
+            }
+        }
+        due
     }
 
     fn reconcile(
@@ -257,11 +287,8 @@ impl Requests {
                 self.forge.insert(forge.into()).clone()
             }
         };
-        let mut actions = self.plan.actions.clone();
-        actions.retain(|action| self.attempts.pause_before(action, now).is_zero());
-        // The branch of a new request is a push too.
-        let may_publish = time_between(self.pushed_at, now) >= self.mirror.push_interval()
-            && !actions.iter().any(|it| matches!(it, Action::Open(..)));
+        let actions = self.due_actions(now);
+        let may_publish = self.until_push(now).is_zero() && !actions.iter().any(Action::pushes);
         let mut publication = None;
         if may_publish {
             self.offered = self.publisher.publication().clone();
@@ -274,7 +301,7 @@ impl Requests {
         }
         Ok(Visit {
             forge,
-            remote: ForgeRemote::new(&session.repo, &self.mirror)?,
+            remote: ForgeRemote::new(&session.repo, &self.mirror)?.paced(&self.pace),
             settings: self.settings.clone(),
             branch: period.name.clone(),
             actions,
@@ -336,5 +363,53 @@ impl Drop for Requests {
     fn drop(&mut self) {
         // The next panel must not find a visit that still posts.
         self.stop.store(true, Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use git_quorum_forge::NewRequest;
+
+    use super::*;
+    use crate::client::SystemClock;
+    use crate::id::Oid;
+
+    fn requests() -> Requests {
+        let mirror = "member = 'forge'\nkey = 'key'\nurl = 'forge'";
+        let mirror: MirrorSettings = toml::from_str(mirror).unwrap();
+        let table = "token_file = 'token'\n\
+                     forge = { kind = 'gitea', api = 'https://forge.invalid', owner = 'a', \
+                     repository = 'b' }";
+        let pace = PushPace::new(mirror.push_interval(), Arc::new(SystemClock::default()));
+        Requests::new(toml::from_str(table).unwrap(), mirror, pace, Vec::new())
+    }
+
+    fn open(number: u8) -> Action {
+        let request = NewRequest {
+            title: String::new(),
+            body: String::new(),
+            branch: number.to_string(),
+            target: "main".to_owned(),
+        };
+        Action::Open(Oid::new([number; 20]), request)
+    }
+
+    #[test]
+    fn a_burst_of_new_requests_gets_a_push_in_ten_seconds_and_delays_no_other_write() {
+        let mut requests = requests();
+        requests.plan.actions = Vec::from_iter((0..12).map(open));
+        let mut pushes = Vec::new();
+        for second in 100..300 {
+            let now = second * 1000;
+            requests.plan.actions.push(Action::Close(1));
+            let due = requests.due_actions(now);
+            assert!(due.contains(&Action::Close(1)));
+            for _ in due.iter().filter(|it| it.pushes()) {
+                pushes.push(second);
+                requests.pushed_at = now;
+            }
+            requests.plan.actions.retain(|it| !due.contains(it));
+        }
+        assert_eq!(pushes, Vec::from_iter((100..220).step_by(10)));
     }
 }

@@ -63,7 +63,7 @@ impl Visit {
             outage: None,
             errors: Vec::new(),
             is_unpublished: self.publication.as_ref().map(|it| !it.is_empty()),
-            has_pushed: self.actions.iter().any(|it| matches!(it, Action::Open(..))),
+            has_pushed: self.actions.iter().any(Action::pushes),
         };
         self.write(&mut report, stop);
         let listed = self.read(&mut report);
@@ -101,7 +101,12 @@ impl Visit {
             if stop.load(Ordering::Relaxed) || writes.must_wait(action) {
                 continue;
             }
-            let mut failure = self.push_for(action).err();
+            let mut failure = match self.push_for(action) {
+                Ok(()) => None,
+                // That was no attempt. The action is due again after the push interval.
+                Err(MirrorCondition::Pending) => continue,
+                Err(condition) => Some(git_failure(&action.describe(), &condition)),
+            };
             if failure.is_none()
                 && let Err(error) = writes.perform(action)
             {
@@ -117,15 +122,16 @@ impl Visit {
     }
 
     /// Pushes the branch that an action needs.
-    fn push_for(&self, action: &Action) -> Result<(), String> {
+    fn push_for(&self, action: &Action) -> ForgeResult<()> {
         let Action::Open(commit, request) = action else {
             return Ok(());
         };
-        let branch = format!("refs/heads/{}", request.branch).parse::<RefName>();
-        let pushed = self
-            .remote
-            .create_branch(&branch.map_err(|it| it.to_string())?, *commit);
-        pushed.map_err(|condition| git_failure(&action.describe(), &condition))
+        match format!("refs/heads/{}", request.branch).parse::<RefName>() {
+            Ok(branch) => self.remote.create_branch(&branch, *commit),
+            Err(error) => Err(MirrorCondition::Failed {
+                words: error.to_string(),
+            }),
+        }
     }
 
     /// Reads the requests, and then fetches. Returns the refs that the forge has.
@@ -194,7 +200,7 @@ impl Visit {
         report.has_pushed |= !due.as_ref().is_ok_and(Vec::is_empty);
         match due.and_then(|due| self.remote.push(&due)) {
             Ok(()) => report.is_unpublished = Some(false),
-            // A member has just pushed. The next visit sees that.
+            // A member or the relay has just pushed. The next visit sees that.
             Err(MirrorCondition::Pending) => {}
             Err(condition) => report
                 .errors

@@ -27,7 +27,10 @@ fn an_agent_that_follows_the_output_lands_its_change() {
     let run = app.run(&WAIT);
     let main = solo.main();
     let line = format!("landed as {main:.7} on main; approved by a and b; tests passed\n");
-    assert_eq!((run.code, run.out, run.err), (0, line, String::new()));
+    // The mirror has pushed at the start, so the next push may still be waiting.
+    let unconfirmed = "the forge has not confirmed it yet; `git quorum status` shows when it has\n";
+    let out = run.out.replace(unconfirmed, "");
+    assert_eq!((run.code, out, run.err), (0, line, String::new()));
     assert_eq!(app.git(&["rev-parse", "HEAD"]), main);
 
     app.commit("code", "bug, again\n");

@@ -9,6 +9,8 @@ use super::terminal::{PUBLISH, converse};
 use super::{PANEL, Solo};
 use crate::world::{Seat, id};
 
+const UNCONFIRMED: &str = "the forge has not confirmed it yet";
+
 impl Solo {
     /// Returns a repository whose panel polls and pushes every second.
     fn with_quick_mirror(options: &[&str]) -> Self {
@@ -255,7 +257,13 @@ fn a_protected_branch_is_reported_to_the_author_and_a_push_ends_that() {
     let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
     let words = "Not allowed to push to protected branch main";
     solo.refuse("refs/heads/main", words);
-    solo.lands("one");
+    solo.write("one", "fine\n");
+    let first = solo.works("git quorum propose --wait");
+    // On a slow machine, the refusal can come after the wait.
+    assert!(
+        first.contains(words) || first.contains(UNCONFIRMED),
+        "{first}"
+    );
     solo.wait(|| solo.mirror()["state"] == "refused");
     solo.write("two", "fine\n");
     let landed = solo.works("git quorum propose --wait");
@@ -272,6 +280,21 @@ fn a_protected_branch_is_reported_to_the_author_and_a_push_ends_that() {
     solo.start(&[]);
     solo.wait_until_published();
     assert_verifies(&solo.plain_clone("auditor"), &solo.ledger());
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_forge_that_hangs_does_not_hold_the_author_and_she_is_told() {
+    let solo = Solo::with_quick_mirror(&[]);
+    let hook = "while [ -e hooks/update ]; do sleep 0.1; done";
+    solo.world.script("app.git/hooks/update", hook);
+    solo.write("one", "fine\n");
+    let landed = solo.works("git quorum propose --wait");
+    assert!(landed.contains(UNCONFIRMED), "{landed}");
+    fs::remove_file(solo.forge.join("hooks/update")).unwrap();
+    solo.wait_until_published();
+    let again = solo.works("git quorum propose --wait");
+    assert!(!again.contains("forge"), "{again}");
 }
 
 #[test]

@@ -1,0 +1,44 @@
+//! The short wait of `propose --wait` for the push of its landing.
+
+use std::time::{Duration, Instant};
+
+use super::panel_health;
+use crate::client::changes::progress::{Progress, Stage};
+use crate::repo::Repo;
+use crate::service::mirror::Delivery;
+
+/// How long the author waits for a push. A forge that hangs delays her no longer.
+const LONGEST: Duration = Duration::from_secs(5);
+
+/// The pause between two readings of the mirror's state.
+const INTERVAL: Duration = Duration::from_millis(100);
+
+/// Waits while the panel pushes a landed change, but not for a push that is due only later. Returns
+/// `None` unless the change has landed on a branch that a panel on this machine mirrors.
+pub fn await_delivery(repo: &Repo, progress: &Progress) -> Option<Delivery> {
+    let started = Instant::now();
+    loop {
+        let delivery = delivery(repo, progress)?;
+        if delivery != Delivery::UnderWay || started.elapsed() >= LONGEST {
+            return Some(delivery);
+        }
+        std::thread::sleep(INTERVAL);
+    }
+}
+
+fn delivery(repo: &Repo, progress: &Progress) -> Option<Delivery> {
+    let view = &progress.proposal;
+    if progress.stage != Stage::Landed || view.status.is_for_forge {
+        return None;
+    }
+    let commit = progress.commit?;
+    let mirror = panel_health::read(repo)?.mirror?;
+    if view.subject.ref_name() != Some(&mirror.branch) {
+        return None;
+    }
+    let found = repo.objects().and_then(|it| mirror.delivery(&it, commit));
+    // The change has landed, so this failure must not become the result of the command.
+    found
+        .inspect_err(|error| tracing::info!(%error, "the state of the push is not known"))
+        .ok()
+}
