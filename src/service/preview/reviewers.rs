@@ -88,8 +88,9 @@ impl Reviewer {
         let mut settings = self.settings.clone();
         // A shell could read the user's ignored files, which the export leaves out.
         settings.remove_shell();
-        settings.login_args = None;
-        if let Some(variables) = &mut settings.env {
+        // A program without a login, such as one for an endpoint, stays out of the user's files.
+        let has_login = settings.login_args.take().is_some();
+        if has_login && let Some(variables) = &mut settings.env {
             variables.retain(|it| !moves_login(it));
         }
         let only_reads = settings.read_only == Some(true);
