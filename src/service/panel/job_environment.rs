@@ -144,6 +144,14 @@ mod tests {
     }
 
     #[test]
+    fn pyenv_writes_no_shims_after_pip() {
+        // pyenv reads its hooks, and then starts a script that runs pip and `pyenv-rehash`.
+        let line = r#"bash -c '. "$PYENV_HOOK_PATH"/exec/*.bash; bash -c "type -t pyenv-rehash"'"#;
+        let hers = [("PYENV_ROOT", "TOP/pythons")];
+        assert_eq!(printed("ci = true", &hers, line), "function\n");
+    }
+
+    #[test]
     fn uv_finds_the_pythons_of_the_user_in_the_cache() {
         let line = r#"cd "$UV_PYTHON_INSTALL_DIR"; echo "$PWD"; cat cpython-3/bin/python"#;
         let hers = [("UV_PYTHON_INSTALL_DIR", "TOP/pythons")];

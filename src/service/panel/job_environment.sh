@@ -44,6 +44,12 @@ if [ "$(uname)" = Darwin ] && [ ! -e "$HOME/Library/Caches" ]; then
     mkdir -p "$HOME/Library"
     ln -s "$XDG_CACHE_HOME" "$HOME/Library/Caches"
 fi
+# After `pip install`, pyenv would write new shims into the user's directory, and fail.
+if [ -d "${PYENV_ROOT-}" ]; then
+    PYENV_HOOK_PATH=$HOME/.pyenv.d
+    mkdir -p "$PYENV_HOOK_PATH/exec"
+    echo 'pyenv-rehash() { :; }; export -f pyenv-rehash' >"$PYENV_HOOK_PATH/exec/no-rehash.bash"
+fi
 # Tests that commit need a name.
 printf '[user]\n\tname = git-quorum\n\temail = tests@git-quorum.invalid\n' >"$HOME/.gitconfig"
 
