@@ -53,6 +53,10 @@ pub(crate) const MANAGERS: &[(&str, &str, &[&str])] = &[
 const LOCATIONS: &[&str] = &[
     "GOROOT",
     "JAVA_HOME",
+    "CODEX_CA_CERTIFICATE",
+    "CURL_CA_BUNDLE",
+    "GIT_SSL_CAINFO",
+    "PIP_CERT",
     "SSL_CERT_FILE",
     "SSL_CERT_DIR",
     "NODE_EXTRA_CA_CERTS",

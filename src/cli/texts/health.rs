@@ -95,7 +95,8 @@ pub fn work_on(health: &PanelHealth, view: &ProposalView, now: u64) -> Option<St
     let mut parts = Vec::from_iter(health.jobs_on(view).map(|it| job(it, now)));
     parts.extend(waiting(health, view));
     for (name, it) in &health.work.reviewers {
-        if it.retry_at.is_some() && view.missing.contains(name) {
+        let has_failed = it.cause.is_some() && it.state == ReviewerState::Ready;
+        if (has_failed || it.retry_at.is_some()) && view.missing.contains(name) {
             parts.push(reviewer(name, it, now));
         }
     }
@@ -124,6 +125,9 @@ fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> String {
     }
     if let Some(left) = health.retry_at.and_then(|time| time.checked_sub(now)) {
         line += &format!(", and tries again in {}", duration(left));
+    }
+    if let Some(message) = &health.message {
+        line += &format!(". Its message: {}", quote::line(message));
     }
     line
 }

@@ -19,10 +19,12 @@ use crate::client::{
 use crate::id::EntryId;
 use crate::quote;
 use crate::service::reviewer::isolation::{Host, Isolation};
+use crate::service::reviewer::network::NETWORK;
 use crate::service::reviewer::no_result::NoResult;
 use crate::service::reviewer::program::{Program, prompt_text};
 use crate::service::reviewer::prompt::Assignment;
 use crate::service::reviewer::settings::ReviewerSettings;
+use crate::service::reviewer::toolchains::manager_roots;
 use crate::service::state::directory::home_in;
 use crate::service::state::memory::{Memory, Record};
 
@@ -123,6 +125,20 @@ impl ByHand {
     }
 }
 
+/// Gives jobs the proxies and certificates of the shell, and lets them read its version managers.
+fn with_shell(process: &Host) -> Host {
+    let mut host = process.clone();
+    for name in NETWORK {
+        if let Some(value) = process.variable(name) {
+            host.set(name, value);
+        }
+    }
+    for (name, root) in manager_roots(process) {
+        host.environment.push((name.into(), root.into()));
+    }
+    host
+}
+
 /// Runs a reviewer on a change, and signs its verdict. Also returns the signed text. The key is free
 /// while the program runs.
 ///
@@ -139,6 +155,7 @@ pub(crate) fn review_by_program(
     let session = writer.into_session();
     let assignment = request.assignment(&session, context, id)?;
 
+    let host = &with_shell(host);
     let isolation = Isolation::probe(host, &session.repo, request.secrets.clone())?;
     let paths = (&*request.base, home_in(&request.directory, &request.name));
     let program = Program::new(request.settings.clone(), paths, host, &isolation)?;

@@ -73,6 +73,7 @@ pub(super) fn open_programs(
 ) -> Result<(Programs, Programs)> {
     let (mut programs, mut stand_ins) = (Programs::new(), Programs::new());
     let exports = Exports::default();
+    let host = &settings.host_of_reviewers(host)?;
     for (name, reviewer) in &settings.reviewers {
         let open = |reviewer, directory| {
             let home = home_in(&settings.directory.join(directory), name);

@@ -9,6 +9,7 @@ use crate::client::{Code, Error, NextStep, Result};
 use crate::repo::Repo;
 use crate::service::reviewer::installation::Installation;
 use crate::service::reviewer::isolation::{Host, Isolation, is_for_login, prepare_home};
+use crate::service::reviewer::toolchains::toolchain_variables;
 use crate::service::state::directory::home_in;
 use crate::service::state::signed::SignedSettings;
 
@@ -74,12 +75,15 @@ pub(crate) fn log_in(
         if !is_wanted || has_copy_of_key {
             continue;
         }
-        let program = Installation::of(command, settings.base(), &settings.host(host))?.program;
+        let of_reviewers = settings.host_of_reviewers(host)?;
+        let toolchains = toolchain_variables(&of_reviewers);
+        let searched = of_reviewers.with(&toolchains);
+        let program = Installation::of(command, settings.base(), &searched)?.program;
         let mut variables = host.variables(reviewer.env.as_deref().unwrap_or_default());
         prepare_home(&home, &mut variables)?;
         announce(name);
         let mut login = Command::new(&program);
-        login.args(args).current_dir(&home);
+        login.args(args).current_dir(&home).envs(toolchains);
         login.env("HOME", host.home_of(reviewer, &home));
         for variable in OWN_LOGIN {
             login.env_remove(variable);

@@ -89,7 +89,7 @@ impl Proof {
                 if self.reviewers.get(name) != Some(&Trial::Passed) {
                     let kept = settings.directory.join("trials").join(name.as_str());
                     let stand_in = stand_ins.get(name).map(AsRef::as_ref);
-                    let trial = move || review(program, stand_in, assignment, &kept, stop);
+                    let trial = move || review(name, (program, stand_in), assignment, &kept, stop);
                     reviews.push((name, scope.spawn(trial)));
                 }
             }
@@ -131,8 +131,8 @@ impl Proof {
 }
 
 fn review(
-    program: &Program,
-    stand_in: Option<&Program>,
+    name: &MemberName,
+    (program, stand_in): (&Program, Option<&Program>),
     assignment: &Assignment,
     kept: &Path,
     stop: &AtomicBool,
@@ -148,6 +148,15 @@ fn review(
     let mut words = failure.to_string();
     if failure.lacks(Lack::Login) && program.has_login() {
         return Trial::NeedsLogin { words };
+    }
+    // Providers retire logins, each in words of its own.
+    let keys = program.unused_keys();
+    if failure.reaction == Reaction::RetrySoon && !keys.is_empty() {
+        words += &format!(
+            "\nIf its login is the cause, set {}, and run this on a terminal: \
+             git quorum start --login {name}",
+            keys.join(" or ")
+        );
     }
     if kept.join("output").exists() {
         words += &format!("\nIts prompt and output are in {}", quote::path(kept));

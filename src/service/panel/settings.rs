@@ -1,6 +1,7 @@
 //! The settings file of a panel (`docs/reference/panel-settings.md`).
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::num::{NonZeroU8, NonZeroU64};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -18,28 +19,13 @@ use crate::repo::{Environment, Keeping};
 use crate::service::mirror::MirrorSettings;
 use crate::service::requests::RequestSettings;
 use crate::service::reviewer::isolation::Host;
+use crate::service::reviewer::network::{NETWORK, ProxyLogins, is_proxy};
 use crate::service::reviewer::settings::{ReviewerSettings, Words};
+use crate::service::reviewer::toolchains::chooses_versions;
 use crate::service::state::signed::SignedSettings;
 
 /// The largest settings file, in bytes.
 const FILE_BYTES: usize = 1 << 20;
-
-/// The variables that lead through a company's network.
-pub(crate) const NETWORK: [&str; 13] = [
-    "GIT_SSL_CAINFO",
-    "SSL_CERT_FILE",
-    "SSL_CERT_DIR",
-    "NODE_EXTRA_CA_CERTS",
-    "REQUESTS_CA_BUNDLE",
-    "PIP_CERT",
-    "ALL_PROXY",
-    "all_proxy",
-    "HTTPS_PROXY",
-    "https_proxy",
-    "http_proxy",
-    "NO_PROXY",
-    "no_proxy",
-];
 
 /// The settings of a panel. Its paths are absolute.
 #[derive(Debug, Clone, Deserialize)]
@@ -81,6 +67,9 @@ pub(crate) struct Settings {
     /// Variables of all jobs, in place of those of the process.
     #[serde(default)]
     environment: BTreeMap<String, String>,
+    /// The variables with which version managers choose the programs of reviewers.
+    #[serde(default)]
+    versions: BTreeMap<String, String>,
     #[serde(default)]
     pub reviewers: BTreeMap<MemberName, ReviewerSettings>,
     #[serde(default)]
@@ -243,15 +232,33 @@ impl Settings {
 
     /// Returns what the process provides to the jobs of this panel.
     pub fn host(&self, process: &Host) -> Host {
-        let mut host = process.clone();
+        let mut host = process.with(&self.environment);
         host.is_unconfined |= !self.confine;
-        for variables in [&mut host.environment, &mut host.options.environment] {
-            for (name, value) in &self.environment {
-                variables.retain(|(known, _)| known != name.as_str());
-                variables.push((name.into(), value.into()));
+        host
+    }
+
+    /// Returns what the process provides to the reviewers of this panel. Unlike tests, they get the
+    /// login of a proxy and the owner's default versions.
+    pub fn host_of_reviewers(&self, process: &Host) -> Result<Host> {
+        let mut host = process.clone();
+        let is_signed = SignedSettings::exists(&self.file);
+        host.environment.retain(|(name, _)| {
+            let name = name.to_string_lossy();
+            // An agent may have started the service, with versions of its choice.
+            let is_unsigned = is_signed && chooses_versions(&name);
+            !is_unsigned && !self.versions.contains_key(&*name)
+        });
+        for (name, value) in &self.versions {
+            host.environment.push((name.into(), value.into()));
+        }
+        let mut host = self.host(&host);
+        let logins = ProxyLogins::read(self.base())?;
+        for (name, value) in &self.environment {
+            if is_proxy(name) {
+                host.set(name, logins.complete(value, None));
             }
         }
-        host
+        Ok(host)
     }
 
     /// Returns how a member of the panel writes.
@@ -271,8 +278,12 @@ impl Settings {
         if !SignedSettings::exists(&self.file) {
             return Ok(git);
         }
+        let logins = ProxyLogins::read(self.base())?;
         for (name, value) in &self.environment {
-            if NETWORK.contains(&name.as_str()) {
+            if is_proxy(name) {
+                let of_process = process.get(name).and_then(OsStr::to_str);
+                git.set(name, logins.complete(value, of_process));
+            } else if NETWORK.contains(&name.as_str()) {
                 git.set(name, value);
             }
         }

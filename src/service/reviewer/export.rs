@@ -9,6 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use super::fingerprint::fingerprint;
 use super::no_result::{NoResult, Reaction, RunResult};
+use crate::charter::wildcard;
 use crate::client::Error;
 use crate::client::file::{create_private_directory, directory_of, replace};
 use crate::id::Oid;
@@ -42,6 +43,17 @@ pub(crate) const OBEYED: [&str; 12] = [
     "opencode.jsonc",
     "qwen.md",
     "warp.md",
+];
+
+/// The names of files and directories that choose or configure the interpreter of a reviewer, beside
+/// those that begin with a dot. `*` stands for any text.
+const TOOL_SETTINGS: [&str; 6] = [
+    "bunfig.toml",
+    "mise",
+    "mise.*toml",
+    "rust-toolchain",
+    "rust-toolchain.toml",
+    "uv.toml",
 ];
 
 /// The most files that are written at once, and the most bytes in all of them.
@@ -241,6 +253,7 @@ fn inert_path(path: &[u8]) -> PathBuf {
                 .iter()
                 .chain([&WORD_FILE])
                 .any(|obeyed| fold(obeyed) == folded)
+            || is_tool_setting(&folded)
         {
             inert.push(format!("{PREFIX}{name}"));
         } else {
@@ -248,6 +261,12 @@ fn inert_path(path: &[u8]) -> PathBuf {
         }
     }
     inert
+}
+
+fn is_tool_setting(folded_name: &str) -> bool {
+    let name = folded_name.as_bytes();
+    let mut patterns = TOOL_SETTINGS.iter();
+    patterns.any(|it| wildcard(it.as_bytes(), name, |byte| *byte == b'*', u8::eq))
 }
 
 /// Returns the path in the repository for a path in the export.
@@ -379,6 +398,13 @@ mod tests {
             ("\u{200c}.env", "renamed-\u{200c}.env"),
             ("renamed-.env", "renamed-renamed-.env"),
             ("check-word.txt", "renamed-check-word.txt"),
+            (".tool-versions", "renamed-.tool-versions"),
+            (".config/mise.toml", "renamed-.config/renamed-mise.toml"),
+            ("Mise.toml", "renamed-Mise.toml"),
+            ("mise.ci.local.toml", "renamed-mise.ci.local.toml"),
+            ("mise/conf.d/a.toml", "renamed-mise/conf.d/a.toml"),
+            ("bunfig.toml", "renamed-bunfig.toml"),
+            ("src/mise.rs", "src/mise.rs"),
         ] {
             assert_eq!(inert_path(path.as_bytes()), Path::new(inert));
             assert_eq!(original_path(inert), path);

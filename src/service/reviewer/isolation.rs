@@ -32,6 +32,27 @@ impl Host {
         Some(&variables.find(|(known, _)| known == name)?.1)
     }
 
+    /// Sets a variable of the user, and gives it to every job.
+    pub fn set(&mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) {
+        for variables in [&mut self.environment, &mut self.options.environment] {
+            variables.retain(|(known, _)| known != name.as_ref());
+            variables.push((name.as_ref().into(), value.as_ref().into()));
+        }
+    }
+
+    /// Returns a copy in which these variables are set.
+    pub fn with<N, V>(&self, variables: impl IntoIterator<Item = (N, V)>) -> Self
+    where
+        N: AsRef<OsStr>,
+        V: AsRef<OsStr>,
+    {
+        let mut host = self.clone();
+        for (name, value) in variables {
+            host.set(name, value);
+        }
+        host
+    }
+
     /// Returns the `HOME` of a reviewer whose own home is `own`, for its runs and for its login.
     pub fn home_of<'a>(&'a self, reviewer: &ReviewerSettings, own: &'a Path) -> &'a Path {
         let of_user = self.variable("HOME").map(Path::new);

@@ -16,6 +16,7 @@ pub(crate) mod isolation;
 pub(crate) mod lock_files;
 mod loose_json;
 mod material;
+pub(crate) mod network;
 pub(crate) mod no_result;
 mod output;
 pub(crate) mod preset;
@@ -23,6 +24,7 @@ pub(crate) mod program;
 pub(crate) mod prompt;
 pub(crate) mod reading;
 pub(crate) mod settings;
+pub(crate) mod toolchains;
 
 pub(crate) use answer::is_cut;
 #[doc(hidden)]

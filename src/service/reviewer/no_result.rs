@@ -3,6 +3,9 @@
 use crate::client::Error;
 use crate::repo::RepoError;
 
+/// How many characters of a program's message stand in the status of its reviewer.
+const MESSAGE_CHARS: usize = 300;
+
 /// The result of a step of a review.
 pub(crate) type RunResult<T> = Result<T, NoResult>;
 
@@ -38,8 +41,10 @@ pub(crate) struct NoResult {
     pub reaction: Reaction,
     /// The cause in our own words. The ledger may keep it, so it names nothing of this machine.
     pub cause: String,
-    /// What the program or the system said. Untrusted, and only for the operator.
+    /// What the program or the system said. Untrusted, and never for the ledger.
     pub detail: String,
+    /// What the owner can do about it.
+    pub advice: Option<String>,
     /// The tokens that the run has used, as the program reports them.
     pub usage: Option<serde_json::Value>,
 }
@@ -50,6 +55,7 @@ impl NoResult {
             reaction,
             cause: cause.into(),
             detail: String::new(),
+            advice: None,
             usage: None,
         }
     }
@@ -83,17 +89,39 @@ impl NoResult {
         Self::new(Reaction::LeaveToPerson, cause)
     }
 
+    /// Returns what the program or the system said, on one line. `None` if it said nothing.
+    pub fn message(&self) -> Option<String> {
+        let words = Vec::from_iter(self.detail.split_whitespace());
+        (!words.is_empty()).then(|| shortened(&words.join(" "), MESSAGE_CHARS))
+    }
+
     pub fn with_detail(self, detail: impl Into<String>) -> Self {
         let detail = detail.into();
         Self { detail, ..self }
     }
 }
 
+/// Keeps at most `most` characters of a text, from both ends. Python prints an error after its stack,
+/// and Node before it.
+pub(super) fn shortened(text: &str, most: usize) -> String {
+    let count = text.chars().count();
+    if count <= most {
+        return text.to_owned();
+    }
+    let start = String::from_iter(text.chars().take(most / 2));
+    let end = String::from_iter(text.chars().skip(count - most / 2));
+    format!("{start} […] {end}")
+}
+
 impl std::fmt::Display for NoResult {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self.detail.trim() {
-            "" => f.write_str(&self.cause),
-            detail => write!(f, "{}\n{detail}", self.cause),
+        f.write_str(&self.cause)?;
+        if !self.detail.trim().is_empty() {
+            write!(f, "\n{}", self.detail.trim())?;
+        }
+        match &self.advice {
+            Some(advice) => write!(f, "\n{advice}"),
+            None => Ok(()),
         }
     }
 }

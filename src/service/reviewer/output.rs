@@ -15,9 +15,6 @@ use crate::wording::with_commas;
 const EX_TEMPFAIL: i32 = 75;
 const EX_NOPERM: i32 = 77;
 
-/// How many characters of a program's errors an operator sees.
-const DETAIL_CHARS: usize = 600;
-
 /// Parts of the errors with which many providers name a lack of quota.
 const QUOTA_ERRORS: [&str; 4] = [
     "insufficient_quota",
@@ -150,16 +147,32 @@ impl<'a> Output<'a> {
         self.values.iter().any(|it| it["is_error"] == true)
     }
 
+    /// Returns the values at `error_at`, on a line each.
+    fn reported_errors(&self) -> String {
+        let pointers = self.settings.error_at.iter().flatten();
+        let values = pointers.filter_map(|pointer| self.at(Some(pointer)));
+        let messages = values.filter(|it| it.is_string() || it.is_number());
+        Vec::from_iter(messages.cloned().map(text_of)).join("\n")
+    }
+
+    /// Returns the program's own words about a failure. Without a message at `error_at`, these are
+    /// both streams, because a warning on one must not hide the error on the other.
+    pub fn message(&self) -> String {
+        let reported = self.reported_errors();
+        if !reported.trim().is_empty() {
+            return reported.trim().to_owned();
+        }
+        let both = format!("{}\n{}", self.stderr.trim(), self.stdout.trim());
+        both.trim().to_owned()
+    }
+
     /// Returns why a program failed.
     ///
     /// Looks only at its errors. Its other output may quote the patch, and then an author could
     /// pause a reviewer. Standard error counts only if there is no message at `error_at`, because
     /// agent programs also log errors there that they survived.
     pub fn failure(&self, ending: Ending) -> NoResult {
-        let pointers = self.settings.error_at.iter().flatten();
-        let values = pointers.filter_map(|pointer| self.at(Some(pointer)));
-        let messages = values.filter(|it| it.is_string() || it.is_number());
-        let mut errors = Vec::from_iter(messages.cloned().map(text_of)).join("\n");
+        let mut errors = self.reported_errors();
         if errors.trim().is_empty() {
             errors.clone_from(&self.stderr);
             // Plain text in place of JSON comes from the program, and not from its model.
@@ -197,11 +210,7 @@ impl<'a> Output<'a> {
             failure.reaction = Reaction::RetryProvider;
             failure.cause += &format!(", after {cause}");
         }
-        if errors.trim().is_empty() {
-            errors.clone_from(&self.stdout);
-        }
-        let skipped = errors.trim().chars().count().saturating_sub(DETAIL_CHARS);
-        failure.with_detail(errors.trim().chars().skip(skipped).collect::<String>())
+        failure.with_detail(self.message())
     }
 }
 
@@ -221,6 +230,7 @@ mod tests {
 
     use super::*;
     use crate::service::reviewer::no_result::Lack;
+    use crate::service::reviewer::preset::presets;
 
     /// Returns what a real program printed. `tests/presets/README.md` says how it was recorded.
     macro_rules! recorded {
@@ -279,6 +289,32 @@ mod tests {
         let settings = preset("claude");
         let output = Output::new(&settings, br#"{"total_cost_usd":2}"#, b"");
         assert_eq!(output.usage(), Some(json!({"cost_usd": 2})));
+    }
+
+    #[test]
+    fn an_unknown_error_is_shown_from_either_stream_as_json_or_as_text() {
+        let json = r#"{"fault":{"text":"Tier retired"}}"#;
+        for name in presets().unwrap().keys() {
+            for (stdout, stderr) in [
+                ("", "Tier retired"),
+                ("Tier retired", "Loaded cached credentials."),
+                (json, "Loaded cached credentials."),
+                ("Starting.", json),
+            ] {
+                let failure = failure(name, stdout.as_bytes(), stderr);
+                assert_eq!(failure.reaction, Reaction::RetrySoon, "{name}");
+                assert!(failure.detail.contains("Tier retired"), "{name}: {failure}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_message_of_a_long_error_is_one_line_with_both_of_its_ends() {
+        let stderr = format!("Error: first\n{}Error: last", "    at é.js:1\n".repeat(500));
+        let message = failure("gemini", b"", &stderr).message().unwrap();
+        assert!(message.starts_with("Error: first at") && message.ends_with("Error: last"));
+        assert!(message.chars().count() < 310, "{message}");
+        assert_eq!(failure("gemini", b"", " \n").message(), None);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Runs a reviewer program on one change.
 
-use std::ffi::OsString;
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,11 +16,13 @@ use super::export::{Export, Exports};
 use super::installation::Installation;
 use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
 use super::material::Material;
-use super::no_result::{Lack, NoResult, RunResult};
+use super::network::proxy_secrets;
+use super::no_result::{Lack, NoResult, RunResult, shortened};
 use super::output::Output;
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
-use super::settings::ReviewerSettings;
+use super::settings::{ApiKey, ReviewerSettings};
+use super::toolchains::toolchain_variables;
 use crate::client::file::directory_of;
 use crate::client::runtime::jobs::{is_name_of_secret, mask_credentials, masked, secrets};
 use crate::client::{Error, Result};
@@ -43,6 +46,9 @@ const OUTPUT_BYTES: usize = 8 << 20;
 
 /// What programs print when the confinement denies a file, on Linux and on macOS.
 const DENIALS: [&str; 3] = ["Permission denied", "EACCES", "Operation not permitted"];
+
+/// How many characters of a program's errors an operator sees.
+const DETAIL_CHARS: usize = 1000;
 
 /// The bytes of the shortest value that counts as an API key.
 const SHORTEST_KEY: usize = 10;
@@ -69,6 +75,8 @@ pub(crate) struct Program {
 /// The program and the directories of one run.
 struct Workspace {
     installation: Installation,
+    /// The variables that lead to the user's default versions.
+    toolchains: BTreeMap<OsString, OsString>,
     root: Scratch,
     files: PathBuf,
     temporary: PathBuf,
@@ -268,9 +276,40 @@ impl Program {
 
     /// Finds the program again for each run, because agent programs update themselves.
     fn workspace(&self) -> RunResult<Workspace> {
-        let found = Installation::find(&self.settings, &self.base, &self.host, &self.isolation);
+        let toolchains = self.toolchains();
+        let host = self.host.with(&toolchains);
+        let found = Installation::find(&self.settings, &self.base, &host, &self.isolation);
         let installation = found.map_err(|it| NoResult::cannot_start().with_detail(it.message))?;
-        Ok(Workspace::new(installation, &self.host.options.scratch)?)
+        let scratch = &self.host.options.scratch;
+        Ok(Workspace::new(installation, toolchains, scratch)?)
+    }
+
+    /// Returns the variables that lead to the user's default versions, except those that the
+    /// reviewer's settings have. A runner has toolchains of its own.
+    fn toolchains(&self) -> BTreeMap<OsString, OsString> {
+        if self.isolation.has_runner() && !self.isolation.is_confined() {
+            return BTreeMap::new();
+        }
+        let mut variables = toolchain_variables(&self.host);
+        for text in self.settings.env.iter().flatten() {
+            if let Some((name, _)) = text.split_once('=') {
+                variables.remove(OsStr::new(name));
+            }
+        }
+        variables
+    }
+
+    /// Returns the variables of the owner's shell whose keys could replace its login. Empty if it
+    /// gets a key or another provider already.
+    pub fn unused_keys(&self) -> Vec<&str> {
+        for (name, _) in &self.environment {
+            let name = name.to_string_lossy();
+            let is_key = self.settings.keys().any(|key| key.name == name);
+            if is_key || self.settings.is_for_provider(&name) {
+                return Vec::new();
+            }
+        }
+        self.settings.keys().map(ApiKey::source).collect()
     }
 
     pub fn has_login(&self) -> bool {
@@ -339,12 +378,15 @@ impl Program {
         if self.inherited.iter().all(|(name, _)| name != "HOME") {
             environment.push(("HOME".into(), home.into()));
         }
+        environment.extend(workspace.toolchains.clone());
         environment.extend([
             ("TMPDIR".into(), workspace.temporary.clone().into()),
             (
                 "GIT_CEILING_DIRECTORIES".into(),
                 directory_of(&workspace.files).into(),
             ),
+            // If a shim of mise runs after all, it reads no settings here or above.
+            ("MISE_CEILING_PATHS".into(), workspace.files.clone().into()),
         ]);
         if words.iter().any(|word| word == "-m" || word == "-c") {
             // Python would import the proposed files in place of its own modules.
@@ -390,13 +432,25 @@ impl Program {
         for (path, short) in paths {
             text = text.replace(&*path.to_string_lossy(), short);
         }
-        mask_credentials(&masked(&text, &secrets(&self.environment)))
+        self.without_secrets(&text)
+    }
+
+    fn without_secrets(&self, text: &str) -> String {
+        let variables = [self.environment.clone(), self.proxy_logins()].concat();
+        mask_credentials(&masked(text, &secrets(&variables)))
+    }
+
+    /// Returns the secrets in the addresses of proxies, as if each had a variable of its own.
+    fn proxy_logins(&self) -> Vec<(OsString, OsString)> {
+        let variables = [&self.inherited[..], &self.environment].concat();
+        let found = proxy_secrets(&variables).into_iter();
+        found.map(|it| ("PASSWORD".into(), it.into())).collect()
     }
 
     /// Removes colours and API keys before an output is kept or cut. Other values are masked later,
     /// because a short one can be a part of the JSON.
     fn without_keys(&self, output: &[u8]) -> Vec<u8> {
-        let mut keys = self.environment.clone();
+        let mut keys = [self.environment.clone(), self.proxy_logins()].concat();
         keys.retain(|(name, _)| is_name_of_secret(&name.to_string_lossy()));
         let mut values = secrets(&keys);
         values.retain(|value| value.len() >= SHORTEST_KEY);
@@ -406,23 +460,37 @@ impl Program {
     /// Masks the secrets in a failure. Adds the cost of the run, and what the owner can do.
     fn completed(&self, mut failure: NoResult, output: &Output, workspace: &Workspace) -> NoResult {
         failure.usage = output.usage();
-        failure.detail = masked(&failure.detail, &secrets(&self.environment));
+        if failure.detail.is_empty() {
+            // Some programs print an error in place of an answer, and end with the status 0.
+            failure.detail = output.message();
+        }
+        // A cut could split a secret, so it comes second.
+        failure.detail = shortened(&self.without_secrets(&failure.detail), DETAIL_CHARS);
         if failure.lacks(Lack::Login)
             && let Some(args) = &self.settings.login_args
         {
-            failure.detail += &format!("\nTo log in: HOME={}", quote::shell_path(&self.home));
-            let variables = self.environment.iter();
-            for (name, value) in variables.filter(|it| is_for_login(&self.home, it)) {
-                let value = quote::shell_path(Path::new(value));
-                failure.detail += &format!(" {}={value}", name.display());
-            }
-            let program = quote::shell_path(&workspace.installation.program);
-            failure.detail += &format!(" {program} {}", args.join(" "));
+            let command = self.login_command(args, workspace);
+            failure.advice = Some(format!("To log in: {command}"));
         } else if self.isolation.is_confined() && may_be_denied(&failure) {
-            failure.detail += "\nIt runs confined. To let it read more, add this to its table in the \
-                               panel's settings (panel.toml): read = [\"DIRECTORY\"]";
+            let advice = "It runs confined. To let it read more, add this to its table in the \
+                          panel's settings (panel.toml): read = [\"DIRECTORY\"]";
+            failure.advice = Some(advice.to_owned());
         }
         failure
+    }
+
+    /// Returns the line of a shell that logs the reviewer in, in its own home.
+    fn login_command(&self, args: &[String], workspace: &Workspace) -> String {
+        let mut line = format!("HOME={}", quote::shell_path(&self.home));
+        let mut variables = self.environment.clone();
+        variables.retain(|it| is_for_login(&self.home, it));
+        variables.extend(workspace.toolchains.clone());
+        for (name, value) in variables {
+            let value = quote::shell_path(Path::new(&value));
+            line += &format!(" {}={value}", name.display());
+        }
+        let program = quote::shell_path(&workspace.installation.program);
+        format!("{line} {program} {}", args.join(" "))
     }
 }
 
@@ -432,7 +500,11 @@ fn may_be_denied(failure: &NoResult) -> bool {
 }
 
 impl Workspace {
-    fn new(installation: Installation, scratch: &Path) -> Result<Self> {
+    fn new(
+        installation: Installation,
+        toolchains: BTreeMap<OsString, OsString>,
+        scratch: &Path,
+    ) -> Result<Self> {
         let root = tempfile::tempdir_in(scratch).map_err(|error| Error::file(scratch, error))?;
         let (files, temporary) = (root.path().join("files"), root.path().join("tmp"));
         for directory in [&files, &temporary] {
@@ -440,6 +512,7 @@ impl Workspace {
         }
         Ok(Self {
             installation,
+            toolchains,
             root: Scratch(root),
             files,
             temporary,

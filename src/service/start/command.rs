@@ -33,6 +33,7 @@ use crate::service::daemon::{Manager, linger_command};
 use crate::service::mirror::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
 use crate::service::panel::{Proof, Report, Trial, TriedNow, ssh_agent};
 use crate::service::requests::STATUS;
+use crate::service::reviewer::network::ProxyLogins;
 use crate::service::state::{PanelHome, StateFile};
 use crate::wording::with_and;
 
@@ -166,6 +167,9 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         if ssh_agent::renew(&other.home.0, site.host)? {
             Report::request(&other.home.0)?;
         }
+    }
+    if ProxyLogins::renew(&panel.0, site.host)? {
+        Report::request(&panel.0)?;
     }
     let deploy_key = deploy_key(&panel, &document)?;
     run_logins(site, &panel, &request.logins)?;

@@ -7,7 +7,7 @@ use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
 use super::copies::{copy, copy_of_value};
 use super::detect::preset_and_model;
-use super::environment::{is_in_clone, is_proxy, managers, variables, with_real_directory};
+use super::environment::{is_in_clone, managers, variables, with_real_directory};
 use super::forge_address::forge_address;
 use super::patterns::lines_of;
 use super::request::{Site, Start, require_yes, usage};
@@ -20,8 +20,10 @@ use crate::client::{Code, Error, Result, parse_name};
 use crate::quote;
 use crate::service::panel::check_settings;
 use crate::service::reviewer::endpoint::Endpoint;
+use crate::service::reviewer::network::is_proxy;
 use crate::service::reviewer::preset::presets;
 use crate::service::reviewer::settings::{ReviewerSettings, Words};
+use crate::service::reviewer::toolchains::version_choices;
 use crate::service::state::PanelHome;
 
 const FIRST_LINES: &str = "\
@@ -372,7 +374,6 @@ impl Document {
             table.clear();
             table.extend(entries);
         }
-        self.table(&["environment"])?.extend(managers(site));
         Ok(())
     }
 
@@ -426,7 +427,21 @@ impl Document {
         for (name, text) in variables(site) {
             table.insert(name, value(text));
         }
+        self.record_versions(site)?;
         self.record_tool_settings(site)
+    }
+
+    /// Records where her version managers are, and which versions her shell chooses. A runner has
+    /// toolchains of its own.
+    fn record_versions(&mut self, site: &Site<'_>) -> Result<()> {
+        if runner(site.repo)?.is_some() {
+            return Ok(());
+        }
+        self.table(&["environment"])?.extend(managers(site));
+        let versions = self.table(&["versions"])?;
+        versions.clear();
+        versions.extend(version_choices(site.host));
+        Ok(())
     }
 
     /// Like [`Self::record_environment`], and also removes the proxies that her shell has no more.

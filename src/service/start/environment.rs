@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use super::request::Site;
 use crate::client::file::directory_of;
 use crate::confine::MANAGERS;
-use crate::service::panel::settings::NETWORK;
-use crate::service::reviewer::isolation::Host;
+use crate::service::reviewer::network::{NETWORK, is_proxy, without_login};
+use crate::service::reviewer::toolchains::manager_roots;
 
 /// The variables that lead jobs to their toolchains, and choose the encoding of file names.
 const TOOLS: [&str; 6] = [
@@ -18,53 +18,16 @@ const TOOLS: [&str; 6] = [
     "LC_CTYPE",
 ];
 
-/// The variables that move a directory out of the home.
-const MOVED: [(&str, &str); 9] = [
-    ("NPM_CONFIG_USERCONFIG", ".npmrc"),
-    ("npm_config_userconfig", ".npmrc"),
-    ("PIP_CONFIG_FILE", ".config/pip/pip.conf"),
-    ("UV_CONFIG_FILE", ".config/uv/uv.toml"),
-    ("RUSTUP_HOME", ".rustup"),
-    ("XDG_CONFIG_HOME", ".config"),
-    ("XDG_DATA_HOME", ".local/share"),
-    ("CARGO_HOME", ".cargo"),
-    ("GRADLE_USER_HOME", ".gradle"),
-];
-
-/// Returns where the owner has a path that is usually in the home. `None` if she has no home.
-pub(super) fn in_home(host: &Host, path: &str) -> Option<PathBuf> {
-    for (name, usual) in MOVED {
-        if let Some(moved) = host.variable(name).filter(|it| !it.is_empty())
-            && let Ok(rest) = Path::new(path).strip_prefix(usual)
-        {
-            return Some(Path::new(moved).iter().chain(rest).collect());
-        }
-    }
-    Some(Path::new(host.variable("HOME")?).join(path))
-}
-
 /// Returns the variables that lead to her version managers from another home.
 pub(super) fn managers(site: &Site<'_>) -> Vec<(&'static str, String)> {
-    let mut variables = Vec::new();
-    for (name, usual, parts) in MANAGERS {
-        let own = site.host.variable(name).map(PathBuf::from);
-        if let Some(root) = own.or(in_home(site.host, usual))
-            && parts.iter().all(|part| root.join(part).is_dir())
-            && !is_in_clone(site, &root)
-        {
-            variables.push((*name, root.display().to_string()));
-        }
-    }
-    variables
+    let roots = manager_roots(site.host).into_iter();
+    let outside = roots.filter(|(_, root)| !is_in_clone(site, root));
+    Vec::from_iter(outside.map(|(name, root)| (name, root.display().to_string())))
 }
 
 /// Returns whether `start` takes a variable from the shell, unlike one that the owner has added.
 pub(super) fn is_recorded(name: &str) -> bool {
     TOOLS.contains(&name) || NETWORK.contains(&name) || MANAGERS.iter().any(|it| it.0 == name)
-}
-
-pub(super) fn is_proxy(name: &str) -> bool {
-    NETWORK.contains(&name) && name.to_ascii_lowercase().ends_with("_proxy")
 }
 
 /// Returns the variables to record.
@@ -79,8 +42,10 @@ pub(super) fn variables(site: &Site<'_>) -> Vec<(&'static str, String)> {
             let outside = directories.filter(|it| it.is_absolute() && !is_in_clone(site, it));
             let lasting = Vec::from_iter(outside.map(|it| lasting(site, it)));
             variables.push((name, lasting.join(":")));
-        } else if !text.contains('@') {
-            // The address of a proxy may hold a password, which unread code must not get.
+        } else if is_proxy(name) {
+            // Tests get these too, and unread code must not get a password.
+            variables.push((name, without_login(text)));
+        } else {
             variables.push((name, text.to_owned()));
         }
     }

@@ -8,12 +8,12 @@ use std::path::Path;
 
 use serde::Deserialize;
 
-use super::environment::in_home;
 use super::patterns::{lines_of, matches, table, words};
 use crate::client::Result;
 use crate::client::runtime::jobs::is_name_of_secret;
 use crate::quote;
 use crate::service::reviewer::isolation::Host;
+use crate::service::reviewer::toolchains::in_home;
 
 /// Some registries have a token in the path of their address. No name is as long, in bytes.
 const TOKEN_BYTES: usize = 16;

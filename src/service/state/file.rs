@@ -79,6 +79,8 @@ files! {
         NeedsOwner("this copy of the panel may sign, although another machine may do so too");
     /// The socket of the ssh-agent with which a panel logs in.
     SSH_AGENT "ssh-agent" 1 Text Rebuilt;
+    /// The addresses of proxies with their logins, on a line each.
+    PROXY_LOGINS "proxy-logins" 1 Text Rebuilt;
     REQUEST "request" 1 Text Rebuilt;
     REPORT "report.json" 1 Json Rebuilt;
     HEALTH "health.json" 1 Json Rebuilt;

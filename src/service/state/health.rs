@@ -38,6 +38,10 @@ pub(crate) struct ReviewerHealth {
     pub state: ReviewerState,
     /// Why its last run had no result. `None` after a verdict.
     pub cause: Option<String>,
+    /// What its program said about that, shortened and without secrets. Untrusted. Absent after a
+    /// verdict, and if it said nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
     /// When it may run again after a lack of quota or of a login, in seconds since 1970.
     pub retry_at: Option<u64>,
     /// What it has used today, in UTC.

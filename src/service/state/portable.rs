@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 use crate::id::Digest;
 
 /// The settings that describe the machine.
-pub(crate) const OF_MACHINE: [&str; 3] = ["source", "hide", "environment"];
+pub(crate) const OF_MACHINE: [&str; 4] = ["source", "hide", "environment", "versions"];
 
 /// The same in the table of a tester.
 pub(crate) const OF_TESTER: [&str; 2] = ["variables", "home"];

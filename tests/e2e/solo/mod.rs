@@ -17,6 +17,7 @@ mod queue;
 mod refusals;
 mod repair;
 mod restore;
+mod reviewer_environment;
 mod server;
 mod sources;
 mod start;

@@ -87,6 +87,7 @@ fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> Markup {
             p { b { (name) } " " (words::reviewer_state(health.state)) }
             p.meta { (words::usage(&health.today, "today")) }
             @if let Some(cause) = &health.cause { p.meta { (line(&format!("No result: {cause}"))) } }
+            @if let Some(message) = &health.message { p.meta { (line(&format!("Its message: {message}"))) } }
             @if let Some(left) = health.retry_at.and_then(|time| time.checked_sub(now)) {
                 p.meta { "Tries again in " (duration(left)) }
             }

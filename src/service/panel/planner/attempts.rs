@@ -30,7 +30,7 @@ pub(super) struct Attempts {
     /// The reviewers that lack quota or a login.
     outages: BTreeMap<MemberName, Failure>,
     /// Why the last run of a reviewer had no result.
-    causes: BTreeMap<MemberName, String>,
+    causes: BTreeMap<MemberName, NoResult>,
 }
 
 /// One reviewer's runs on one change.
@@ -109,8 +109,9 @@ impl Attempts {
         if attempt.stand_in == StandInRun::Running {
             // It says nothing about the reviewer's own program, so no pause begins or ends.
             if let Err(failure) = &result {
-                let cause = format!("its stand-in: {}", failure.cause);
-                self.causes.insert(name.clone(), cause);
+                let mut shown = failure.clone();
+                shown.cause = format!("its stand-in: {}", failure.cause);
+                self.causes.insert(name.clone(), shown);
             }
             (attempt.stand_in, attempt.reading) = (StandInRun::Ended, result.ok());
             return;
@@ -124,7 +125,7 @@ impl Attempts {
             }
             Err(last) => last,
         };
-        self.causes.insert(name.clone(), last.cause.clone());
+        self.causes.insert(name.clone(), last.clone());
         let unit = (planning.roster.wait_for_reviewer / 30).max(Duration::from_secs(1));
         let (earlier, first) = match last.reaction {
             Reaction::WaitForQuota => (self.outages.remove(name), unit * QUOTA_PAUSE),
@@ -188,7 +189,8 @@ impl Attempts {
         };
         ReviewerHealth {
             state,
-            cause: self.causes.get(name).cloned(),
+            cause: self.causes.get(name).map(|it| it.cause.clone()),
+            message: self.causes.get(name).and_then(NoResult::message),
             retry_at: outage.and_then(|it| u64::try_from(it.backoff.end() / 1000).ok()),
             today: Usage::default(),
             has_login: false,
