@@ -130,6 +130,11 @@ pub fn heading(proposal: &ProposalView) -> Text {
         (ProposalState::Superseded, Some(Blocker::Conflict)) => "conflicts",
         (_, Some(Blocker::Conflict)) if proposal.status.is_for_forge => "conflicts",
         (_, Some(Blocker::Merge)) => "cleared",
+        // It has its approvals, but no turn comes until somebody acts.
+        (
+            ProposalState::Queued,
+            Some(Blocker::FailedCheck | Blocker::Objection | Blocker::Person),
+        ) => "open",
         (ProposalState::Withdrawn, _) if proposal.status.replaced_by.is_some() => "replaced",
         (state, _) => state.as_str(),
     };

@@ -9,6 +9,7 @@ use crate::client::session::writer::Writer;
 use crate::client::{Code, Error, NextStep, Result, has_service};
 use crate::consensus::{CheckResult, Tally};
 use crate::id::EntryId;
+use crate::ledger::Statement;
 use crate::wording::with_commas;
 
 /// How the text of a pass begins if the same files have failed just before.
@@ -95,6 +96,37 @@ pub(crate) fn due_retries(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
 /// again after they failed.
 pub(crate) fn is_retried(tally: &Tally, change: EntryId) -> bool {
     request(tally, change).is_some() || !failed_copies(tally, change).is_empty()
+}
+
+/// Returns whether the retry of a change was for this check, which had failed before it.
+pub(crate) fn is_check_retried(tally: &Tally, change: EntryId, check: &MemberName) -> bool {
+    for copy in failed_copies(tally, change) {
+        if reported_failures(tally, copy, check).next().is_some() {
+            return true;
+        }
+    }
+    let Some(request) = request(tally, change) else {
+        return false;
+    };
+    let versions = tally.versions(change);
+    let mut earlier = versions.flat_map(|version| reported_failures(tally, version, check));
+    earlier.any(|failure| knows(tally, request, failure))
+}
+
+/// Returns the entries that report a failure of a check, also if a later pass has replaced it.
+fn reported_failures(
+    tally: &Tally,
+    version: EntryId,
+    check: &MemberName,
+) -> impl Iterator<Item = EntryId> {
+    let entries = tally.judging(version).map(|index| tally.dag().entry(index));
+    let failed = entries.filter(move |entry| {
+        entry.statements.iter().any(|statement| {
+            matches!(statement, Statement::Check(it)
+                if it.proposal == version && it.name == *check && !it.passed)
+        })
+    });
+    failed.map(|entry| entry.id)
 }
 
 /// Returns the line of evidence for a report on a version or batch. `None` if nothing in it was

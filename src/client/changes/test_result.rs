@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::by_hand::is_by_hand;
 use super::forge::clearance::present_report;
 use super::objection::{failed_version, failures, signed_report};
-use super::retry::{REMEMBERED, SECOND_RUN, is_retried};
+use super::retry::{REMEMBERED, SECOND_RUN, is_check_retried};
 use crate::charter::MemberName;
 use crate::consensus::{CheckResult, Tally, head_of_report};
 use crate::id::{EntryId, Oid};
@@ -152,7 +152,7 @@ impl TestResult {
         } else {
             TestedAs::Merged
         };
-        let retry = if is_retried(tally, first) {
+        let retry = if is_check_retried(tally, first, &result.check) {
             Some(RetryCause::Author)
         } else if report.passed && report.text.starts_with(SECOND_RUN) {
             Some(RetryCause::Automatic)

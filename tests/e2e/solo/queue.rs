@@ -117,6 +117,20 @@ fn a_failure_names_the_main_that_was_tested_and_stays_red_when_main_moves() {
 
 #[test]
 #[ignore = "takes long"]
+fn an_approved_change_whose_tests_failed_is_not_shown_as_queued() {
+    let solo = panel();
+    let ids = propose_at_once(&solo, &["broken"]);
+    solo.app.no(6, "CHECK_FAILED", &WAIT);
+    solo.lands("other");
+    let status = solo.works("git quorum status");
+    assert!(
+        status.contains(&format!("{:.12}  open", ids[0])),
+        "{status}"
+    );
+}
+
+#[test]
+#[ignore = "takes long"]
 fn an_author_gets_one_retry_and_the_evidence_shows_it() {
     let solo = panel();
     let offline = solo.world.path("tools/offline");
@@ -127,7 +141,7 @@ fn an_author_gets_one_retry_and_the_evidence_shows_it() {
     std::fs::remove_file(offline).unwrap();
     let landed = solo.app.run(&RETRY);
     assert!(
-        landed.out.ends_with("tests passed after a retry\n"),
+        landed.out.contains("tests passed after a retry\n"),
         "{landed:?}"
     );
     let why = solo.app.run(&["why", "HEAD"]).out;

@@ -3,6 +3,7 @@
 use super::*;
 use crate::client::changes::notices::is_disputed;
 use crate::client::changes::objection::signed_report;
+use crate::client::changes::retry::is_check_retried;
 use crate::client::changes::test_result::RetryCause;
 
 /// Returns a good change that has failed twice by chance.
@@ -42,6 +43,7 @@ fn a_change_that_passes_its_retry_lands_and_the_evidence_shows_the_retry() {
             (result.passed, result.retry),
             (true, Some(RetryCause::Author))
         );
+        assert!(!is_check_retried(tally, id, &"lint".parse().unwrap()));
         let pass = &tally.check_results(result.version)[0];
         let evidence = &signed_report(tally, result.version, pass).unwrap().evidence;
         assert_eq!(
