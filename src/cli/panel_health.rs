@@ -73,15 +73,16 @@ pub fn catch_up(session: &mut Session, panel: Option<&PanelHealth>) -> Result<()
 /// Fetches from the forge if the panel is on another machine, and notes what stays unknown. Returns
 /// whether it is.
 pub fn catch_up_from_forge(session: &mut Session, panel: Option<&PanelHealth>) -> Result<bool> {
-    if panel.is_some() || !session.pinned || !session.has_panel_elsewhere() {
+    if panel.is_some() || !session.pinned {
         return Ok(false);
     }
-    // Without a member, this may be a clone that holds the last copy of a removed panel's ledger.
-    if session.member()?.is_some() {
+    let is_elsewhere = session.has_panel_elsewhere();
+    // Without a member, this may be a clone that holds the last copy of a lost panel's ledger.
+    if is_elsewhere && session.member()?.is_some() {
         catch_up(session, None)?;
     }
     session.notes.extend(session.note_on_panel_elsewhere()?);
-    Ok(true)
+    Ok(is_elsewhere)
 }
 
 /// Returns the time by the clock that times a panel's jobs, in seconds since 1970.

@@ -1,31 +1,31 @@
 //! What a clone knows about a panel on another machine.
 
-use super::Session;
+use super::identity::OWNER_SETTING;
 use super::project::{LEDGER_FILE, named_ledger};
-use super::service::{FORGE_MEMBER, OWNER_MEMBER, has_service};
+use super::service::{AUTHORS, FORGE_MEMBER, OWNER_MEMBER, has_service};
+use super::{MEMBER_KEY, Session};
+use crate::charter::{Charter, MemberKind, MemberName};
 use crate::client::{Note, Result};
+use crate::repo::Repo;
 
 impl Session {
-    /// Returns whether `start` has created the ledger for a project on a forge, and has not set up
-    /// this clone. Its remote is then only a copy, and the panel lands what is decided.
+    /// Returns whether `start` has created the ledger for a project on a forge, and this clone is
+    /// not connected to the panel. Its remote is then only a copy, and the panel lands what is
+    /// decided. No ledger shows whether its panel still exists.
     pub(crate) fn has_panel_elsewhere(&self) -> bool {
-        let dag = self.loaded.tally.dag();
-        let founder = dag
-            .find(dag.ledger())
-            .map(|genesis| &dag.entry(genesis).member);
-        let (Some(founder), Some(charter)) = (founder, self.loaded.charter()) else {
-            return false;
-        };
-        let mut members = charter.members().iter();
-        founder.as_str() == OWNER_MEMBER
-            && members.any(|member| member.name.as_str() == FORGE_MEMBER)
-            && !has_service(&self.repo)
+        self.lacks_its_panel() && !is_detached(&self.repo)
     }
 
-    /// Says what this clone cannot know about a panel elsewhere. `None` if it has no such panel.
+    /// Says what this clone cannot know about its panel. `None` if it is connected to the panel, or
+    /// if the ledger is a team's own.
     pub(crate) fn note_on_panel_elsewhere(&self) -> Result<Option<Note>> {
-        if !self.has_panel_elsewhere() {
+        if !self.lacks_its_panel() {
             return Ok(None);
+        }
+        if is_detached(&self.repo) {
+            let text = "`git quorum stop --remove` has disconnected this clone from its panel, so \
+                        nothing is reviewed here. To protect the clone again: git quorum start";
+            return Ok(Some(Note::ToDo(text.to_owned())));
         }
         let earlier = self.succession()?.map(|it| it.ledger);
         Ok(Some(Note::ToDo(match named_ledger(&self.repo)? {
@@ -34,9 +34,49 @@ impl Session {
                  owner confirms that: git quorum switch-ledger {}",
                 named.short()
             ),
-            _ => "The panel is not on this machine. This clone sees what it has published on the \
-                  forge, and cannot know whether it is running."
+            Some(_) => "The project has a panel that this clone is not connected to. The clone \
+                        sees what the panel has published, and cannot know whether it is running."
                 .to_owned(),
+            None => format!(
+                "`git quorum start` has created this ledger, but no {LEDGER_FILE} names it. This \
+                 clone cannot know whether the panel still exists. Ask an owner."
+            ),
         })))
     }
+
+    fn lacks_its_panel(&self) -> bool {
+        let dag = self.loaded.tally.dag();
+        let (Some(genesis), Some(first), Some(present)) = (
+            dag.find(dag.ledger()),
+            dag.charter(dag.ledger()),
+            self.loaded.charter(),
+        ) else {
+            return false;
+        };
+        is_founded_by_start(&dag.entry(genesis).member, &first.charter)
+            && has_mirror_member(present)
+            && !has_service(&self.repo)
+    }
+}
+
+/// Returns whether a ledger begins as those of `start` do. A team may use the same names, so the
+/// founder's powers count too.
+fn is_founded_by_start(founder: &MemberName, first: &Charter) -> bool {
+    founder.as_str() == OWNER_MEMBER
+        && !first.votes(founder)
+        && first.may_override(founder)
+        && first.policy().objections
+}
+
+fn has_mirror_member(charter: &Charter) -> bool {
+    let mut members = charter.members().iter();
+    members.any(|it| it.name.as_str() == FORGE_MEMBER && it.kind == MemberKind::Ci && !it.vote)
+}
+
+/// Returns whether `stop --remove` has run in a clone. It leaves the author's key, and removes the
+/// member and the owner. After a move, the clone keeps those.
+fn is_detached(repo: &Repo) -> bool {
+    let mut settings = [MEMBER_KEY, OWNER_SETTING].into_iter();
+    repo.git_dir().join(AUTHORS).join("key").exists()
+        && settings.all(|name| matches!(repo.local_config(name), Ok(None)))
 }

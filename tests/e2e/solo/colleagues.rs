@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use super::{PANEL, Solo};
-use crate::world::{Seat, World, id};
+use crate::world::{Seat, Team, World, id};
 
 const LEDGER_FILE: &str = ".quorum/ledger";
 
@@ -119,6 +119,8 @@ fn a_project_can_start_anew_after_its_panel_was_removed() {
     let forgotten = laptop(&solo, "forgotten");
     let remove = ["stop", "--remove", "--owner-key", &solo.owner_key];
     solo.app.ok(&remove);
+    let (_, notes) = solo.app.noted(&["status"]);
+    assert!(notes.contains("has disconnected this clone"), "{notes}");
 
     // Nobody has committed the removal of the file.
     let again = [&PANEL[..1], &["--again", "--no-mirror"]].concat();
@@ -132,6 +134,14 @@ fn a_project_can_start_anew_after_its_panel_was_removed() {
     let fresh = machine(&solo.world, "fresh", solo.forge.to_str().unwrap());
     assert_eq!(fresh.ok(&solo.start_args(&PANEL[..1]))["created"], true);
     fresh.ok(&["stop"]);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_team_that_uses_the_names_of_a_panel_has_no_panel_elsewhere() {
+    let team = Team::new(&["owner", "forge"]);
+    let (_, notes) = team.seats[0].noted(&["status"]);
+    assert!(!notes.contains("panel"), "{notes}");
 }
 
 #[test]
