@@ -59,8 +59,12 @@ impl Reply {
         }
     }
 
-    /// The same reply with the next step.
-    pub fn with_next(self, next: Option<Hint>) -> Self {
+    /// The same reply with the next step. Only its command is printed, so its warning becomes a note.
+    pub fn with_next(mut self, next: Option<Hint>) -> Self {
+        if let Some(warning) = next.as_ref().and_then(|hint| hint.warning.as_ref()) {
+            self.notes
+                .push(format!("Check the next step first. {warning}"));
+        }
         Self { next, ..self }
     }
 
@@ -319,7 +323,7 @@ fn print_failure(failure: &Failure) -> std::io::Result<()> {
         "error:",
         &format!("{message} [{}]", failure.code),
     )?;
-    let Hint { text, command } = &*failure.hint;
+    let Hint { text, command, .. } = &*failure.hint;
     // Each line gets its own label, because a hook's output is mixed with Git's.
     if command.as_ref() != Some(text) {
         for line in text.lines() {

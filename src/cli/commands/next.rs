@@ -119,6 +119,9 @@ struct ListedTask {
     request: Option<RequestView>,
     /// The exact command. Words in capitals are yours to fill in.
     command: String,
+    /// What the command deletes or drops. Absent if it does neither.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<String>,
 }
 
 impl Listed {
@@ -177,6 +180,7 @@ fn with_command(task: Task) -> ListedTask {
         task,
         request: None,
         command,
+        warning: hint.warning,
     }
 }
 

@@ -122,14 +122,14 @@ pub fn command(text: &str) -> Markup {
     }
 }
 
-/// Shows a hint: its words, then its command.
+/// Shows a hint: its words, then its command. Words that warn of a loss stand out.
 pub fn hint(hint: &Hint) -> Markup {
     let line = hint.command.as_deref().or(command_at_end(&hint.text));
     // A command in the middle of a sentence stays there.
     let words = hint.text.strip_suffix(line.unwrap_or_default());
     let words = words.unwrap_or(&hint.text);
     html! {
-        div.hint {
+        div.hint.destructive[hint.warning.is_some()] {
             (prose(words))
             @if let Some(line) = line { (command(line)) }
         }

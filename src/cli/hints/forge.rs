@@ -47,16 +47,22 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
             "git quorum start".to_owned(),
         ),
         ForgeAction::Push => ("to push what has landed with your own rights", push("")),
-        ForgeAction::Overwrite(commit) => (
-            "to replace what the forge has by what has landed, which DELETES the commits that only the forge has",
-            push(&format!("--force-with-lease={branch}:{commit} ")),
-        ),
-        ForgeAction::Follow(commit) => (
-            "to rewrite the branch here to what the forge has, which DROPS the landed changes that it lacks and needs the owner's approval",
-            format!(
-                "git fetch {url} {branch} && git quorum propose {commit} --rewrite -m 'Follow the forge'"
-            ),
-        ),
+        ForgeAction::Overwrite(commit) => {
+            return Hint::destructive(
+                "to replace what the forge has by what has landed",
+                "DELETES the commits that only the forge has",
+                push(&format!("--force-with-lease={branch}:{commit} ")),
+            );
+        }
+        ForgeAction::Follow(commit) => {
+            return Hint::destructive(
+                "to rewrite the branch here to what the forge has",
+                "DROPS the landed changes that the forge lacks, and needs the owner's approval",
+                format!(
+                    "git fetch {url} {branch} && git quorum propose {commit} --rewrite -m 'Follow the forge'"
+                ),
+            );
+        }
         ForgeAction::Undo(commit) => (
             "to keep the commits in the history, and undo their changes",
             merge(&format!("-s ours {commit}"), "Undo commits of the forge"),

@@ -7,6 +7,8 @@ pub struct Hint {
     pub text: String,
     /// The exact command, where one command is the next step.
     pub command: Option<String>,
+    /// What the command deletes or drops, as a sentence. Show it wherever `text` is left out.
+    pub warning: Option<String>,
 }
 
 impl Hint {
@@ -16,6 +18,7 @@ impl Hint {
         Self {
             text: command.clone(),
             command: Some(command),
+            warning: None,
         }
     }
 
@@ -24,6 +27,7 @@ impl Hint {
         Self {
             text: text.into(),
             command: None,
+            warning: None,
         }
     }
 
@@ -31,6 +35,7 @@ impl Hint {
         Self {
             text: text.into(),
             command: Some(command.into()),
+            warning: None,
         }
     }
 
@@ -38,6 +43,17 @@ impl Hint {
     pub(super) fn after(words: &str, command: impl Into<String>) -> Self {
         let command = command.into();
         Self::both(format!("{words}: {command}"), command)
+    }
+
+    /// Words that lead to a command which deletes evidence or commits. `loss` begins with a verb.
+    pub(super) fn destructive(words: &str, loss: &str, command: impl Into<String>) -> Self {
+        Self::after(&format!("{words}, which {loss}"), command).warning_of(Some(loss))
+    }
+
+    /// The same hint with a warning, if its command has a `loss`.
+    pub(super) fn warning_of(self, loss: Option<&str>) -> Self {
+        let warning = loss.map(|loss| format!("The command {loss}."));
+        Self { warning, ..self }
     }
 
     /// Advice of the modules below, which know no hints. A command in it comes last, after a colon.

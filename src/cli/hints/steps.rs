@@ -197,6 +197,7 @@ pub fn step(next: &NextStep) -> Hint {
             let withdraw = withdraw_command(repeat.proposal);
             let advice = repeat_advice(*repeat);
             Hint::both(format!("{advice}; or give it up: {withdraw}"), command)
+                .warning_of(loss_of(repeat.with))
         }
         NextStep::Withdraw(id) => Hint::command(withdraw_command(*id)),
         NextStep::NameRef(name) => Hint::words(format!("name one: --onto {}", shell_word(name))),
@@ -278,8 +279,9 @@ pub fn step(next: &NextStep) -> Hint {
             format!("git quorum verify --genesis {ledger}"),
         ),
         NextStep::FindWhoMovedIt => Hint::words("find out who moved the ref past the gate"),
-        NextStep::ProposeDecidedValue { name, to } => Hint::after(
-            "find out who moved the ref past the gate; to give it the decided value again, which DROPS the other commits",
+        NextStep::ProposeDecidedValue { name, to } => Hint::destructive(
+            "find out who moved the ref past the gate; to give it the decided value again",
+            "DROPS the other commits",
             format!(
                 "git quorum propose {} --onto {} --rewrite -m TITLE",
                 to.short(),
@@ -349,13 +351,15 @@ pub fn step(next: &NextStep) -> Hint {
             let commands = format!(
                 "git update-ref -d {genesis}; git config --unset quorum.ledger; git quorum join"
             );
-            Hint::after(
-                "to DELETE the ledger of this clone, and join that one",
+            Hint::destructive(
+                "to join that one",
+                "DELETES the ledger of this clone",
                 commands,
             )
         }
-        NextStep::DeleteOnRemote { remote, name } => Hint::after(
-            "to delete that ref, with the commits that only it has",
+        NextStep::DeleteOnRemote { remote, name } => Hint::destructive(
+            "to remove it",
+            "DELETES the commits that only that ref has",
             format!(
                 "git push {} --delete {}",
                 shell_word(remote),
@@ -545,7 +549,7 @@ fn observe(command: String) -> Hint {
 /// The same as [`repeat_command`], with what the author does before or after.
 pub fn repeat_advice(repeat: Repeat) -> String {
     let command = repeat_command(repeat);
-    match repeat.with {
+    let advice = match repeat.with {
         // Without a new commit, the command proposes whatever is checked out.
         Replacement::Revised | Replacement::RevisedRewrite => {
             format!("commit the revision, then: {command}")
@@ -555,6 +559,21 @@ pub fn repeat_advice(repeat: Repeat) -> String {
             repeat.proposal.short()
         ),
         _ => command,
+    };
+    match loss_of(repeat.with) {
+        Some(loss) => format!("this {loss}; {advice}"),
+        None => advice,
+    }
+}
+
+/// Returns what is lost if a repeated proposal is decided. More may have landed since the first.
+fn loss_of(replacement: Replacement) -> Option<&'static str> {
+    match replacement {
+        Replacement::Rewrite(_) | Replacement::RevisedRewrite => {
+            Some("DROPS the landed commits that yours lacks")
+        }
+        Replacement::Delete => Some("DELETES the ref, with all that has landed on it"),
+        Replacement::Merged(_) | Replacement::MergedByHand { .. } | Replacement::Revised => None,
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Hint, step, usual};
 use crate::cli::command_lines;
-use crate::client::{Code, NextStep, Repeat, Replacement};
+use crate::client::{Code, ForgeAction, ForgeStep, NextStep, Repeat, Replacement};
 use crate::id::{Digest, EntryId, Oid};
 use crate::store::BoundField;
 
@@ -287,4 +287,30 @@ fn a_command_at_the_end_of_an_advice_is_the_next_step() {
     let whole = "git config a '/x: git push --force'";
     assert_eq!(hint.command.as_deref(), Some(whole));
     assert_eq!(Hint::remedy("choose another name: shorter").command, None);
+}
+
+#[test]
+fn every_command_that_deletes_or_drops_something_has_a_warning() {
+    let oid = Oid::new([8; 20]);
+    let mut all = steps();
+    for action in [ForgeAction::Overwrite(oid), ForgeAction::Follow(oid)] {
+        all.push(NextStep::Forge(ForgeStep {
+            url: "/srv/app".to_owned(),
+            branch: "refs/heads/main".parse().unwrap(),
+            landed: oid,
+            action,
+        }));
+    }
+    for with in [Replacement::Delete, Replacement::RevisedRewrite] {
+        let proposal = EntryId::new([7; 32]);
+        all.push(NextStep::Repeat(Repeat { proposal, with }));
+    }
+    for hint in all.iter().map(step) {
+        let command = hint.command.as_deref().unwrap_or_default();
+        let options = ["--rewrite", "--delete", "--force", "update-ref -d"];
+        let is_destructive = options.iter().any(|option| command.contains(option));
+        assert_eq!(hint.warning.is_some(), is_destructive, "{hint:?}");
+        let is_told = hint.text.contains("DROPS") || hint.text.contains("DELETES");
+        assert!(is_told || !is_destructive, "{hint:?}");
+    }
 }

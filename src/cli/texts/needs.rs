@@ -21,13 +21,37 @@ pub struct ListedNeed {
     need: Need,
     /// The command that settles it, and then the other choices.
     commands: Vec<String>,
+    /// A warning for each of these commands that deletes evidence or commits. Absent if none does.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<CommandWarning>,
+}
+
+/// What a command deletes or drops.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+struct CommandWarning {
+    /// The command, as `commands` has it.
+    command: String,
+    /// The warning, in a sentence.
+    warning: String,
 }
 
 impl From<Need> for ListedNeed {
     fn from(need: Need) -> Self {
-        let hints = need.steps.iter().map(hints::step);
-        let commands = hints.map(|it| it.command.unwrap_or(it.text)).collect();
-        Self { need, commands }
+        let mut commands = Vec::new();
+        let mut warnings = Vec::new();
+        for hint in need.steps.iter().map(hints::step) {
+            let command = hint.command.unwrap_or(hint.text);
+            if let Some(warning) = hint.warning {
+                let command = command.clone();
+                warnings.push(CommandWarning { command, warning });
+            }
+            commands.push(command);
+        }
+        Self {
+            need,
+            commands,
+            warnings,
+        }
     }
 }
 
@@ -83,10 +107,33 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
             // Without their words, these commands would mislead.
             NeedKind::Takeover | NeedKind::RedMain => hint.text,
             NeedKind::Mirror => hint.text.replace('\n', "\n  "),
+            _ if hint.warning.is_some() => hint.text,
             _ => hint.command.unwrap_or(hint.text),
         };
         let or = if index == 0 { "" } else { "or " };
         text = text.with(Role::Hint, format!("\n  {or}{command}"));
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::NextStep;
+
+    #[test]
+    fn a_program_gets_the_warning_with_the_command_that_it_is_about() {
+        let deletion = NextStep::DeleteOnRemote {
+            remote: "origin".to_owned(),
+            name: "refs/heads/old".to_owned(),
+        };
+        let need = Need::of(NeedKind::Failure, "", "", vec![NextStep::Sync, deletion]);
+        let listed = ListedNeed::from(need);
+        let json = serde_json::to_value(&listed).unwrap();
+        let expected = serde_json::json!([{
+            "command": json["commands"][1],
+            "warning": "The command DELETES the commits that only that ref has.",
+        }]);
+        assert_eq!(json["warnings"], expected);
+    }
 }
