@@ -15,6 +15,8 @@ fn a_new_clone_continues_from_the_forge_and_an_audit_covers_both_ledgers() {
     first.ok(&["verify", "--genesis", &old, "--wait=100"]);
 
     hosted.solo.lose_the_machine(&url, "second");
+    // Nobody has merged the request that names the ledger.
+    hosted.solo.app.ok(&["join", "--genesis", &old]);
     hosted.start(&["--again", EXPECT_CI]);
     hosted.hurry("");
     let (after, _) = hosted.cleared("after", "two");

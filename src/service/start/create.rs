@@ -66,7 +66,8 @@ pub(super) fn first(
 ) -> Result<(EntryId, Instructed)> {
     check_remote_is_free(site.repo)?;
     if let Some(remote) = forge_remote(site.repo)? {
-        refuse_second_ledger(site.repo, &remote).map_err(forge_copy::with_ways_on)?;
+        refuse_second_ledger(site.repo, &remote)
+            .map_err(|error| forge_copy::with_ways_on(error, request.again))?;
     }
     let (branch, commit) = match forge {
         Some(forge) => (parse_pattern(forge.remote.branch.as_str())?, forge.tip),

@@ -1,6 +1,8 @@
 //! The copy of the ledger on the forge: the offer to publish it, and recovery from it after the
 //! panel's machine is lost.
 
+use std::collections::BTreeMap;
+
 use toml_edit::value;
 
 use super::detect::forge_remote;
@@ -11,7 +13,7 @@ use super::owners::further_owners;
 use super::request::{Site, require_yes};
 use crate::charter::Charter;
 use crate::client::session::pinned_ledger;
-use crate::client::session::project::named_ledger;
+use crate::client::session::project::{LEDGER_FILE, named_ledger};
 use crate::client::session::published::{Geneses, LEDGERS_NAMED, landed_ref};
 use crate::client::setup::settings::remember;
 use crate::client::{Code, Error, NextStep, Note, Result, parse_name};
@@ -77,18 +79,16 @@ pub(super) fn fetch(site: &Site<'_>) -> Result<bool> {
         }
     };
     let geneses = Geneses::find(repo, Some(&remote))?;
-    let ledger = match (pinned, named) {
-        (Some(ledger), _) => ledger,
-        // A ledger that only claims to continue the named one may be any writer's.
-        (None, Some(ledger)) if !geneses.0.contains_key(&ledger) => return Ok(false),
-        (None, Some(ledger)) if geneses.successors(ledger).is_empty() => ledger,
-        (None, _) if geneses.0.is_empty() => return Ok(false),
-        (None, _) => only_ledger(&geneses)?,
-    };
-    let prefix = LedgerRefs::of(ledger).prefix().to_owned();
-    if !geneses.0.contains_key(&ledger) || !listed.keys().any(|it| it.starts_with(&prefix)) {
-        return Ok(false);
+    let mut published = BTreeMap::new();
+    for id in geneses.ids() {
+        let refs = LedgerRefs::of(id);
+        if listed.keys().any(|name| name.starts_with(refs.prefix())) {
+            published.insert(id, geneses.before(id));
+        }
     }
+    let Some(ledger) = ledger_to_continue(&published, pinned, named)? else {
+        return Ok(false);
+    };
     site.require_owner("replace the ledger")?;
     let fetched = geneses.fetch(repo, &remote, ledger)?;
     if let Some(why) = fetched.notes.iter().find_map(|it| it.why_not_fetched()) {
@@ -134,28 +134,101 @@ pub(super) fn require_commit(repo: &Repo, commit: Oid) -> Result<()> {
     Err(Error::new(Code::Incomplete, message).next(NextStep::Do(next.to_owned())))
 }
 
-/// Adds the ways on to the error of a first `start` that finds a ledger on the forge.
-pub(super) fn with_ways_on(error: Error) -> Error {
-    let ways = "to take part in it: git quorum join --genesis ID\n\
-                if its panel's machine is lost, the owner continues it: git quorum start --again";
-    error.next(NextStep::Do(ways.to_owned()))
+/// Adds the ways on to the error of a `start` that would create a first ledger, and finds one on the
+/// forge. After `--again`, that is none which it could continue.
+pub(super) fn with_ways_on(error: Error, again: bool) -> Error {
+    let own = if again {
+        "if it is your lost panel's, name it, and repeat this: git quorum join --genesis ID"
+    } else {
+        "if its panel's machine is lost, the owner continues it: git quorum start --again"
+    };
+    let ways = format!("to take part in it: git quorum join --genesis ID\n{own}");
+    error.next(NextStep::Do(ways))
 }
 
-/// Fails if the forge has several ledgers. Any writer can push one, also one that claims to continue
-/// another, so only the owner can choose.
-fn only_ledger(geneses: &Geneses) -> Result<EntryId> {
-    if let [only] = Vec::from_iter(geneses.ids()).as_slice() {
-        return Ok(*only);
+/// Chooses among the `published` ledgers, each with the one that it claims to continue. Returns
+/// `None` if the forge lacks the ledger that the clone has pinned or the project names.
+///
+/// Any writer can push a ledger, with the owner's public key in its charter. So the forge's refs
+/// alone never choose one, even if it is the only one.
+fn ledger_to_continue(
+    published: &BTreeMap<EntryId, Option<EntryId>>,
+    pinned: Option<EntryId>,
+    named: Option<EntryId>,
+) -> Result<Option<EntryId>> {
+    match pinned.or(named) {
+        None if published.is_empty() => Ok(None),
+        Some(ledger) if !published.contains_key(&ledger) => Ok(None),
+        // The file may be outdated if another ledger continues the one that it names.
+        Some(ledger) if pinned.is_some() || !published.values().any(|it| *it == Some(ledger)) => {
+            Ok(Some(ledger))
+        }
+        _ => Err(owner_must_choose(published)),
     }
-    let described = geneses.ids().map(|id| match geneses.before(id) {
+}
+
+fn owner_must_choose(published: &BTreeMap<EntryId, Option<EntryId>>) -> Error {
+    let described = published.iter().map(|(id, before)| match before {
         Some(before) => format!("{id} (after {})", before.short()),
         None => id.to_string(),
     });
-    let message = format!(
-        "The forge has several ledgers, so nothing says which one to continue: {}.",
-        quote::first_few(described, LEDGERS_NAMED)
-    );
-    let next = "choose the one that your panel had last, and then repeat this: \
-                git quorum join --genesis ID";
-    Err(Error::new(Code::SeveralLedgers, message).next(NextStep::Do(next.to_owned())))
+    let ledgers = quote::first_few(described, LEDGERS_NAMED);
+    let error = if published.len() == 1 {
+        let message = format!(
+            "The forge has the ledger {ledgers}, but {LEDGER_FILE} does not name it, and any \
+             writer can push a ledger. So nothing was changed."
+        );
+        Error::new(Code::NotConfirmed, message)
+    } else {
+        let message = format!(
+            "The forge has several ledgers, so nothing says which one to continue: {ledgers}."
+        );
+        Error::new(Code::SeveralLedgers, message)
+    };
+    // The command has no id, because an agent would run it as it is.
+    let next = "find the id that your panel had last in your own records, name it, and then repeat \
+                this: git quorum join --genesis ID";
+    error.next(NextStep::Do(next.to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const OWN: EntryId = EntryId::new([1; 32]);
+    const OTHER: EntryId = EntryId::new([2; 32]);
+
+    fn chosen(
+        published: &[(EntryId, Option<EntryId>)],
+        pinned: Option<EntryId>,
+        named: Option<EntryId>,
+    ) -> std::result::Result<Option<EntryId>, Code> {
+        let published = published.iter().copied().collect();
+        ledger_to_continue(&published, pinned, named).map_err(|error| error.code)
+    }
+
+    #[test]
+    fn the_only_ledger_on_the_forge_is_continued_only_once_the_owner_has_named_it() {
+        let forge = [(OTHER, None)];
+        assert_eq!(chosen(&forge, None, None), Err(Code::NotConfirmed));
+        assert_eq!(chosen(&forge, Some(OTHER), None), Ok(Some(OTHER)));
+        assert_eq!(chosen(&[], None, None), Ok(None));
+    }
+
+    #[test]
+    fn the_named_ledger_is_continued_beside_an_unrelated_one() {
+        let forge = [(OWN, None), (OTHER, None)];
+        assert_eq!(chosen(&forge, None, Some(OWN)), Ok(Some(OWN)));
+        assert_eq!(chosen(&forge, None, None), Err(Code::SeveralLedgers));
+    }
+
+    #[test]
+    fn a_claimed_successor_is_never_followed() {
+        let claimed = (OTHER, Some(OWN));
+        assert_eq!(chosen(&[claimed], None, Some(OWN)), Ok(None));
+        assert_eq!(chosen(&[claimed], Some(OWN), None), Ok(None));
+        let forge = [(OWN, None), claimed];
+        assert_eq!(chosen(&forge, None, Some(OWN)), Err(Code::SeveralLedgers));
+        assert_eq!(chosen(&forge, Some(OWN), Some(OTHER)), Ok(Some(OWN)));
+    }
 }
