@@ -47,14 +47,7 @@ pub(crate) fn export(site: &Site<'_>, file: &Path) -> Result<Answer<Stopped>> {
         Some(label) => label.branch,
         None => protected_branch(session.charter()?.1, &Start::default())?,
     };
-    let record = match Move::read(&panel)? {
-        Some(earlier) if earlier.stage == MoveStage::Exported => earlier,
-        _ => Move {
-            id: new_nonce()?,
-            claimant: new_nonce()?,
-            stage: MoveStage::Arrived,
-        },
-    };
+    let record = move_to_export(site, &panel)?;
     let header = Header {
         ledger,
         id: record.id,
@@ -84,6 +77,26 @@ pub(crate) fn export(site: &Site<'_>, file: &Path) -> Result<Answer<Stopped>> {
         ..Stopped::default()
     };
     Ok(Answer::yes(view).notes(notes))
+}
+
+/// Returns the move of an earlier export that can still be imported, or else a new one.
+fn move_to_export(site: &Site<'_>, panel: &PanelHome) -> Result<Move> {
+    if let Some(earlier) = Move::read(panel)?
+        && earlier.stage == MoveStage::Exported
+    {
+        // If the forge is away, the same move is the safe choice: at worst, its file is void.
+        let claimant = Claims::open(panel, site.host).and_then(|it| it.claimant(earlier.id));
+        if !matches!(claimant, Ok(Some(it)) if it == earlier.claimant) {
+            return Ok(earlier);
+        }
+        // An interrupted `start --cancel-export` has claimed it, so no other machine ever can.
+        earlier.advance(panel, MoveStage::Arrived)?;
+    }
+    Ok(Move {
+        id: new_nonce()?,
+        claimant: new_nonce()?,
+        stage: MoveStage::Arrived,
+    })
 }
 
 fn ledger_to_export(site: &Site<'_>) -> Result<EntryId> {

@@ -22,6 +22,7 @@ use crate::client::session::service::PANEL_KEY;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::setup::settings::remember;
 use crate::client::{Code, Error, NextStep, Result};
+use crate::id::LedgerNonce;
 use crate::repo::{Repo, remove_all};
 use crate::service::panel::Report;
 use crate::service::state::{Move, MoveStage, PanelHome, SignedSettings, for_repair, lock};
@@ -84,14 +85,9 @@ fn import(site: &Site<'_>, file: &Path) -> Result<()> {
             return Err(usage(message, "to run it: git quorum start"));
         }
         earlier => {
-            let claimant = match earlier {
-                // An interrupted import of another file may have claimed its move with this.
-                Some(record) if !record.may_sign() => record.claimant,
-                _ => new_nonce()?,
-            };
             let record = Move {
                 id,
-                claimant,
+                claimant: claimant_after(earlier)?,
                 stage: MoveStage::Importing,
             };
             take_over(site, (export, file), &draft, record)?;
@@ -99,6 +95,15 @@ fn import(site: &Site<'_>, file: &Path) -> Result<()> {
     }
     fault::point("move.arrived");
     Ok(site.repo.set_config(PANEL_KEY, &ledger.to_string())?)
+}
+
+/// Returns the claimant for a new import. An interrupted import of another file may have claimed its
+/// move, and only the same claimant can finish that one later.
+fn claimant_after(earlier: Option<Move>) -> Result<LedgerNonce> {
+    match earlier {
+        Some(record) if !record.may_sign() => Ok(record.claimant),
+        _ => Ok(new_nonce()?),
+    }
 }
 
 /// A draft that is removed in any case, because it holds keys.
@@ -249,4 +254,28 @@ fn of_another_project(file: &Path) -> Error {
         message,
         "run the command in a new clone of the panel's forge",
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_import_keeps_the_claimant_of_an_unfinished_one() {
+        let claimant = LedgerNonce::new([2; 16]);
+        for (stage, is_kept) in [
+            (MoveStage::Importing, true),
+            // The import of a void file leads here from `Importing`.
+            (MoveStage::Gone, true),
+            (MoveStage::Arrived, false),
+        ] {
+            let earlier = Move {
+                id: LedgerNonce::new([1; 16]),
+                claimant,
+                stage,
+            };
+            let chosen = claimant_after(Some(earlier)).unwrap();
+            assert_eq!(chosen == claimant, is_kept, "{stage:?}");
+        }
+    }
 }

@@ -232,6 +232,18 @@ fn a_move_that_is_killed_at_every_point_goes_on_and_only_one_machine_signs() {
 
 #[test]
 #[ignore = "takes long"]
+fn an_export_after_a_cancel_that_was_killed_can_be_imported() {
+    let solo = hurried();
+    export(&solo);
+    let cancel = solo.start_args(&["--cancel-export"]);
+    kill_at(AFTER_CLAIM[0], &solo.app, &cancel);
+    fs::remove_file(solo.world.path("app.panel")).unwrap();
+    export(&solo);
+    Server::new(&solo, "server").import();
+}
+
+#[test]
+#[ignore = "takes long"]
 fn bad_files_and_a_forged_claim_change_nothing_and_a_lost_file_is_written_again() {
     let solo = hurried();
     let inside = ["stop", "--export=app.panel", "--owner-key", &solo.owner_key];
