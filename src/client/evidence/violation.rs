@@ -207,3 +207,46 @@ pub(super) fn note_on_published_copy(
     };
     Some(Note::ToDo(text.to_owned()))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn note(kinds: &[ViolationKind], backing: Backing) -> Option<String> {
+        let violations = kinds.iter().map(|kind| ViolationView {
+            kind: *kind,
+            name: None,
+            place: None,
+            value: None,
+            decisions: Vec::new(),
+            text: String::new(),
+            content: None,
+        });
+        let value = RefAudit {
+            name: "refs/heads/main".parse().unwrap(),
+            place: Location::Here,
+            value: None,
+            backing,
+            decision: None,
+            landed: 0,
+            decided: 0,
+            set_back_from: None,
+        };
+        let note = note_on_published_copy(&Vec::from_iter(violations), &[value]);
+        note.map(|note| format!("{note:?}"))
+    }
+
+    #[test]
+    fn an_auditor_is_told_when_her_copy_may_be_incomplete() {
+        let unbacked = note(&[ViolationKind::NotBacked], Backing::NotBacked).unwrap();
+        assert!(unbacked.contains("lack the newest entries"), "{unbacked}");
+        let emptied = note(&[], Backing::NothingDecided).unwrap();
+        assert!(emptied.contains("proves nothing"), "{emptied}");
+    }
+
+    #[test]
+    fn a_backed_value_or_a_proven_violation_gets_no_excuse() {
+        assert_eq!(note(&[], Backing::Backed), None);
+        assert_eq!(note(&[ViolationKind::SetBack], Backing::Backed), None);
+    }
+}
