@@ -24,7 +24,7 @@ use crate::service::panel::Report;
 use crate::service::state::directory::{Recorded, is_served};
 use crate::service::state::memory::usage_by_change;
 use crate::service::state::{
-    Health, Home, Move, PanelHome, RunningJob, SignedSettings, StateFile, Usage,
+    Health, Home, Move, PanelHome, Rival, RunningJob, SignedSettings, StateFile, Usage,
 };
 
 /// After how long without a response the service counts as frozen.
@@ -78,6 +78,9 @@ pub(crate) enum PanelState {
     Failed {
         /// Why not.
         reason: String,
+        /// What helps.
+        #[serde(skip)]
+        step: NextStep,
     },
 }
 
@@ -112,9 +115,7 @@ impl PanelHealth {
     pub fn read(directory: &Path) -> Result<Self> {
         let state = match PanelState::read(&PanelHome(directory.to_owned())) {
             Ok(state) => state,
-            Err(error) => PanelState::Failed {
-                reason: about_content(error)?,
-            },
+            Err(error) => PanelState::failed(about_content(error)?),
         };
         let mut health = Self::idle(state);
         let dismissed = health.or_failure(StateFile::DISMISSED.read::<Dismissed>(directory))?;
@@ -183,7 +184,22 @@ impl PanelHealth {
 }
 
 impl PanelState {
+    fn failed(reason: impl Into<String>) -> Self {
+        Self::Failed {
+            reason: reason.into(),
+            step: NextStep::StartService,
+        }
+    }
+
     fn read(panel: &PanelHome) -> Result<Self> {
+        if let Some(rival) = Rival::read(&panel.0)?
+            && !StateFile::SUCCESSOR.path(&panel.0).exists()
+        {
+            return Ok(Self::Failed {
+                reason: rival.reason(),
+                step: Rival::next_step(),
+            });
+        }
         let runs = is_served(&panel.0)?;
         let Some(home) = panel.service() else {
             return Ok(if runs { Self::Running } else { Self::NotServed });
@@ -196,17 +212,14 @@ impl PanelState {
         if !home.is_served() {
             return Ok(Self::ServiceDown);
         }
-        let failed = |reason: &str| Self::Failed {
-            reason: reason.to_owned(),
-        };
         if panel.label()?.is_none() {
-            return Ok(failed("Its file in-use.json is missing."));
+            return Ok(Self::failed("Its file in-use.json is missing."));
         }
         if panel.repository().exists() && panel.token()?.is_none() {
-            return Ok(failed("Its file token.json is missing."));
+            return Ok(Self::failed("Its file token.json is missing."));
         }
         if is_disk_full(&home.0) {
-            return Ok(failed("The disk that holds its files is full."));
+            return Ok(Self::failed("The disk that holds its files is full."));
         }
         // A damaged report does not stop a panel that runs.
         let report = match Report::read(&panel.0) {
@@ -215,7 +228,7 @@ impl PanelState {
         };
         Ok(match report.and_then(|report| report.failure) {
             // Each attempt to open it again holds the lock for a while.
-            Some(reason) => Self::Failed { reason },
+            Some(reason) => Self::failed(reason),
             None if runs => Self::Running,
             None => Self::Starting,
         })
@@ -232,7 +245,7 @@ impl PanelState {
                 by_hand("continue or end that process, and then run: git quorum start"),
             ),
             Self::NotServed => ("No process serves it.", by_hand("git quorum serve FILE")),
-            Self::Failed { reason } => (reason, NextStep::StartService),
+            Self::Failed { reason, step } => (reason, step.clone()),
         })
     }
 }

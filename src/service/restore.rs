@@ -4,7 +4,7 @@
 //! Agents can edit the settings and hooks of a clone. So this file only fetches from clones, and
 //! runs no command in them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -16,11 +16,14 @@ use crate::charter::MemberName;
 use crate::client::changes::land::land;
 use crate::client::error::path_setting;
 use crate::client::{Code, Context, Error, Participant, Result, Session, WriteOptions, parse_name};
+use crate::id::Oid;
 use crate::ledger::{Dag, LaneRef};
 use crate::quote;
 use crate::repo::{Environment, Repo};
-use crate::service::mirror::{MirrorSettings, MirrorState, is_forge_ahead};
-use crate::service::state::{Move, PanelHome, StateFile, for_repair};
+use crate::service::mirror::{
+    ForgeRemote, MirrorSettings, MirrorState, is_forge_ahead, load_lanes,
+};
+use crate::service::state::{Move, PanelHome, Rival, StateFile, for_repair};
 use crate::store::push_others;
 
 /// The remote of the panel's clone: the repository with the gate.
@@ -76,6 +79,7 @@ pub(crate) fn ensure_may_sign(
     if let Some(record) = Move::read(panel)? {
         record.ensure_may_sign()?;
     }
+    Rival::ensure_none(directory)?;
     // On a team's server, the lanes outlast the panel.
     if !panel.repository().exists() {
         return Ok(());
@@ -96,9 +100,7 @@ pub(crate) fn ensure_may_sign(
     if known.created.is_some() {
         MirrorState::forget(&panel.0)?;
         let session = at_home(&repo, context)?;
-        let members = session.charter()?.1.members().iter();
-        let mut own = Vec::from_iter(members.map(|member| member.name.clone()));
-        own.retain(|name| panel.key(name).exists());
+        let own = own_members(panel, &session)?;
         if let Some(mirror) = mirror
             && is_forge_ahead(session, mirror, &own)?
         {
@@ -188,16 +190,52 @@ fn take_in(panel: &PanelHome, repo: &Repo, clone: &Path, context: &Context) -> R
         let commits = listed.keys().filter(|name| refs.remote_of(name).is_some());
         repo.fetch(&path, &Vec::from_iter(commits.cloned()))?;
         // A lane that the gate refuses remains as a gap.
-        let nobody = parse_name("no-member")?;
-        push_others(repo, &mut known.loaded, HOME, &mut home_refs, &nobody)?;
-        let session = Session::open(repo.clone(), context)?;
-        let mut observer = Participant::observe(session, &WriteOptions::default())?;
-        if let Err(error) = land(&mut observer, None) {
-            // The running panel tries again, and reports the failure.
-            tracing::debug!("{error}");
-        }
+        give_to_home(&mut known, &mut home_refs, context)?;
     }
     add(&mut known, &private)
+}
+
+/// Gives a panel that has stopped for a rival what that has published, and lands its decisions. A
+/// successor that left them out would be refused by every clone that knows them.
+///
+/// Takes nothing if both copies have signed in the same place of a lane.
+pub(crate) fn take_in_rival(
+    panel: &PanelHome,
+    repo: &Repo,
+    mirror: &MirrorSettings,
+    context: &Context,
+) -> Result<()> {
+    let mut known = Session::open(repo.clone(), context)?;
+    let mut home_refs = known.fetch(HOME)?;
+    let forge = ForgeRemote::new(repo, mirror)?;
+    let listed = forge.poll(known.loaded.refs.prefix())?;
+    // Rubbish that cannot be fetched must not hold the successor up.
+    forge.fetch_each(&Vec::from_iter(listed.keys().cloned()));
+    let own = own_members(panel, &known)?;
+    load_lanes(&mut known.loaded, &listed)?;
+    let home = at_home(repo, context)?;
+    if gap(&own, home.loaded.tally.dag(), known.loaded.tally.dag()) != Some(Gap::Behind) {
+        return Ok(());
+    }
+    MirrorState::forget(&panel.0)?;
+    give_to_home(&mut known, &mut home_refs, context)
+}
+
+/// Pushes the lanes that the repository with the gate lacks, and lands their decisions.
+fn give_to_home(
+    known: &mut Session,
+    home_refs: &mut BTreeMap<String, Oid>,
+    context: &Context,
+) -> Result<()> {
+    let nobody = parse_name("no-member")?;
+    push_others(&known.repo, &mut known.loaded, HOME, home_refs, &nobody)?;
+    let session = Session::open(known.repo.clone(), context)?;
+    let mut observer = Participant::observe(session, &WriteOptions::default())?;
+    if let Err(error) = land(&mut observer, None) {
+        // The running panel tries again, and reports the failure.
+        tracing::debug!("{error}");
+    }
+    Ok(())
 }
 
 /// Returns the error for a clone that the system keeps from the service, as macOS does in Documents
@@ -216,6 +254,13 @@ fn denial_of_access(clone: &Path, cause: &io::Error) -> Option<Error> {
         quote::path(clone)
     );
     Some(Error::new(Code::BadConfig, message))
+}
+
+/// Returns the members of the charter in force whose keys a panel has.
+pub(crate) fn own_members(panel: &PanelHome, session: &Session) -> Result<Vec<MemberName>> {
+    let members = session.charter()?.1.members().iter();
+    let names = members.map(|member| member.name.clone());
+    Ok(names.filter(|name| panel.key(name).exists()).collect())
 }
 
 /// Reads the ledger as the repository with the gate has it now.

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::condition::MirrorCondition;
 use super::forge::{ForgeRemote, ForgeResult};
+use super::rival::{find_rival, unknown_lanes};
 use super::settings::MirrorSettings;
 use super::visit::contains;
 use crate::charter::{MemberName, RefName};
@@ -113,23 +114,6 @@ pub(crate) fn is_forge_ahead(
     {
         return Ok(true);
     }
-    let mut unknown = Vec::new();
-    for (name, tip) in listed {
-        if let Some(member) = loaded.refs.owner(&name)
-            && loaded.tally.dag().find_oid(tip).is_none()
-        {
-            unknown.push((name, tip, member));
-        }
-    }
-    let unfetched = forge.fetch_each(&Vec::from_iter(unknown.iter().map(|it| it.0.clone())));
-    if !unfetched.is_empty() {
-        return Ok(true);
-    }
-    let before = Vec::from_iter(own.iter().map(|member| loaded.tally.dag().tips(member)));
-    for (name, tip, member) in unknown {
-        // A malformed lane proves nothing. Its well-formed entries are added.
-        let _ = loaded.load_lane(&name, tip, &member)?;
-    }
-    let after = own.iter().map(|member| loaded.tally.dag().tips(member));
-    Ok(after.ne(before))
+    let unfetched = forge.fetch_each(&unknown_lanes(loaded, &listed));
+    Ok(!unfetched.is_empty() || find_rival(loaded, &listed, own)?.is_some())
 }

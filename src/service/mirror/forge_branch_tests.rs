@@ -8,6 +8,7 @@ use ed25519_dalek::{Signer as _, SigningKey};
 use serde_json::json;
 
 use super::forge::forward;
+use super::intake::Intake;
 use super::tracker::{Setup, Tracker};
 use super::{
     ForgeRemote, Mirror, MirrorCondition, MirrorSettings, MirrorState, Publisher, PushPace,
@@ -387,6 +388,30 @@ fn only_an_entry_of_its_own_members_shows_a_panel_that_it_is_behind() {
     set(&panel.home, &lane, known);
     assert!(is_forge_ahead(panel.sync(), &settings, &own).unwrap());
     assert!(!is_forge_ahead(panel.sync(), &settings, &[]).unwrap());
+
+    let lost = panel.last.1;
+    let cover = panel.sandbox.commit_text(&forge, &[lost], &[("a", "a")]);
+    set(&forge, &lane, cover);
+    assert!(is_forge_ahead(panel.sync(), &settings, &own).unwrap());
+}
+
+#[test]
+fn the_relay_reports_a_rival_and_gives_the_gate_nothing() {
+    let mut panel = Panel::in_pull_request_mode();
+    panel.publish();
+    let lane = panel.lane();
+    let known = panel.last.1;
+    let (elsewhere, _) = panel.propose("elsewhere");
+    let refspec = format!("{lane}:{lane}");
+    panel.home.copy_into(&panel.forge(), &[refspec]).unwrap();
+    set(&panel.home, &lane, known);
+
+    let forge = ForgeRemote::new(&panel.clone, &panel.settings()).unwrap();
+    let listed = forge.poll(panel.refs.prefix()).unwrap();
+    let intake = Intake::new(panel.sync(), &forge, "origin", &listed).unwrap();
+    let outcome = intake.run(&["a".parse().unwrap()]).unwrap();
+    assert_eq!(outcome.rival.unwrap().entry, elsewhere);
+    assert_eq!(panel.home.read(&lane).unwrap(), Some(known));
 }
 
 #[test]

@@ -4,10 +4,11 @@
 //! No ref of the panel's clone gets a value from the forge. An entry counts only once the gate has
 //! taken it. Each lane is a push of its own, so a bad lane holds up no other.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::forge::ForgeRemote;
 use super::publish::present_refs;
+use super::rival::{find_rival, unknown_lanes};
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::session::Session;
@@ -15,6 +16,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LaneRef};
 use crate::quote;
 use crate::repo::{Expect, PushStatus, RefPush};
+use crate::service::state::Rival;
 use crate::store::{Purpose, lane_of, purpose_of_ref};
 
 /// The most refs that one push deletes.
@@ -31,6 +33,8 @@ pub(super) struct Intake<'a> {
     listed: &'a BTreeMap<String, Oid>,
     /// The refs that the panel publishes.
     published: BTreeMap<String, Oid>,
+    /// The lanes whose objects could not be fetched.
+    unfetched: BTreeSet<String>,
     outcome: Outcome,
 }
 
@@ -44,6 +48,8 @@ pub(super) struct Outcome {
     pub refusals: Vec<String>,
     /// The updates that take rubbish and spent proposals from the forge.
     pub deletions: Vec<RefPush>,
+    /// An entry that one of the panel's keys has signed elsewhere. Nothing is relayed then.
+    pub rival: Option<Rival>,
 }
 
 impl<'a> Intake<'a> {
@@ -59,6 +65,7 @@ impl<'a> Intake<'a> {
             forge,
             home,
             listed,
+            unfetched: BTreeSet::new(),
             outcome: Outcome::default(),
         })
     }
@@ -66,8 +73,15 @@ impl<'a> Intake<'a> {
     /// `own` are the members whose keys the panel has.
     pub fn run(mut self, own: &[MemberName]) -> Result<Outcome> {
         let listed = self.listed;
-        let dag = self.session.loaded.tally.dag();
-        let own_tips = Vec::from_iter(own.iter().map(|member| (member, dag.tips(member))));
+        let lanes = unknown_lanes(&self.session.loaded, listed);
+        self.unfetched = self.forge.fetch_each(&lanes).into_keys().collect();
+        self.outcome.must_repeat = !self.unfetched.is_empty();
+        // First, because a member's lane would carry the rival's entries to the gate, and hide them.
+        self.outcome.rival = find_rival(&mut self.session.loaded, listed, own)?;
+        if self.outcome.rival.is_some() {
+            self.outcome.must_repeat = true;
+            return Ok(self.outcome);
+        }
         for (name, value) in listed {
             if let Some(LaneRef::Lane(member)) = self.session.loaded.refs.read(name)
                 && !own.contains(&member)
@@ -84,36 +98,11 @@ impl<'a> Intake<'a> {
                 self.delete(name, *value);
             }
         }
-        for (member, tips) in own_tips {
-            self.look_for_rival(member, &tips)?;
-        }
         Ok(self.outcome)
     }
 
-    /// Reports entries of one of the panel's members beyond its `known` tips. The gate must not get
-    /// them, because that would hide that another copy of the panel has signed.
-    fn look_for_rival(&mut self, member: &MemberName, known: &[EntryIndex]) -> Result<()> {
-        let listed = self.listed;
-        for (name, value) in listed {
-            if self.session.loaded.refs.owner(name).as_ref() == Some(member)
-                && self.obtain(name, *value)
-            {
-                // Rubbish proves nothing, but the well-formed entries below it are added.
-                let _ = self.session.loaded.load_lane(name, *value, member)?;
-            }
-        }
-        if self.session.loaded.tally.dag().tips(member) != known {
-            self.outcome.refusals.push(format!(
-                "The forge has entries of {member} that this panel has not signed, so another copy \
-                 of the panel has run. Stop that copy, and continue with new keys: git quorum \
-                 start --again"
-            ));
-        }
-        Ok(())
-    }
-
     fn take_lane(&mut self, name: &str, value: Oid, member: &MemberName) -> Result<()> {
-        if !self.obtain(name, value) {
+        if self.unfetched.contains(name) {
             return Ok(());
         }
         let read = self.session.loaded.load_lane(name, value, member)?;
@@ -225,12 +214,6 @@ impl<'a> Intake<'a> {
 
     fn commit_of(&self, id: EntryId) -> Option<Oid> {
         self.session.loaded.tally.ref_change(id)?.to
-    }
-
-    /// Fetches a lane, unless its last entry is known. Returns whether it can be read.
-    fn obtain(&mut self, lane: &str, value: Oid) -> bool {
-        let is_known = self.session.loaded.tally.dag().find_oid(value).is_some();
-        is_known || self.fetch(lane)
     }
 
     /// Fetches the objects of a ref. Returns whether that has worked.

@@ -19,23 +19,38 @@ use crate::client::session::Session;
 use crate::client::{Context, Result, choose_remote};
 use crate::id::Oid;
 use crate::repo::Repo;
+use crate::service::state::Rival;
 
 /// The pauses between two polls while a change is open, and otherwise.
 const BUSY: Duration = Duration::from_secs(15);
 const IDLE: Duration = Duration::from_secs(60);
 
+/// How long a panel that opens waits for the first poll. A silent forge must not stop it.
+const FIRST_POLL: Duration = Duration::from_secs(5);
+
+/// What the thread has found.
+#[derive(Clone, Default, PartialEq, Eq)]
+struct Findings {
+    /// Why entries of members do not reach the panel.
+    failures: Vec<String>,
+    rival: Option<Rival>,
+}
+
 /// The relay as a running panel sees it. Its thread ends when this is dropped.
 pub(crate) struct Relay {
     _stop: Sender<()>,
-    reports: Receiver<Vec<String>>,
-    failures: Vec<String>,
+    reports: Receiver<Findings>,
+    findings: Findings,
 }
 
 impl Relay {
     /// Starts the relay. Returns `None` unless the forge gets the ledger, which members need there.
     ///
     /// `home` is the panel's remote, if its settings name one, and `own` are its members. `alarm` is
-    /// called when the gate has taken entries, or when the failures have changed.
+    /// called when the gate has taken entries, or when the findings have changed.
+    ///
+    /// Waits briefly for the first poll, so that an old copy of a panel finds its rival before it
+    /// signs.
     pub fn start(
         (settings, pace): (&MirrorSettings, &PushPace),
         (session, home): (&Session, Option<&str>),
@@ -60,30 +75,43 @@ impl Relay {
             settled: None,
             is_busy: false,
             tidied_at: None,
-            refusals: Vec::new(),
+            findings: Findings::default(),
         };
         let (stop, stopped) = channel();
         let (sender, reports) = channel();
         std::thread::spawn(move || poller.run(&stopped, &sender, &alarm));
+        // A later report arrives like any other.
+        let findings = reports.recv_timeout(FIRST_POLL).unwrap_or_default();
         Ok(Some(Self {
             _stop: stop,
             reports,
-            failures: Vec::new(),
+            findings,
         }))
     }
 
-    /// Takes the thread's reports. Returns why entries of members do not reach the panel.
-    pub fn collect_failures(&mut self) -> &[String] {
+    /// Takes the thread's reports.
+    pub fn collect_reports(&mut self) {
         loop {
             match self.reports.try_recv() {
-                Ok(failures) => self.failures = failures,
-                Err(TryRecvError::Empty) => return &self.failures,
+                Ok(findings) => self.findings = findings,
+                Err(TryRecvError::Empty) => return,
                 Err(TryRecvError::Disconnected) => {
-                    self.failures = vec!["The thread that polls the forge crashed.".to_owned()];
-                    return &self.failures;
+                    let crash = "The thread that polls the forge crashed.";
+                    self.findings.failures = vec![crash.to_owned()];
+                    return;
                 }
             }
         }
+    }
+
+    /// Returns why entries of members do not reach the panel.
+    pub fn failures(&self) -> &[String] {
+        &self.findings.failures
+    }
+
+    /// Returns an entry that another copy of the panel has signed. The polls end with it.
+    pub fn rival(&self) -> Option<&Rival> {
+        self.findings.rival.as_ref()
     }
 }
 
@@ -103,12 +131,12 @@ struct Poller {
     settled: Option<BTreeMap<String, Oid>>,
     is_busy: bool,
     tidied_at: Option<Instant>,
-    refusals: Vec<String>,
+    findings: Findings,
 }
 
 impl Poller {
-    fn run(mut self, stopped: &Receiver<()>, reports: &Sender<Vec<String>>, alarm: &Alarm) {
-        let mut reported = Vec::new();
+    fn run(mut self, stopped: &Receiver<()>, reports: &Sender<Findings>, alarm: &Alarm) {
+        let mut reported = None;
         let mut failed_polls = 0;
         loop {
             let polled = self.poll();
@@ -117,11 +145,14 @@ impl Poller {
                 tracing::info!(%error, "the lanes on the forge were not read");
             }
             failed_polls = if polled.is_ok() { 0 } else { failed_polls + 1 };
-            if matches!(polled, Ok(true)) || reported != self.refusals {
-                reported.clone_from(&self.refusals);
+            if matches!(polled, Ok(true)) || reported.as_ref() != Some(&self.findings) {
+                reported = Some(self.findings.clone());
                 // Only a panel that has ended no longer listens.
-                let _ = reports.send(reported.clone());
+                let _ = reports.send(self.findings.clone());
                 alarm();
+            }
+            if self.findings.rival.is_some() {
+                return;
             }
             let pause = pause(self.is_busy, failed_polls, self.mirror_interval);
             if stopped.recv_timeout(pause) != Err(RecvTimeoutError::Timeout) {
@@ -140,7 +171,13 @@ impl Poller {
         self.is_busy = !session.open_proposals(1)?.shown.is_empty();
         let outcome = Intake::new(session, &self.forge, &self.home, &listed)?.run(&self.own)?;
         self.is_busy |= outcome.has_relayed;
-        self.refusals = outcome.refusals;
+        self.findings.failures = outcome.refusals;
+        if let Some(rival) = outcome.rival
+            && !self.is_at_home(&rival)?
+        {
+            self.findings.rival = Some(rival);
+            return Ok(false);
+        }
         let mut is_settled = !outcome.must_repeat;
         if !outcome.deletions.is_empty() {
             // Deletions share the forge's limit of pushes with the mirror, so they are rare.
@@ -160,6 +197,14 @@ impl Poller {
         }
         self.settled = is_settled.then_some(listed);
         Ok(outcome.has_relayed)
+    }
+
+    /// Returns whether only the panel's clone lacks an entry. A rival stops the panel for good, so
+    /// a damaged clone must not pass for one.
+    fn is_at_home(&self, rival: &Rival) -> Result<bool> {
+        let mut session = Session::open(self.clone.clone(), &self.context)?;
+        session.fetch(&self.home)?;
+        Ok(session.loaded.tally.dag().find(rival.entry).is_some())
     }
 }
 

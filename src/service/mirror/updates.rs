@@ -14,7 +14,7 @@ use crate::repo::{Expect, RefPush, RepoError};
 use crate::store::{Budget, KeptChain, KeptError, Loaded, load};
 
 /// Below how many commits of rubbish the panel still looks for an entry.
-const SEARCHED_COMMITS: usize = 100;
+pub(super) const SEARCHED_COMMITS: usize = 100;
 
 /// A ref whose value on the forge is not an ancestor of the panel's.
 struct Divergence<'a> {

@@ -26,9 +26,9 @@ use crate::client::{Code, Context, Error, Result, Session, WriteOptions};
 use crate::id::{EntryId, Oid};
 use crate::service::mirror::{Mirror, PushPace, Relay};
 use crate::service::requests::{LiveProposal, Orders, Requests, Step};
-use crate::service::state::Health;
 use crate::service::state::directory::Directory;
 use crate::service::state::memory::Memory;
+use crate::service::state::{Health, Rival, StateFile};
 use crate::store::LedgerStamps;
 
 /// How often a panel looks at its own repository although no push has come. Somebody may have
@@ -86,6 +86,7 @@ impl<'a> Panel<'a> {
         request: &Serve,
         link: &Link,
     ) -> Result<Self> {
+        Rival::ensure_none(&settings.directory)?;
         let mut host = settings.host(&request.host);
         let (repo, isolation) = open_clone(settings, context, &host, &request.git)?;
         let options = WriteOptions {
@@ -196,6 +197,7 @@ impl<'a> Panel<'a> {
         }
         let (mut next_sync, mut stamps) = (Duration::ZERO, self.observer.stamps());
         loop {
+            self.stop_for_rival()?;
             let mut has_synced = false;
             if self.opened.elapsed() >= next_sync {
                 stamps = self.observer.stamps();
@@ -253,6 +255,20 @@ impl<'a> Panel<'a> {
         }
     }
 
+    /// Takes the relay's reports. Fails if it has found another copy of the panel, and records that
+    /// for every later run.
+    fn stop_for_rival(&mut self) -> Result<()> {
+        let Some(relay) = &mut self.relay else {
+            return Ok(());
+        };
+        relay.collect_reports();
+        let Some(rival) = relay.rival() else {
+            return Ok(());
+        };
+        StateFile::RIVAL.write(&self.settings.directory, rival)?;
+        Err(rival.error())
+    }
+
     /// Plans, and does what the plan says. Returns when the next step is due even without news.
     fn step(
         &mut self,
@@ -272,8 +288,8 @@ impl<'a> Panel<'a> {
             self.publisher.publish_notes(link, notes);
         }
         self.directory.keep_scratch()?;
-        if let Some(relay) = &mut self.relay {
-            let failures = relay.collect_failures().iter();
+        if let Some(relay) = &self.relay {
+            let failures = relay.failures().iter();
             errors.extend(failures.map(|why| Error::new(Code::Refused, why)));
         }
         let is_direct = self.step_requests(link, errors)?;

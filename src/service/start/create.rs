@@ -12,7 +12,7 @@ use super::detect::{self, forge_remote};
 use super::document::{Document, changed_names};
 use super::instructions::{self, Guidance, Instructed};
 use super::locate::DRAFT_KEY;
-use super::lost_entries::recover;
+use super::lost_entries::{recover, recover_from_rival};
 use super::names::OWNER;
 use super::owner::{Owner, require_key_or_word};
 use super::owners::further_owners;
@@ -118,6 +118,7 @@ pub(super) fn successor(
 ) -> Result<EntryId> {
     let panel = site.home.panel(old);
     if panel.repository().exists() && panel.clone_directory().exists() {
+        recover_from_rival(site, &panel)?;
         // This clone follows only a successor that has all the decisions which it knows.
         recover(site, &panel, Gap::Behind)?;
     }
@@ -166,9 +167,10 @@ pub(super) fn successor(
     )?;
     let mut lines = vec!["A new ledger with new keys continues the old one.".to_owned()];
     let may_run_elsewhere = !panel.repository().exists();
-    if may_run_elsewhere {
+    if may_run_elsewhere || StateFile::RIVAL.path(&panel.0).exists() {
         lines.push(format!(
-            "Go on only if the panel of ledger {old} is gone, because two panels would compete."
+            "Go on only if no other machine runs the panel of ledger {old}, because two panels \
+             would compete."
         ));
     }
     lines.extend(plan.lines()?);

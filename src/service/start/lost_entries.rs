@@ -2,9 +2,10 @@
 
 use super::request::Site;
 use crate::client::Result;
+use crate::repo::{Environment, Repo};
 use crate::service::panel::Report;
-use crate::service::restore::{Gap, ensure_may_sign, meet_clone};
-use crate::service::state::PanelHome;
+use crate::service::restore::{Gap, ensure_may_sign, meet_clone, take_in_rival};
+use crate::service::state::{PanelHome, StateFile};
 
 /// Lets a panel take in the lanes of this clone. Fails if the gap that remains is `worst` or worse.
 pub(super) fn recover(site: &Site<'_>, panel: &PanelHome, worst: Gap) -> Result<()> {
@@ -18,6 +19,22 @@ pub(super) fn recover(site: &Site<'_>, panel: &PanelHome, worst: Gap) -> Result<
         return Err(gap.error(clone));
     }
     Ok(())
+}
+
+/// Lets a panel that has stopped for a rival take in what that has published.
+pub(super) fn recover_from_rival(site: &Site<'_>, panel: &PanelHome) -> Result<()> {
+    if !StateFile::RIVAL.path(&panel.0).exists() {
+        return Ok(());
+    }
+    let Some(settings) = site.signed_settings(panel, &site.session_of(panel)?)? else {
+        return Ok(());
+    };
+    let Some(mirror) = &settings.mirror else {
+        return Ok(());
+    };
+    let git = settings.git(&Environment::scrubbed(site.host.environment.clone()))?;
+    let clone = Repo::discover_with(&panel.clone_directory(), git)?;
+    take_in_rival(panel, &clone, mirror, site.context)
 }
 
 /// Fails unless `start` may vote for the members of a panel.

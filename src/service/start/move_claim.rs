@@ -14,10 +14,11 @@ use crate::client::{Code, Error, NextStep, Result, parse_name, public_key};
 use crate::consensus::dsse_encoding;
 use crate::id::{LedgerNonce, Oid};
 use crate::repo::{Environment, Expect, ObjectKind, PushReport, RefPush, Repo};
-use crate::service::mirror::ForgeRemote;
+use crate::service::mirror::{ForgeRemote, find_rival, unknown_lanes};
 use crate::service::panel::settings::Settings;
+use crate::service::restore::own_members;
 use crate::service::reviewer::isolation::Host;
-use crate::service::state::{Move, PanelHome, SignedSettings};
+use crate::service::state::{Move, PanelHome, Rival, SignedSettings};
 use crate::signer::{PassphraseSource, Signer, new_nonce};
 use crate::{fault, quote};
 
@@ -123,32 +124,26 @@ impl<'a> Claims<'a> {
 
     /// Fails if the forge has an entry of the panel's members that this copy lacks.
     fn ensure_not_behind(&self, session: &mut Session) -> Result<()> {
+        let own = own_members(self.panel, session)?;
         let loaded = &mut session.loaded;
         let lanes = format!("{}*", loaded.refs.prefix());
-        for (name, tip) in self.repo.ls_remote(&self.url, &[&lanes])? {
-            let Some(member) = loaded.refs.owner(&name) else {
-                continue;
-            };
-            if !self.panel.key(&member).exists() || loaded.tally.dag().find_oid(tip).is_some() {
-                continue;
-            }
-            self.repo.fetch(&self.url, std::slice::from_ref(&name))?;
-            let known = loaded.tally.dag().tips(&member);
-            // Rubbish proves nothing, but the well-formed entries below it are added.
-            let _ = loaded.load_lane(&name, tip, &member)?;
-            if loaded.tally.dag().tips(&member) != known {
-                let message = format!(
-                    "{member} has signed entries since this export, so another machine has run \
-                     the panel. This copy must not sign."
-                );
-                let next = "export the panel there; if that machine is lost, the owner runs in a \
-                            new clone: git quorum start --again";
-                return Err(
-                    Error::new(Code::SignStateAhead, message).next(NextStep::Do(next.into()))
-                );
-            }
+        let listed = self.repo.ls_remote(&self.url, &[&lanes])?;
+        let mut unknown = unknown_lanes(loaded, &listed);
+        if self.repo.fetch(&self.url, &unknown).is_err() {
+            // Rubbish in another member's lane must not stop the move.
+            unknown.retain(|name| loaded.refs.owner(name).is_some_and(|it| own.contains(&it)));
+            self.repo.fetch(&self.url, &unknown)?;
         }
-        Ok(())
+        let Some(Rival { member, .. }) = find_rival(loaded, &listed, &own)? else {
+            return Ok(());
+        };
+        let message = format!(
+            "{member} has signed entries since this export, so another machine has run the panel. \
+             This copy must not sign."
+        );
+        let next = "export the panel there; if that machine is lost, the owner runs in a new \
+                    clone: git quorum start --again";
+        Err(Error::new(Code::SignStateAhead, message).next(NextStep::Do(next.into())))
     }
 
     fn push(&self, id: LedgerNonce, old: Expect, new: Option<Oid>) -> Result<PushReport> {

@@ -77,6 +77,9 @@ files! {
     /// How far a panel has moved from or to this machine.
     MOVE "move.json" 1 Json
         NeedsOwner("this copy of the panel may sign, although another machine may do so too");
+    /// Its presence keeps a panel from signing, because another copy of it has signed.
+    RIVAL "rival.json" 1 Json
+        NeedsOwner("this copy of the panel may sign, although another copy has done so too");
     /// The socket of the ssh-agent with which a panel logs in.
     SSH_AGENT "ssh-agent" 1 Text Rebuilt;
     /// The addresses of proxies with their logins, on a line each.

@@ -9,6 +9,7 @@ pub(crate) mod lock;
 pub(crate) mod memory;
 mod moves;
 pub(crate) mod portable;
+mod rival;
 pub(crate) mod signed;
 mod upkeep;
 
@@ -17,4 +18,5 @@ pub(crate) use health::{Health, MainCheck, ReviewerHealth, ReviewerState, Runnin
 pub(crate) use home::{Address, Home, Label, PanelHome};
 pub(crate) use memory::Record;
 pub(crate) use moves::{Move, MoveStage};
+pub(crate) use rival::Rival;
 pub(crate) use signed::SignedSettings;

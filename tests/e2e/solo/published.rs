@@ -241,6 +241,60 @@ fn a_new_clone_continues_from_the_forge_and_an_audit_covers_all_ledgers() {
 
 #[test]
 #[ignore = "takes long"]
+fn a_ledger_that_the_project_does_not_name_is_continued_only_at_the_owners_word() {
+    let mut solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    let ledger = solo.ledger();
+    solo.app.ok(&["stop"]);
+    solo.on_forge(&["update-ref", "refs/heads/main", "main~"]);
+    solo.lose_the_machine(&solo.forge.display().to_string(), "second");
+    let again = solo.start_args(&["--again", PANEL[0]]);
+    let refusal = solo.app.no(2, "NOT_CONFIRMED", &again).to_string();
+    assert!(refusal.contains(&ledger), "{refusal}");
+    assert_eq!(solo.app.git(&["for-each-ref", "refs/quorum"]), "");
+
+    solo.app.ok(&["join", "--genesis", &ledger]);
+    assert_ne!(solo.app.ok(&again)["ledger"], ledger);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_panel_stops_for_good_when_another_copy_has_signed_and_a_successor_keeps_that_work() {
+    let mut solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    // Files that are restored in place look like the original, and no clone shows the loss.
+    let in_panel = format!("cd '{}'", solo.panel().display());
+    solo.app.ok(&["stop"]);
+    solo.works(&format!("{in_panel} && cp -a . ../../backup"));
+    solo.app.ok(&["start"]);
+    solo.lands("elsewhere");
+    solo.wait_until_published();
+    solo.app.ok(&["stop"]);
+    solo.works(&format!(
+        "{in_panel} && rm -rf clone state repo.git/* && cp -a ../../backup/. ."
+    ));
+    let panel = solo.panel();
+    fs::remove_dir_all(&solo.app.dir).unwrap();
+    solo.app = solo.plain_clone("second");
+
+    solo.app.run(&solo.start_args(&[]));
+    solo.wait(|| panel.join("rival.json").exists());
+    for command in ["status", "next"] {
+        let told = solo.works(&format!("git quorum {command} || true"));
+        assert!(told.contains("this copy signs nothing"), "{told}");
+        assert!(told.contains("start --again"), "{told}");
+    }
+    solo.write("unreviewed", "fine\n");
+    solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
+    let refused = solo.app.run(&solo.start_args(&["--author=helper"]));
+    assert!(refused.err.contains("signs nothing"), "{refused:?}");
+
+    solo.start(&["--again"]);
+    assert!(solo.has("elsewhere"));
+    solo.lands("later");
+    solo.assert_sound();
+}
+
+#[test]
+#[ignore = "takes long"]
 fn a_landing_that_the_forge_refused_survives_the_machine() {
     let mut solo = Solo::with_quick_mirror(&["--publish-ledger"]);
     solo.refuse("refs/heads/main", "No.");

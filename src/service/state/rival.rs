@@ -1,0 +1,59 @@
+//! The record that another copy of a panel has signed with its keys (`ledger-spec/steps.md`,
+//! "Rival panels").
+
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use super::StateFile;
+use crate::charter::MemberName;
+use crate::client::{Code, Error, NextStep, Result};
+use crate::id::EntryId;
+
+const WAYS_ON: &str = "if the other copy should go on, leave this one stopped; otherwise stop the \
+                       other copy, and the owner continues here with new keys: git quorum start --again";
+
+/// An entry that one of the panel's keys has signed elsewhere.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Rival {
+    pub member: MemberName,
+    pub entry: EntryId,
+}
+
+impl Rival {
+    /// Reads the record in a panel's directory. Returns `None` if the panel has found no rival.
+    pub fn read(directory: &Path) -> Result<Option<Self>> {
+        StateFile::RIVAL.read(directory)
+    }
+
+    /// Fails if the panel in a directory has ever found a rival.
+    pub fn ensure_none(directory: &Path) -> Result<()> {
+        match Self::read(directory)? {
+            Some(rival) => Err(rival.error()),
+            None => Ok(()),
+        }
+    }
+
+    /// Says why the panel does not run.
+    pub fn reason(&self) -> String {
+        format!(
+            "Another copy of this panel has signed entry {} as {}, so this copy signs nothing.",
+            self.entry.short(),
+            self.member
+        )
+    }
+
+    pub fn next_step() -> NextStep {
+        NextStep::Do(WAYS_ON.to_owned())
+    }
+
+    /// The message itself says how to go on, because the service passes on only the message.
+    pub fn error(&self) -> Error {
+        let message = format!(
+            "{} To continue here with new keys, stop the other copy and run `git quorum start \
+             --again`.",
+            self.reason()
+        );
+        Error::new(Code::SignStateAhead, message).next(Self::next_step())
+    }
+}
