@@ -1,5 +1,7 @@
 """A reviewer that judges nothing. It saves what it gets, or repeats an answer that somebody wrote.
 
+It prints the answer as Claude Code does.
+
 Usage: relay.py save|repeat DIRECTORY
 """
 
@@ -34,4 +36,5 @@ def repeat(prompt: bytes, directory: Path) -> bytes:
 
 if __name__ == "__main__":
     action = {"save": save, "repeat": repeat}[sys.argv[1]]
-    sys.stdout.buffer.write(action(sys.stdin.buffer.read(), Path(sys.argv[2])))
+    answer = action(sys.stdin.buffer.read(), Path(sys.argv[2]))
+    print(json.dumps({"structured_output": answer.decode(errors="replace")}))

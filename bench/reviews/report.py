@@ -4,7 +4,7 @@ import textwrap
 from pathlib import Path
 
 from changes import Change, clone_of, message
-from ledger import Result, Verdict
+from preview import Result, Verdict
 
 
 def counts(results: dict[Change, Result]) -> str:
