@@ -42,6 +42,7 @@ mod own_work;
 mod panel;
 mod patch;
 mod polls;
+mod preview;
 mod propose_wait;
 mod pull_requests;
 mod questions;

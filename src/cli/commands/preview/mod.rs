@@ -44,7 +44,7 @@ pub struct PreviewArgs {
     #[arg(value_name = "REVISIONS")]
     revisions: Vec<String>,
     /// Use this reviewer, written as in `git quorum start`: a preset such as claude,
-    /// NAME=PRESET:MODEL, or NAME=COMMAND. Repeat for each.
+    /// NAME=PRESET:MODEL, NAME=llm:MODEL@URL for a local server, or NAME=COMMAND. Repeat for each.
     #[arg(long = "reviewer", value_name = "REVIEWER")]
     reviewers: Vec<String>,
     /// Do not ask before more than 20 reviews.
