@@ -8,12 +8,19 @@ use super::process::git::{GitCommand, parse_oid};
 use super::text::os_string;
 use super::{Repo, RepoError};
 use crate::id::Oid;
+use crate::quote;
 
 /// A file or a symbolic link that Git neither tracks nor ignores.
 #[derive(Debug)]
 pub(crate) struct UntrackedFile {
-    pub path: Vec<u8>,
+    path: Vec<u8>,
     pub bytes: u64,
+}
+
+impl UntrackedFile {
+    pub fn quoted(&self) -> String {
+        quote::path(os_string(&self.path))
+    }
 }
 
 impl Repo {

@@ -73,7 +73,9 @@ fn parse(text: &str, directory: &Path, host: &Host) -> Result<Reviewer> {
             Error::new(Code::Usage, format!("--reviewer: {why}.")).next(next)
         })?);
     }
-    let settings = settings.with_preset(name.as_str())?;
+    let forms = "write --reviewer PRESET, NAME=PRESET:MODEL or NAME=COMMAND";
+    let completed = settings.with_preset(name.as_str());
+    let settings = completed.map_err(|error| error.next(NextStep::Do(forms.to_owned())))?;
     Ok(Reviewer { name, settings })
 }
 
@@ -98,11 +100,12 @@ impl Reviewer {
             // It sees only the prompt, so it needs no export.
             settings.own_files.get_or_insert_default();
         }
-        // The program masks the variables that it is given by name, and no others.
-        let (secret, plain) = user_variables(&host.environment)
-            .into_iter()
-            .partition(|(name, _)| is_name_of_secret(&name.to_string_lossy()));
         let mut host = host.clone();
+        host.environment = user_variables(&host.environment);
+        // A job's own variables are masked in its findings. Inherited ones hold ordinary words too.
+        let variables = host.environment.iter().cloned();
+        let (secret, plain) =
+            variables.partition(|(name, _)| is_name_of_secret(&name.to_string_lossy()));
         host.options.environment = secret;
         let home = host.options.scratch.join(format!("home-{}", self.name));
         let mut program = Program::new(settings, (directory, home), &host, &Isolation::none())?;

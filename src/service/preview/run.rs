@@ -55,7 +55,6 @@ pub(crate) fn preview(
     host: &Host,
     observer: &dyn Observer,
 ) -> Result<Previewed> {
-    selection.require_files()?;
     let objects = selection.repo.objects()?;
     let head = selection.repo.resolve("HEAD")?;
     let shared = Exports::checked();

@@ -18,6 +18,9 @@ const UNTRACKED_FILES: usize = 2_000;
 /// The most bytes in all untracked files.
 const UNTRACKED_BYTES: u64 = 256 << 20;
 
+/// How many untracked files a note names.
+const UNTRACKED_NAMED: usize = 5;
+
 /// The most bytes of commit messages that a reviewer gets.
 const CLAIM_BYTES: usize = 16_000;
 
@@ -82,7 +85,7 @@ impl Selection {
     }
 
     /// Fails if the clone lacks files of the changes. Fetching them would write into it.
-    pub(super) fn require_files(&self) -> Result<()> {
+    pub fn require_files(&self) -> Result<()> {
         let ends = self.changes.iter().flat_map(|it| [it.from, Some(it.to)]);
         let missing = self.repo.count_missing_files(ends.flatten())?;
         if missing == 0 {
@@ -148,6 +151,13 @@ impl Selection {
         let changed = repo.objects()?.changed_paths(head, Some(commit))?;
         if changed.is_empty() {
             return Ok(None);
+        }
+        if !untracked.is_empty() {
+            // They go to the reviewers' providers, and she may have forgotten to ignore one.
+            let paths = untracked.iter().map(UntrackedFile::quoted);
+            let names = quote::first_few(paths, UNTRACKED_NAMED);
+            let note = format!("The change includes untracked files: {names}");
+            self.notes.push(note);
         }
         self.repo = repo;
         Ok(Some(commit))
@@ -339,14 +349,13 @@ fn check_size(untracked: &[UntrackedFile]) -> Result<()> {
         return Ok(());
     }
     let largest = untracked.iter().max_by_key(|it| it.bytes);
-    let path = String::from_utf8_lossy(largest.map_or(&[], |it| it.path.as_slice()));
     let message = format!(
         "The working tree has {} with {} MiB, and the limits are {UNTRACKED_FILES} files and {} MiB. \
          The largest is {}.",
         counted(untracked.len(), "untracked file"),
         bytes >> 20,
         UNTRACKED_BYTES >> 20,
-        quote::path(&*path),
+        largest.map(UntrackedFile::quoted).unwrap_or_default(),
     );
     let next = "list them in .gitignore, or review only commits: git quorum preview HEAD";
     Err(Error::new(Code::TooLarge, message).next(advice(next)))

@@ -23,7 +23,8 @@ fn a_branch_is_one_change_with_all_edits_and_without_ignored_files() {
         project.write(".claude/settings.json", "{}\n");
         seat.git(&["init", "-q", "nested"]);
 
-        let data = seat.at(seat.dir.join("deep")).ok(&["preview"]);
+        let (data, notes) = seat.at(seat.dir.join("deep")).noted(&["preview"]);
+        assert!(notes.contains("deep/untracked\n"), "{notes}");
         assert_eq!(data["reviewers"], json!(["claude"]));
         assert_eq!(each(&data, "base"), [json!(base)]);
         assert_eq!(each(&data, "commit"), [Value::Null]);

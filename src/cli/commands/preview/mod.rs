@@ -69,8 +69,8 @@ pub const DATA: Data = Data::of::<Previewed>();
 pub fn run(args: PreviewArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let next = next_step(&repo, &args.reviewers)?;
-    let (view, notes) = review(&repo, &args)?;
-    let result = reply(&view, notes, next);
+    let view = review(&repo, &args)?;
+    let result = reply(&view, next);
     if !view.interrupted {
         return result;
     }
@@ -79,8 +79,8 @@ pub fn run(args: PreviewArgs) -> CommandResult {
     Err(Failure::silent())
 }
 
-/// Returns the reviews with their notes. No temporary file is left afterwards.
-fn review(repo: &Repo, args: &PreviewArgs) -> Result<(Previewed, Vec<String>), Failure> {
+/// Runs the reviews. No temporary file is left afterwards.
+fn review(repo: &Repo, args: &PreviewArgs) -> Result<Previewed, Failure> {
     let directory = shell::absolute(Path::new("."))?;
     let mut host = host(true)?;
     let temporary = real_temporary_directory(repo, &host.options.scratch)?;
@@ -91,12 +91,16 @@ fn review(repo: &Repo, args: &PreviewArgs) -> Result<(Previewed, Vec<String>), F
         interrupt::extend_grace(GRACE);
     }
     let selection = Selection::of(repo, &args.revisions)?;
-    notes.extend(selection.notes.iter().cloned());
+    // Reviews take minutes, so she learns first what they are about.
+    for note in notes.iter().chain(&selection.notes) {
+        output::note_if_possible(note.clone());
+    }
     let names = with_and(reviewers.iter().map(|it| &it.name));
     let plan = format!("{} with {names}", counted(selection.count(), "change"));
     if !args.yes {
         confirm(selection.count() * reviewers.len(), &plan)?;
     }
+    selection.require_files()?;
 
     interrupt::extend_grace(GRACE);
     let scratch = tempfile::tempdir_in(&temporary).map_err(|it| Error::file(&temporary, it))?;
@@ -112,7 +116,7 @@ fn review(repo: &Repo, args: &PreviewArgs) -> Result<(Previewed, Vec<String>), F
         // A reviewer that is still ending could write its files again after their removal.
         interrupt::wait_for_children(REVIEWERS_GRACE);
     }
-    Ok((view?, notes))
+    Ok(view?)
 }
 
 /// Fails inside of the working tree. Agent programs look for settings in the directories above theirs.
@@ -157,16 +161,14 @@ fn next_step(repo: &Repo, reviewers: &[String]) -> Result<Hint, Failure> {
     Ok(Hint::command(command))
 }
 
-fn reply(view: &Previewed, notes: Vec<String>, next: Hint) -> CommandResult {
+fn reply(view: &Previewed, next: Hint) -> CommandResult {
     let report = text::report(view);
     let Outcome::No(code) = view.outcome() else {
-        let reply = Reply::new(view, report)?;
-        return Ok(reply.with_notes(notes).with_next(Some(next)));
+        return Ok(Reply::new(view, report)?.with_next(Some(next)));
     };
     let failure = Failure::of_code(code, text::refusal(view))
         .data(view)
-        .with_text(report)
-        .with_notes(notes);
+        .with_text(report);
     Err(match code {
         Code::Objected => failure.with_next(Some(next)).shown_as_result(),
         _ => failure.hint("remove the cause and run it again, or choose others with --reviewer"),
