@@ -122,13 +122,12 @@ fn an_unknown_error_is_shown_in_the_words_of_the_program_and_stays_out_of_the_le
         printf '{"fault":"Tier \033[31mretired for sk-Abcdefghij0123456789"}'; exit 1"#;
     fs::write(solo.panel().join("homes/a/before"), failure).unwrap();
     solo.write("one", "fine\n");
-    solo.app.ok(&["propose"]);
     let message = r#"Loaded cached credentials. {"fault":"Tier retired for ***"}"#;
-    solo.wait(|| solo.app.run(&["status"]).out.contains(message));
     solo.wait(|| {
         let waited = solo.app.run(&["propose", "--wait", "--timeout=1"]);
         (waited.out + &waited.err).contains(message)
     });
+    solo.wait(|| solo.app.run(&["status"]).out.contains(message));
     assert!(!solo.works("git quorum log --json").contains("retired"));
 }
 
