@@ -15,6 +15,7 @@ use super::export_file::{BUNDLE, Export, Header, MOVED, NewExport, path_of_copy}
 use super::locate::Situation;
 use super::lost_entries::{ensure_may_vote, recover};
 use super::move_claim::Claims;
+use super::moved_lfs;
 use super::owner::{Owner, require_key_or_word};
 use super::request::{Site, Start, usage};
 use super::running::save_settings;
@@ -226,5 +227,6 @@ fn write(site: &Site<'_>, panel: &PanelHome, mut file: NewExport) -> Result<()> 
     for copy in SignedSettings::require(&panel.settings())?.files() {
         file.add(&path_of_copy(copy), copy)?;
     }
+    moved_lfs::export(site, panel, &mut file)?;
     file.finish()
 }

@@ -48,6 +48,9 @@ pub(super) const MOVED: [&str; 10] = [
 /// The Git bundle of the repository with the gate.
 pub(super) const BUNDLE: &str = "repo.bundle";
 
+/// The directory with files of Git LFS, each named by its SHA-256.
+pub(super) const LFS: &str = "lfs";
+
 /// The directory with the copies that the settings name.
 const COPIES: &str = "copies";
 
@@ -159,7 +162,7 @@ impl Export {
         let first = read_line(&mut BufReader::new(&file)).map_err(|it| Error::file(path, it))?;
         match first.strip_prefix(FORMAT.as_bytes()) {
             None => return Err(not_an_export(path)),
-            Some(version) if version.ends_with(b"\n") && version != VERSION.as_bytes() => {
+            Some(version) if is_other_version(version) => {
                 let message = format!("A newer git-quorum wrote {}.", quote::path(path));
                 return Err(usage(message, "install that version here too"));
             }
@@ -206,8 +209,17 @@ impl Export {
     }
 }
 
+/// Returns whether the rest of the first line is the number of another format. Anything else is
+/// damage, such as the `\r` that a copy in text mode adds.
+fn is_other_version(rest: &[u8]) -> bool {
+    let Some(number) = rest.strip_suffix(b"\n") else {
+        return false;
+    };
+    !number.is_empty() && number.iter().all(u8::is_ascii_digit) && rest != VERSION.as_bytes()
+}
+
 fn belongs_to_panel(path: &Path) -> bool {
-    let mut tops = MOVED.iter().chain(&[BUNDLE, COPIES]);
+    let mut tops = MOVED.iter().chain(&[BUNDLE, LFS, COPIES]);
     let mut components = path.components();
     tops.any(|top| path.starts_with(top)) && components.all(|it| matches!(it, Component::Normal(_)))
 }
@@ -330,6 +342,21 @@ mod tests {
                 let error = Export::open(&export).err().unwrap();
                 assert!(error.next.is_some(), "{index}: {error:?}");
             }
+        }
+    }
+
+    #[test]
+    fn a_copy_in_text_mode_is_damaged_and_not_of_a_newer_version() {
+        let directory = exported(&["keys/a"]);
+        let export = directory.path().join("export");
+        let whole = fs::read_to_string(&export).unwrap();
+        for (old, new, words) in [
+            ("\n", "\r\n", "is damaged"),
+            ("panel 1", "panel 2", "newer"),
+        ] {
+            fs::write(&export, whole.replace(old, new)).unwrap();
+            let error = Export::open(&export).err().unwrap();
+            assert!(error.message.contains(words), "{error:?}");
         }
     }
 

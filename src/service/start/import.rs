@@ -15,7 +15,7 @@ use super::move_claim::Claims;
 use super::moved_settings::{self, lacks_owner_key};
 use super::request::{Site, Start, usage};
 use super::running::has_failure;
-use super::{copies, own_clone};
+use super::{copies, moved_lfs, own_clone};
 use crate::client::error::path_setting;
 use crate::client::file::create_private_directory;
 use crate::client::session::service::PANEL_KEY;
@@ -157,6 +157,7 @@ fn build(site: &Site<'_>, (export, file): (Export, &Path), draft: &PanelHome) ->
     }
     remember(&bare, ledger, None)?;
     own_clone::ensure(site, (ledger, draft), &path_setting(&repository)?)?;
+    moved_lfs::import(site, draft)?;
 
     let mut new_paths = BTreeMap::new();
     for old in signed.files() {

@@ -35,6 +35,7 @@ mod locate;
 mod lost_entries;
 mod mode;
 mod move_claim;
+mod moved_lfs;
 mod moved_settings;
 mod names;
 mod naming;

@@ -3,8 +3,9 @@
 
 use std::fs;
 
+use super::moves::{Server, export};
 use super::{PANEL, Solo};
-use crate::world::Seat;
+use crate::world::{Seat, id};
 
 fn set_globally(solo: &Solo, settings: &[(&str, &str)]) {
     for (key, value) in settings {
@@ -101,6 +102,44 @@ fn files_of_git_lfs_reach_checks_and_forge_also_after_she_has_pruned_them() {
     for name in ["old.png", "new.png"] {
         fs::remove_file(app.dir.join(name)).unwrap();
         app.git(&["checkout", name]);
+    }
+}
+
+#[test]
+#[ignore = "takes long, and needs git-lfs"]
+fn files_of_git_lfs_that_the_forge_lacks_move_with_the_panel() {
+    let solo = Solo::unstarted();
+    let app = &solo.app;
+    app.git(&["lfs", "install", "--force"]);
+    app.git(&["lfs", "track", "*.png"]);
+    app.commit("old.png", "picture 1\n");
+    app.git(&["push", "-q", "origin", "main"]);
+    solo.start(&PANEL[..1]);
+    solo.wait_for_forge();
+
+    // One change lands while the forge is away, and another one waits for the owner.
+    let away = solo.world.path("away.git");
+    fs::rename(&solo.forge, &away).unwrap();
+    solo.write("landed.png", "picture 2\n");
+    app.ok(&["propose", "--wait"]);
+    solo.write(".github/open.png", "picture 3\n");
+    let open = id(&app.ok(&["propose"]));
+    app.ok(&["stop"]);
+    fs::rename(&away, &solo.forge).unwrap();
+    export(&solo);
+    assert_eq!(solo.sh("grep -q 'picture 1' ../app.panel").code, 1);
+    app.ok(&["approve", &open, "--as=owner", "--key", &solo.owner_key]);
+
+    Server::new(&solo, "server").import();
+    let tree = ["ls-tree", "main", ".github"];
+    solo.wait(|| !solo.world.git(&solo.forge, &tree).is_empty());
+    let address = format!("file://{}", solo.forge.display());
+    let bot = solo.world.seat("bot", &address);
+    for (name, text) in [
+        ("landed.png", "picture 2\n"),
+        (".github/open.png", "picture 3\n"),
+    ] {
+        assert_eq!(fs::read_to_string(bot.dir.join(name)).unwrap(), text);
     }
 }
 

@@ -3,6 +3,7 @@
 //! With Git LFS, a commit holds a small pointer, and the file itself is in a store of the clone,
 //! or of one of its sources. Downloads nothing.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -67,32 +68,14 @@ impl Pointer {
         })
     }
 
-    fn path_in(&self, store: &Path) -> PathBuf {
-        let name = self.content.to_string();
-        let (first, rest) = name.split_at(2);
-        let (second, _) = rest.split_at(2);
-        store.join("objects").join(first).join(second).join(&name)
+    /// Returns the path of the file in the first store that has it.
+    fn find(&self, stores: &Stores) -> Option<PathBuf> {
+        let mut paths = stores.0.iter().map(|store| path_in(store, self.content));
+        paths.find(|path| path.is_file())
     }
 
-    /// Opens the file in the first store that has it.
     fn open(&self, stores: &Stores) -> Option<File> {
-        let mut paths = stores.0.iter().map(|store| self.path_in(store));
-        File::open(paths.find(|path| path.is_file())?).ok()
-    }
-
-    /// Copies the file to `target`, whole or not at all, if a store has it.
-    fn keep(&self, stores: &Stores, target: &Path) -> io::Result<()> {
-        if !target.exists()
-            && let (Some(mut stored), Some(directory)) = (self.open(stores), target.parent())
-        {
-            fs::create_dir_all(directory)?;
-            let mut draft = tempfile::NamedTempFile::new_in(directory)?;
-            if copy(&mut stored, draft.as_file_mut())? == self.content {
-                draft.as_file().sync_all()?;
-                draft.persist(target)?;
-            }
-        }
-        Ok(())
+        File::open(self.find(stores)?).ok()
     }
 
     /// Replaces the pointer by its file. Returns `false` if the stores lack the file, or have other
@@ -115,6 +98,29 @@ impl Pointer {
         fs::write(&self.path, pointer).map_err(failed)?;
         Ok(false)
     }
+}
+
+/// Returns where a store keeps the file with this SHA-256.
+fn path_in(store: &Path, content: Digest) -> PathBuf {
+    let name = content.to_string();
+    let (first, rest) = name.split_at(2);
+    let (second, _) = rest.split_at(2);
+    store.join("objects").join(first).join(second).join(&name)
+}
+
+/// Copies a file to a new `target`, whole or not at all, if it has the SHA-256 `content`.
+fn keep(mut file: File, content: Digest, target: &Path) -> io::Result<()> {
+    if !target.exists()
+        && let Some(directory) = target.parent()
+    {
+        fs::create_dir_all(directory)?;
+        let mut draft = tempfile::NamedTempFile::new_in(directory)?;
+        if copy(&mut file, draft.as_file_mut())? == content {
+            draft.as_file().sync_all()?;
+            draft.persist(target)?;
+        }
+    }
+    Ok(())
 }
 
 /// Copies a file. Returns the SHA-256 of its bytes.
@@ -142,9 +148,47 @@ impl Repo {
     /// Copies into this clone the files that `new` and its history name, and `old` does not. So they
     /// outlast `git lfs prune` in a source. Returns whether the commits name any.
     pub(crate) fn keep_lfs_files(&self, old: Option<Oid>, new: Oid) -> Result<bool, RepoError> {
-        let (stores, mut has_pointers) = (self.lfs_store()?, false);
+        let stores = self.lfs_store()?;
+        let pointers = self.new_pointers(&stores, old, new)?;
+        for pointer in &pointers {
+            if let Some(stored) = pointer.open(&stores) {
+                self.add_lfs_file(pointer.content, stored)?;
+            }
+        }
+        Ok(!pointers.is_empty())
+    }
+
+    /// Finds the files that `new` and its history name, and `old` does not. Returns the paths of
+    /// those that this clone or a source has, by their SHA-256.
+    pub(crate) fn find_lfs_files(
+        &self,
+        old: Option<Oid>,
+        new: Oid,
+    ) -> Result<BTreeMap<Digest, PathBuf>, RepoError> {
+        let stores = self.lfs_store()?;
+        let pointers = self.new_pointers(&stores, old, new)?;
+        let found = pointers
+            .iter()
+            .filter_map(|pointer| Some((pointer.content, pointer.find(&stores)?)));
+        Ok(found.collect())
+    }
+
+    /// Copies a file into the store of this clone. Does nothing unless its SHA-256 is `content`.
+    pub(crate) fn add_lfs_file(&self, content: Digest, file: File) -> Result<(), RepoError> {
+        let target = path_in(&self.own_lfs_store()?, content);
+        keep(file, content, &target).map_err(RepoError::io(&target))
+    }
+
+    /// Returns the pointers in `new` and its history that `old` lacks. Does not look for any if no
+    /// store exists, which saves most projects the search.
+    fn new_pointers(
+        &self,
+        stores: &Stores,
+        old: Option<Oid>,
+        new: Oid,
+    ) -> Result<Vec<Pointer>, RepoError> {
         if !stores.0.iter().any(|store| store.join("objects").is_dir()) {
-            return Ok(false);
+            return Ok(Vec::new());
         }
         let listed = self
             .git("rev-list")
@@ -154,19 +198,15 @@ impl Repo {
             .args(old.map(|old| format!("^{old}")))
             .arg("--")
             .run()?;
-        let (objects, own) = (self.objects()?, self.own_lfs_store()?);
+        let objects = self.objects()?;
         let text = listed.text();
+        let mut pointers = Vec::new();
         // The line of a commit has no path.
         for (id, path) in text.lines().filter_map(|line| line.split_once(' ')) {
             let blob = objects.read_whole(parse_oid("rev-list", id.as_bytes())?)?;
-            if let Some(pointer) = Pointer::parse(Path::new(path), &blob.data) {
-                let target = pointer.path_in(&own);
-                let kept = pointer.keep(&stores, &target);
-                kept.map_err(RepoError::io(&target))?;
-                has_pointers = true;
-            }
+            pointers.extend(Pointer::parse(Path::new(path), &blob.data));
         }
-        Ok(has_pointers)
+        Ok(pointers)
     }
 
     fn own_lfs_store(&self) -> Result<PathBuf, RepoError> {
