@@ -13,7 +13,7 @@ use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, NextStep, Result, parse_name, public_key};
 use crate::consensus::dsse_encoding;
 use crate::id::{LedgerNonce, Oid};
-use crate::repo::{Environment, Expect, ObjectKind, PushReport, RefPush, Repo};
+use crate::repo::{Environment, Expect, ObjectKind, PushReport, RefPush, Repo, TransportError};
 use crate::service::mirror::{ForgeRemote, find_rival, unknown_lanes};
 use crate::service::panel::settings::Settings;
 use crate::service::restore::own_members;
@@ -89,7 +89,8 @@ impl<'a> Claims<'a> {
     /// Returns who has claimed a move. `None` if nobody has.
     pub fn claimant(&self, id: LedgerNonce) -> Result<Option<LedgerNonce>> {
         let name = format!("{PREFIX}{id}");
-        let listed = self.repo.ls_remote(&self.url, &[&format!("{PREFIX}*")])?;
+        let listing = self.repo.ls_remote(&self.url, &[&format!("{PREFIX}*")]);
+        let listed = listing.map_err(not_reached)?;
         let Some(&commit) = listed.get(&name) else {
             return Ok(None);
         };
@@ -189,6 +190,14 @@ impl<'a> Claims<'a> {
         }
         Ok(serde_json::from_str(&body).ok())
     }
+}
+
+/// The usual hints are about a remote of the clone, which a panel does not use.
+fn not_reached(error: TransportError) -> Error {
+    let next = "a panel keeps the address that its owner has signed, so let this account reach it, \
+                and repeat the command\n\
+                to use another address of the same forge: git config --global url.NEW.insteadOf OLD";
+    Error::from(error).next(NextStep::Do(next.to_owned()))
 }
 
 fn refused(report: &PushReport) -> Error {

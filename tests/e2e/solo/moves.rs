@@ -278,6 +278,16 @@ fn bad_files_and_a_forged_claim_change_nothing_and_a_lost_file_is_written_again(
     solo.app.ok(&["status"]);
     assert!(has_keys(&solo));
     solo.world.git(&solo.forge, &["update-ref", "-d", &claim]);
+
+    // The server knows the forge under another address.
+    let elsewhere = solo.world.path("elsewhere.git");
+    let signed = solo.forge.canonicalize().unwrap();
+    fs::rename(&solo.forge, &elsewhere).unwrap();
+    let refused = server.clone.run(&IMPORT);
+    assert!(refused.err.contains("url.NEW.insteadOf OLD"), "{refused:?}");
+    let key = format!("url.{}.insteadOf", elsewhere.display());
+    let settings = ["config", "--global", &key, signed.to_str().unwrap()];
+    server.clone.git(&settings);
     server.import();
 }
 
