@@ -71,7 +71,7 @@ pub fn is_genesis_name(name: &str) -> bool {
 /// Fetches lanes that are new on the remote, checks them, and adopts well-formed entries.
 pub fn exchange(repo: &Repo, loaded: &mut Loaded, remote: &str) -> Result<Exchange, ExchangeError> {
     let start = Instant::now();
-    let result = fetch_and_adopt(repo, loaded, remote);
+    let result = fetch_all_protected(repo, loaded, remote);
     let ms = start.elapsed().as_millis();
     match &result {
         Ok(found) => info!(
@@ -83,6 +83,32 @@ pub fn exchange(repo: &Repo, loaded: &mut Loaded, remote: &str) -> Result<Exchan
         Err(_) => info!(remote = remote_label(remote), ms, "sync failed"),
     }
     result
+}
+
+/// Fetches a second time if the first fetch brings a charter that protects further refs. Otherwise
+/// the remote would seem to lack those refs.
+fn fetch_all_protected(
+    repo: &Repo,
+    loaded: &mut Loaded,
+    remote: &str,
+) -> Result<Exchange, ExchangeError> {
+    let listed = protected_patterns(loaded).to_vec();
+    let mut found = fetch_and_adopt(repo, loaded, remote)?;
+    if protected_patterns(loaded)
+        .iter()
+        .all(|it| listed.contains(it))
+    {
+        return Ok(found);
+    }
+    let second = fetch_and_adopt(repo, loaded, remote)?;
+    found.remote_refs = second.remote_refs;
+    found.untracked = second.untracked;
+    for event in second.events {
+        if !found.events.contains(&event) {
+            found.events.push(event);
+        }
+    }
+    Ok(found)
 }
 
 fn fetch_and_adopt(
