@@ -41,6 +41,11 @@ impl RefStanding<'_> {
         self.of(proposal)?.value
     }
 
+    /// Whether the charter in force protects that ref.
+    pub(super) fn is_protected(&self, proposal: &Proposal) -> bool {
+        self.progress(proposal).is_some()
+    }
+
     /// How far that ref follows its decisions. `None` if it is not protected.
     fn progress(&self, proposal: &Proposal) -> Option<&RefProgress> {
         self.of(proposal)?.progress.as_ref()
