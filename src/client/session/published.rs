@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Session, check_whole, find_id, pinned_ledger, usual_remote};
+use super::{Session, check_whole, choose_remote, find_id, pinned_ledger};
 use crate::client::{Code, Context, Error, NextStep, Note, Result};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{GenesisPayload, LaneRef, LedgerRefs, parse};
@@ -141,21 +141,19 @@ pub(crate) fn landed_ref(ledger: EntryId) -> String {
 /// Uses no network in a repository that pins a ledger, or that has this ledger under the names of a
 /// server. If the fetch fails and an earlier one has brought the ledger, a note says so.
 pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Vec<Note>> {
-    let (Some(asked), Some(remote), None) = (asked, usual_remote(repo)?, pinned_ledger(repo)?)
-    else {
+    let (Some(asked), None) = (asked, pinned_ledger(repo)?) else {
         return Ok(Vec::new());
     };
     check_whole(repo)?;
     let Ok(ledger) = find_id(asked, "ledger", find_ledgers(repo)?.into_iter()) else {
-        return fetch_named(repo, &remote, asked);
+        return fetch_named(repo, asked);
     };
     if has_own_lanes(repo, ledger)? {
         return Ok(Vec::new());
     }
-    fetch_named(repo, &remote, asked).or_else(|error| {
+    fetch_named(repo, asked).or_else(|error| {
         Ok(vec![Note::ToDo(format!(
-            "The ledger could not be fetched from {}, so its newest entries may be missing: {}",
-            quote::line(&remote),
+            "The ledger could not be fetched, so its newest entries may be missing: {}",
             quote::line(&error.message)
         ))])
     })
@@ -167,7 +165,17 @@ fn has_own_lanes(repo: &Repo, ledger: EntryId) -> Result<bool> {
     Ok(names.any(|name| matches!(refs.read(&name), Some(LaneRef::Lane(_)))))
 }
 
-fn fetch_named(repo: &Repo, remote: &str, asked: &str) -> Result<Vec<Note>> {
+fn fetch_named(repo: &Repo, asked: &str) -> Result<Vec<Note>> {
+    let remote = &match choose_remote(repo, None) {
+        Ok(Some(remote)) => remote,
+        Ok(None) => return Ok(Vec::new()),
+        // The usual hint offers `--remote`, which `verify` and `audit` lack.
+        Err(error) if error.code == Code::NoRemote => {
+            let next = "name the remote that has the ledger: git config quorum.remote NAME";
+            return Err(error.next(NextStep::Do(next.to_owned())));
+        }
+        Err(error) => return Err(error),
+    };
     let geneses = Geneses::find(repo, Some(remote))?;
     let ledger = match find_id(asked, "ledger", geneses.ids()) {
         Err(error) if error.code == Code::NotFound => {
@@ -191,7 +199,8 @@ fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Error {
     let remote = quote::line(remote);
     if geneses.0.is_empty() {
         let message = format!("{remote} has no ledger, so there is no evidence to check.");
-        let next = "ask the owner to publish it: git quorum start --publish-ledger";
+        let next = "a fork or a copy often lacks the ledger, so try a clone of the original\n\
+                    or ask the owner to publish it: git quorum start --publish-ledger";
         return Error::new(Code::NoLedger, message).next(NextStep::Do(next.to_owned()));
     }
     let others = quote::first_few(geneses.ids().map(|id| id.short()), LEDGERS_NAMED);

@@ -126,6 +126,11 @@ pub(super) fn successor(
     let source = session.repo.clone();
     let (_, charter) = session.charter()?;
     let protected = charter.protected().iter().find_map(RefPattern::exact);
+    if let Some(name) = &protected
+        && !panel.repository().exists()
+    {
+        detect::require_old_branch(&source, name)?;
+    }
     let (branch, commit) = detect::branch(&source, protected.as_ref().map(|it| it.as_str()))?;
     let decided = session.loaded.tally.last_decisions();
     let last = decided

@@ -190,6 +190,27 @@ pub(super) fn branch(repo: &Repo, asked: Option<&str>) -> Result<(RefPattern, Oi
     Err(usage(format!("The branch {name} has no commit."), next))
 }
 
+/// Fails if a clone lacks the branch that a ledger protects, so that no successor can continue it.
+pub(super) fn require_old_branch(repo: &Repo, name: &RefName) -> Result<()> {
+    let forge = forge_remote(repo)?.unwrap_or_else(|| "origin".to_owned());
+    let short = RefName::shorten(name.as_str());
+    let tracking = format!("refs/remotes/{forge}/{short}");
+    if repo.read(name.as_str())?.is_some() || repo.read(&tracking)?.is_some() {
+        return Ok(());
+    }
+    let message = format!(
+        "The old ledger protects {}, and this clone lacks that branch.",
+        quote::line(short)
+    );
+    let next = format!(
+        "if the forge has renamed the branch, give it the old name there until the new panel runs\n\
+         fetch the branch, and repeat this: git fetch {} {}",
+        quote::shell_word(&forge),
+        quote::shell_word(&format!("{name}:{tracking}"))
+    );
+    Err(usage(message, &next))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -132,6 +132,62 @@ fn an_auditor_needs_one_command_and_is_told_what_is_missing() {
 
 #[test]
 #[ignore = "takes long"]
+fn clones_with_other_remotes_or_without_the_branch_are_told_the_way_on() {
+    let mut solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    let ledger = solo.ledger();
+    let verify = ["verify", "--genesis", &ledger];
+    let url = solo.forge.display().to_string();
+    let auditor = solo.plain_clone("auditor");
+    auditor.git(&["remote", "rename", "origin", "hub"]);
+    auditor.git(&["remote", "add", "fork", &url]);
+    assert!(
+        auditor
+            .run(&verify)
+            .err
+            .contains("git config quorum.remote")
+    );
+    auditor.git(&["config", "quorum.remote", "hub"]);
+    auditor.ok(&verify);
+    auditor.git(&["config", "--unset", "quorum.remote"]);
+    assert!(auditor.run(&verify).err.contains("could not be fetched"));
+
+    solo.works("git clone -q --bare ../app.git ../fork.git");
+    let fork = solo.world.path("fork.git");
+    let refused = solo.world.seat("fork", fork.to_str().unwrap()).run(&verify);
+    assert!(refused.err.contains("clone of the original"), "{refused:?}");
+
+    solo.lose_the_machine(&url, "second");
+    solo.works("git switch -q --detach && git branch -D main && git branch -Dr origin/main");
+    let refused = solo.app.run(&solo.start_args(&["--again", PANEL[0]]));
+    let fetch = "git fetch origin refs/heads/main:refs/remotes/origin/main";
+    assert!(refused.err.contains(fetch), "{refused:?}");
+    solo.works(fetch);
+    solo.start(&["--again", PANEL[0]]);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn one_fetch_finds_a_renamed_branch_and_its_old_changes_are_not_open() {
+    let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    solo.lands("one");
+    solo.wait_until_published();
+    let ledger = solo.ledger();
+    let verify = ["verify", "--genesis", &ledger];
+    let auditor = solo.plain_clone("auditor");
+    solo.on_forge(&["branch", "-m", "main", "trunk"]);
+    solo.app.git(&["fetch", "-q", "--prune", "origin"]);
+    solo.start(&["--protect=trunk"]);
+    let status = solo.app.run(&["status"]);
+    assert!(status.out.contains("no open change"), "{status:?}");
+
+    let watcher = solo.plain_clone("watcher");
+    solo.wait(|| watcher.run(&verify).out.contains("refs/heads/trunk"));
+    let verified = auditor.run(&verify);
+    assert!(verified.out.contains("trunk (origin)"), "{verified:?}");
+}
+
+#[test]
+#[ignore = "takes long"]
 fn rubbish_on_the_forge_neither_stops_the_panel_nor_counts() {
     let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
     solo.lands_renewed("one");
