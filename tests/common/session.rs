@@ -31,6 +31,14 @@ pub fn page(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
 }
 
+/// Returns the `console` block of the README whose first line begins with `start`.
+pub fn session_of_readme(start: &str) -> String {
+    let readme = page("README.md");
+    let mut blocks = readme.split("```console\n");
+    let block = blocks.find(|it| it.starts_with(start)).unwrap();
+    block.split_once("```").unwrap().0.to_owned()
+}
+
 /// Runs a script as a reader would: in the directory, with the program on the `PATH`.
 pub fn run(directory: &Path, script: &str) -> Outcome {
     let config = directory.join("gitconfig");

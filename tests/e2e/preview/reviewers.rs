@@ -3,6 +3,35 @@
 use serde_json::{Value, json};
 
 use super::{Project, each};
+use crate::session::{compare, session_of_readme};
+
+/// Prints the answer where Codex does.
+const AS_CODEX: &str = r#"while [ "$1" != -o ]; do shift; done; printf %s "$answer" >"$2""#;
+
+#[test]
+#[ignore = "takes long"]
+fn the_preview_of_the_readme_runs_as_written() {
+    let project = Project::new();
+    let in_cart = r#"answer=$(printf %s "$answer" | sed 's/"code"/"cart.py"/;
+        s/It is wrong[^"]*/It rounds before it sums./')"#;
+    project.reviewer("codex", "FLAW", &format!("{in_cart}\n{AS_CODEX}"));
+    for (title, file, text) in [
+        ("Add discounts", "cart.py", "one\ntwo\nFLAW\n"),
+        ("Show the total", "total.py", "one\n"),
+        ("Fix the rounding", "cart.py", "one\ntwo\nthree\n"),
+    ] {
+        project.write(file, text);
+        // The stand-in takes the line of its finding from this file.
+        project.write("code", text);
+        project.seat.git(&["add", "."]);
+        project.seat.git(&["commit", "-qm", title]);
+    }
+    let session = session_of_readme("$ git quorum preview");
+    let (line, shown) = session.split_once('\n').unwrap();
+    let run = project.seat.run(&Vec::from_iter(line.split(' ').skip(3)));
+    let shown = Vec::from_iter(shown.lines().map(str::to_owned));
+    compare(&shown, &run.out, line);
+}
 
 #[test]
 #[ignore = "takes long"]
@@ -66,8 +95,7 @@ fn a_reviewer_without_a_result_approves_nothing_and_a_used_up_quota_is_tried_onc
 #[ignore = "takes long"]
 fn presets_get_the_login_of_the_user_and_codex_keeps_its_sandbox_and_has_no_shell() {
     let project = Project::new();
-    let to_file = r#"while [ "$1" != -o ]; do shift; done; printf %s "$answer" >"$2""#;
-    project.reviewer("codex", "BUG", to_file);
+    project.reviewer("codex", "BUG", AS_CODEX);
     let seat = project
         .seat
         .with("CODEX_HOME", "/hers")

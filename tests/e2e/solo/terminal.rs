@@ -5,7 +5,7 @@ use std::io::{Read as _, Write as _};
 use std::process::Stdio;
 
 use super::{REVIEWER, Solo};
-use crate::session::{compare, page};
+use crate::session::{compare, session_of_readme};
 
 /// The offer that every first `start` with a forge makes.
 pub const PUBLISH: &str = "Publish the ledger? [y/N] ";
@@ -84,9 +84,7 @@ fn the_session_of_the_readme_runs_as_written() {
     solo.world
         .script("bin/claude.sh", &REVIEWER.replace("+bug", "no such text"));
 
-    let readme = page("README.md");
-    let (_, rest) = readme.split_once("```console\n").unwrap();
-    let (session, _) = rest.split_once("```").unwrap();
+    let session = session_of_readme("$ git quorum start --reviewer");
     let steps = Vec::from_iter(session.trim_start_matches("$ ").split("agent$ "));
     assert_eq!(steps.len(), 3);
     for (number, step) in steps.into_iter().enumerate() {
