@@ -235,7 +235,14 @@ fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
     if let Some(check) = &complaint.check {
         return vec![format!("{check} failed on {id}: {text}")];
     }
-    let start = format!("{} objects to {id}:", complaint.member);
+    let member = &complaint.member;
+    let start = match complaint.earlier_version {
+        Some(old) => format!(
+            "{member} has not reviewed {id}, and objected to the earlier version {}:",
+            old.short()
+        ),
+        None => format!("{member} objects to {id}:"),
+    };
     if complaint.findings.is_empty() {
         return vec![format!("{start} {text}")];
     }
@@ -244,7 +251,8 @@ fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
         lines.push(format!("{start} {}", finding(it)));
     }
     if complaint.findings.len() > FINDINGS_SHOWN {
-        lines.push(format!("{start} see more with: git quorum show {id}"));
+        let rejected = complaint.earlier_version.map_or(id, |old| old.short());
+        lines.push(format!("{start} see more with: git quorum show {rejected}"));
     }
     lines
 }

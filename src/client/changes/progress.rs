@@ -20,7 +20,8 @@ use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::client::{Code, NextStep, Result, has_service};
-use crate::id::Oid;
+use crate::consensus::Tally;
+use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
 
 /// How far a change has come.
@@ -118,6 +119,9 @@ pub(crate) struct Complaint {
     pub text: String,
     /// The blocking findings in the text of a rejection.
     pub findings: Vec<Finding>,
+    /// The earlier version that the member rejected, if the member has not reviewed this one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub earlier_version: Option<EntryId>,
 }
 
 impl Progress {
@@ -318,6 +322,15 @@ fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
         && session.is_rejected_by_program(view.id)
 }
 
+/// Returns the change id of `reviewed`, unless it changes the same files in the same way as `id`.
+fn other_version(tally: &Tally, reviewed: EntryId, id: EntryId) -> Option<EntryId> {
+    let versions = [reviewed, id].map(|it| tally.first_version(it));
+    let [old, new] = versions.map(|it| tally.ref_change(it).map(|change| change.change));
+    let [old_id, new_id] = versions;
+    let is_same = old_id == new_id || (old.is_some() && old == new);
+    (!is_same).then_some(old_id)
+}
+
 fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> {
     let mut found = Vec::new();
     let mut reviews = session.latest_reviews(view.id);
@@ -342,6 +355,7 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
                 check: None,
                 text: review.text.clone(),
                 findings,
+                earlier_version: other_version(&session.loaded.tally, review.proposal, view.id),
             });
         }
     }
@@ -357,6 +371,7 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
                 check: Some(failure.check.clone()),
                 text: session.failure_text(version, failure).to_owned(),
                 findings: Vec::new(),
+                earlier_version: None,
             });
         }
     }

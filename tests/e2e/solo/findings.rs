@@ -143,7 +143,9 @@ fn neither_a_dismissed_finding_nor_a_fixed_one_comes_back_with_a_revision() {
     solo.works("echo more >other && git add other && git commit -qm More");
     let objected = solo.sh("git quorum propose --wait").out;
     assert_has(&objected, "b objects to");
-    assert!(!objected.contains("a objects to"), "{objected}");
+    for start in ["a objects to", "a has not reviewed"] {
+        assert!(!objected.contains(start), "{objected}");
+    }
     let prompt = solo.prompt_of("a");
     assert_has(&prompt, "# Your review of the last version");
     assert_eq!(prompt.matches("It is a bug.").count(), 1, "{prompt}");

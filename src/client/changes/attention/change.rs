@@ -257,14 +257,20 @@ impl Change<'_> {
     fn opinions(&self) -> Vec<String> {
         let (tally, id) = (&self.session.loaded.tally, self.view.change_id);
         let mut findings = findings_of(tally, self.charter, id);
+        let mut lines = Vec::new();
         // Nobody reads a version that follows too many rejected ones.
         if findings.is_empty()
             && let Some(objection) = self.view.status.objections.first()
+            && !objection.is_about_this_change
         {
             findings = findings_of(tally, self.charter, objection.rejected);
+            lines.push(format!(
+                "{} has not reviewed this version, and objected to the earlier version {}",
+                objection.member,
+                objection.rejected.short()
+            ));
         }
         findings.retain(|it| it.state == FindingState::Open);
-        let mut lines = Vec::new();
         for it in findings.iter().take(SHOWN) {
             lines.push(format!("{}, {} (finding {})", it.member, it.finding, it.id));
             lines.extend(it.marks.iter().take(SHOWN).map(ToString::to_string));
