@@ -35,8 +35,12 @@ fn the_error_names_what_a_repository_lacks() {
         &["join"],
         &["charter", "show"],
         &["land"],
+        &["next"],
+        &["propose", "-m", "First"],
+        &["review", "0123456789ab", "--approve"],
     ] {
-        alone.no(3, "NO_LEDGER", args);
+        let hint = alone.no(3, "NO_LEDGER", args)["hint"].to_string();
+        assert!(hint.contains("git quorum start"), "{args:?}: {hint}");
     }
     let key = world.path("home/keys/alice");
     let member = format!("alice={}.pub", key.display());
