@@ -19,7 +19,7 @@ const PATH_CHARS: usize = 60;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Hazard {
     pub kind: HazardKind,
-    /// The link or the submodule.
+    /// The link, the submodule or the file.
     pub path: String,
 }
 
@@ -33,6 +33,10 @@ pub(crate) enum HazardKind {
     Unpushed,
     /// The address of the submodule gave no answer.
     Unreachable,
+    /// A binary file that is not media.
+    Binary,
+    /// A file whose content is in Git LFS.
+    LfsFile,
 }
 
 impl HazardKind {
@@ -73,6 +77,16 @@ impl fmt::Display for Hazard {
                 f,
                 "the panel cannot reach the submodule {path} to check that its commit was \
                  pushed"
+            ),
+            HazardKind::Binary => write!(
+                f,
+                "no reviewer can read the binary file {path}; to allow such files, the owner can \
+                 mark them as linguist-generated in .gitattributes"
+            ),
+            HazardKind::LfsFile => write!(
+                f,
+                "no reviewer can read {path} in Git LFS; to allow such files, the owner can mark \
+                 them as linguist-generated in .gitattributes"
             ),
         }
     }
@@ -180,8 +194,18 @@ mod tests {
 
     #[test]
     fn a_status_has_room_for_each_cure() {
-        use HazardKind::{EscapingLink, NewAddress, NoAddress, Unpushed, Unreachable};
-        for kind in [EscapingLink, NoAddress, NewAddress, Unpushed, Unreachable] {
+        use HazardKind::{
+            Binary, EscapingLink, LfsFile, NewAddress, NoAddress, Unpushed, Unreachable,
+        };
+        for kind in [
+            EscapingLink,
+            NoAddress,
+            NewAddress,
+            Unpushed,
+            Unreachable,
+            Binary,
+            LfsFile,
+        ] {
             let text = kind.at(&"x".repeat(500)).to_string();
             assert!(text.chars().count() <= 200, "{text}");
         }

@@ -71,6 +71,9 @@ impl<'a> Notice<'a> {
 /// How many characters of a notice a status shows.
 const SHOWN_CHARS: usize = 200;
 
+/// The same for the reason why a change needs the owner, which may name files and a cure.
+const REASON_CHARS: usize = 450;
+
 /// Returns whether the author of a change has commented on it after the entry with a rejection or failure.
 pub(crate) fn is_disputed(tally: &Tally, change: EntryId, rejection: EntryId) -> bool {
     !replies(tally, change, rejection).is_empty()
@@ -125,7 +128,7 @@ pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
         }
     }
     let (_, member, why) = latest?;
-    Some(format!("{member}: {}", start_of(why, SHOWN_CHARS)))
+    Some(format!("{member}: {}", start_of(why, REASON_CHARS)))
 }
 
 /// Returns the last notice of a reviewer program that has still not reviewed a change.

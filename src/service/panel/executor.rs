@@ -155,7 +155,7 @@ impl<'a> Panel<'a> {
             moment: (Moment::of(&session)?, 0),
             observer: CloneNode::of(session, context, &options, duties)?,
             survey: Survey::default(),
-            guards: Guards::new(settings.mirror.clone()),
+            guards: Guards::new(settings.mirror.clone(), settings.guard_binaries),
             planner: Planner::new(roster.clone()),
             roster,
             memory: Memory::open(&settings.directory)?,

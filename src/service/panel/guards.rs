@@ -14,6 +14,7 @@ use crate::client::{Error, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Login, Repo, SubmodulePointer, submodule_url};
 use crate::service::mirror::MirrorSettings;
+use crate::service::reviewer::binaries::BinaryGuard;
 
 /// How long the address of a submodule may take to serve one commit.
 const FETCH_LIMIT: Duration = Duration::from_secs(60);
@@ -27,6 +28,7 @@ const MOST_JOBS: usize = 4;
 /// What is known about the hazards of each open change.
 pub(super) struct Guards {
     mirror: Option<MirrorSettings>,
+    binaries: BinaryGuard,
     changes: BTreeMap<EntryId, Watch>,
 }
 
@@ -47,9 +49,12 @@ struct Question {
 }
 
 impl Guards {
-    pub fn new(mirror: Option<MirrorSettings>) -> Self {
+    pub fn new(mirror: Option<MirrorSettings>, guards_binaries: bool) -> Self {
         Self {
             mirror,
+            binaries: BinaryGuard {
+                holds_all: guards_binaries,
+            },
             changes: BTreeMap::new(),
         }
     }
@@ -137,13 +142,17 @@ impl Guards {
         }
         let pointers = match inspect(objects, change.from, to)? {
             Inspection::Hazard(hazard) => return Ok(Watch::settled(Guard::Held(hazard))),
-            Inspection::Submodules(pointers) if pointers.is_empty() => {
-                return Ok(Watch::settled(Guard::Clear));
-            }
             Inspection::Submodules(pointers) => pointers,
         };
-        // An author chooses `from`, so the addresses come from the branch itself.
-        let landed = objects.submodule_addresses(session.ref_value(change.name.as_str())?)?;
+        // An author chooses `from`, so attributes and addresses come from the branch itself.
+        let branch = session.ref_value(change.name.as_str())?;
+        if let Some(hazard) = self.binaries.inspect(objects, (change.from, to), branch)? {
+            return Ok(Watch::settled(Guard::Held(hazard)));
+        }
+        if pointers.is_empty() {
+            return Ok(Watch::settled(Guard::Clear));
+        }
+        let landed = objects.submodule_addresses(branch)?;
         let project = self.mirror.as_ref().map(|it| it.url.as_str());
         Ok(match questions(pointers, &landed, project) {
             Ok(questions) => Watch {

@@ -57,6 +57,9 @@ pub(crate) struct Settings {
     /// Whether reviewers judge a disputed finding before the owner does.
     #[serde(default)]
     pub hear_disputes: bool,
+    /// Whether a change that adds or edits a binary file, other than media, needs the owner.
+    #[serde(default)]
+    pub guard_binaries: bool,
     pub notify: Option<Words>,
     /// Whether jobs are confined.
     #[serde(default = "yes")]

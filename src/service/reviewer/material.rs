@@ -1,29 +1,21 @@
-//! What a reviewer program reads of a change: its patch, whole, or nothing.
+//! What a reviewer program reads of a change: its patch, and the instructions and conventions of
+//! its base. Needs no ledger.
 
-use std::collections::BTreeSet;
-
+use super::conventions::Conventions;
 use super::export::{original_path, size_of};
-use super::lock_files::{self, is_lock_file};
 use super::no_result::{NoResult, RunResult};
+use super::notebook::has_notebook_name;
+use super::readable_patch::{FILE_BYTES, ReadablePatch, content};
 use crate::client::changes::findings::Finding;
 use crate::id::Oid;
-use crate::repo::objects::patch::{FileChange, Patch, Pathspecs, visible};
-use crate::repo::{ObjectKind, Objects, Repo, TreeFile};
+use crate::repo::objects::patch::Pathspecs;
+use crate::repo::{Objects, Repo, TreeFile};
 
 /// The file of the base commit with the project's instructions, and its largest size in bytes.
 const INSTRUCTIONS: (&str, u64) = (".quorum/review.md", 32_000);
 
-/// The most files of one change.
+/// The most files that one change adds or edits.
 const MOST_FILES: usize = 2_000;
-
-/// The largest file whose lines are compared, and the most bytes of all of them.
-const MOST_BYTES: (u64, u64) = (8 << 20, 64 << 20);
-
-/// The endings of binary files that no program runs. Every other file is shown line by line.
-const ASSETS: [&str; 23] = [
-    "avif", "bmp", "eot", "flac", "gif", "heic", "icns", "ico", "jpeg", "jpg", "mov", "mp3", "mp4",
-    "ogg", "otf", "pdf", "png", "ttf", "wav", "webm", "webp", "woff", "woff2",
-];
 
 /// A change, ready for a prompt.
 pub(super) struct Material {
@@ -34,6 +26,7 @@ pub(super) struct Material {
     pub not_read: Vec<String>,
     /// What the base commit tells reviewers.
     pub instructions: String,
+    pub conventions: Conventions,
     pub from: Option<Oid>,
     pub to: Oid,
     paths: Vec<String>,
@@ -43,116 +36,32 @@ impl Material {
     /// Builds the patch between two commits. Fails if it has more than `limit` bytes.
     pub fn of(repo: &Repo, from: Option<Oid>, to: Oid, limit: usize) -> RunResult<Self> {
         let objects = repo.objects()?;
-        let count = objects.changed_paths(from, Some(to))?.len();
+        let changed = objects.changed_files(from, Some(to))?;
+        let count = changed.iter().filter(|it| it.new.is_some()).count();
         if count > MOST_FILES {
-            let what = format!("it has {count} files, and the limit is {MOST_FILES}");
-            return Err(NoResult::too_large(what));
+            return Err(NoResult::too_large(format!(
+                "it adds or edits {count} files, and the limit is {MOST_FILES}. Split the change"
+            )));
         }
+        let patch = repo.patch(from, Some(to), Pathspecs::default())?;
+        let readable = ReadablePatch::of(&objects, from, patch.files(), limit)?;
+        let conventions = match from {
+            Some(base) => Conventions::of(&objects, base, &changed, limit)?,
+            None => Conventions::default(),
+        };
+        let paths = patch.files().iter();
         let mut material = Self {
             from,
             to,
             objects,
-            patch: String::new(),
-            not_read: Vec::new(),
+            patch: readable.text,
+            not_read: readable.not_read,
             instructions: String::new(),
-            paths: Vec::new(),
+            conventions,
+            paths: Vec::from_iter(paths.map(|it| String::from_utf8_lossy(&it.path).into())),
         };
         material.instructions = material.read_instructions()?;
-        let patch = repo.patch(from, Some(to), Pathspecs::default())?;
-        let generated = material.generated(&patch)?;
-        let mut compared = 0;
-        for file in patch.files() {
-            let path = String::from_utf8_lossy(&file.path);
-            material.paths.push(path.into());
-            let text = material.text_of(file, &generated, &mut compared)?;
-            for line in text.split_terminator('\n') {
-                material.patch += &(visible(line) + "\n");
-            }
-            if material.patch.len() > limit {
-                let what = format!("its patch has more than {limit} bytes");
-                return Err(NoResult::too_large(what));
-            }
-        }
         Ok(material)
-    }
-
-    /// Returns the part of the patch for one file. `compared` counts the bytes that were read.
-    fn text_of(
-        &mut self,
-        file: &FileChange,
-        generated: &BTreeSet<Vec<u8>>,
-        compared: &mut u64,
-    ) -> RunResult<String> {
-        let mut largest = 0;
-        for side in [file.old, file.new].into_iter().flatten() {
-            largest = largest.max(size_of(&self.objects, side)?);
-        }
-        // A link or a program is never left out, whatever its name says.
-        let is_data = file.new.is_none_or(|new| new.mode == 0o100_644);
-        let was_generated = generated.contains(file.old_path());
-        if is_data && was_generated && generated.contains(&file.path) {
-            return self.leave_out(file, "generated");
-        }
-        if is_data && has_asset_name(&file.path) && file.is_binary(&self.objects)? {
-            return self.leave_out(file, "asset");
-        }
-        if file.new.is_none() && file.is_binary(&self.objects)? {
-            return self.leave_out(file, "removed binary file");
-        }
-        // Nobody may have read the old content. So it is new under another name or mode.
-        let old_path = file.old_path();
-        let is_uncovered = (was_generated || has_asset_name(old_path) || is_lock_file(old_path))
-            && matches!((file.old, file.new), (Some(old), Some(new))
-                if old.mode != new.mode || old_path != file.path);
-        if is_uncovered || file.old.map(|it| it.oid) != file.new.map(|it| it.oid) {
-            *compared += largest;
-            if largest > MOST_BYTES.0 || *compared > MOST_BYTES.1 {
-                let what = format!("{} has {largest} bytes", file.label());
-                return Err(NoResult::too_large(what));
-            }
-        }
-        if is_uncovered {
-            let addition = FileChange {
-                rename: None,
-                old: None,
-                ..file.clone()
-            };
-            return Ok(file.as_digests(&self.objects)? + &addition.as_lines(&self.objects)?);
-        }
-        if is_data
-            && is_lock_file(&file.path)
-            && largest <= MOST_BYTES.0
-            && let (old, new) = (self.content(file.old)?, self.content(file.new)?)
-            && let Some(lines) = lock_files::summary(&file.path, &old, &new)
-        {
-            let mut text = self.leave_out(file, "lock file")?;
-            for line in lines {
-                text += &format!("  {}\n", visible(&line));
-            }
-            return Ok(text);
-        }
-        Ok(file.as_lines(&self.objects)?)
-    }
-
-    fn leave_out(&mut self, file: &FileChange, why: &str) -> RunResult<String> {
-        self.not_read.push(format!("{} ({why})", file.label()));
-        Ok(format!(
-            "{}Not shown: {why}\n",
-            file.as_digests(&self.objects)?
-        ))
-    }
-
-    /// Returns the changed paths that the base commit marks as generated.
-    fn generated(&self, patch: &Patch) -> RunResult<BTreeSet<Vec<u8>>> {
-        let Some(base) = self.from else {
-            return Ok(BTreeSet::new());
-        };
-        let paths: Vec<_> = patch
-            .files()
-            .iter()
-            .flat_map(|file| [file.old_path(), &file.path])
-            .collect();
-        Ok(self.objects.generated_in(base, &paths)?)
     }
 
     fn file_in(&self, commit: Option<Oid>, path: &str) -> RunResult<Option<TreeFile>> {
@@ -172,16 +81,8 @@ impl Material {
             let what = format!("{path} has more than {limit} bytes");
             return Err(NoResult::too_large(what));
         }
-        Ok(crate::reader::to_text_lossy(&self.content(Some(file))?))
-    }
-
-    fn content(&self, file: Option<TreeFile>) -> RunResult<Vec<u8>> {
-        match file {
-            Some(file) if !file.is_submodule() => {
-                Ok(self.objects.expect(file.oid, ObjectKind::Blob)?)
-            }
-            _ => Ok(Vec::new()),
-        }
+        let bytes = content(&self.objects, Some(file))?;
+        Ok(crate::reader::to_text_lossy(&bytes))
     }
 
     /// Gives a finding the path that its file has in the repository. Returns whether the file has
@@ -200,8 +101,10 @@ impl Material {
         ];
         for path in spellings.map(str::to_owned) {
             for commit in [Some(self.to), self.from] {
+                // The patch of a notebook has other line numbers than its file.
                 if let Some(file) = self.file_in(commit, &path)?
-                    && self.has_line(file, finding.line.unwrap_or(1))?
+                    && (has_notebook_name(path.as_bytes())
+                        || self.has_line(file, finding.line.unwrap_or(1))?)
                 {
                     finding.file = path;
                     return Ok(true);
@@ -220,17 +123,11 @@ impl Material {
     }
 
     fn has_line(&self, file: TreeFile, line: u64) -> RunResult<bool> {
-        if line == 1 || size_of(&self.objects, file)? > MOST_BYTES.0 {
+        if line == 1 || size_of(&self.objects, file)? > FILE_BYTES {
             return Ok(true);
         }
-        let content = self.content(Some(file))?;
-        let lines = content.split_inclusive(|byte| *byte == b'\n').count();
+        let bytes = content(&self.objects, Some(file))?;
+        let lines = bytes.split_inclusive(|byte| *byte == b'\n').count();
         Ok(usize::try_from(line).is_ok_and(|line| line <= lines))
     }
-}
-
-fn has_asset_name(path: &[u8]) -> bool {
-    let name = String::from_utf8_lossy(path).to_ascii_lowercase();
-    name.rsplit_once('.')
-        .is_some_and(|(_, ending)| ASSETS.contains(&ending))
 }

@@ -3,13 +3,17 @@
 //!
 //! Our code derives the verdict. Anything but a well-formed answer is no result.
 
+pub(crate) mod agent_line;
 mod answer;
 mod answer_schema;
+pub(crate) mod binaries;
 mod briefing;
 pub(crate) mod conclusion;
+mod conventions;
 mod design;
 pub(crate) mod endpoint;
 pub(crate) mod export;
+mod facts;
 mod fingerprint;
 pub(crate) mod installation;
 pub(crate) mod isolation;
@@ -18,10 +22,12 @@ mod loose_json;
 mod material;
 pub(crate) mod network;
 pub(crate) mod no_result;
+mod notebook;
 mod output;
 pub(crate) mod preset;
 pub(crate) mod program;
 pub(crate) mod prompt;
+mod readable_patch;
 pub(crate) mod reading;
 pub(crate) mod settings;
 pub(crate) mod toolchains;

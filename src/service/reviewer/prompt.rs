@@ -1,8 +1,10 @@
 //! The prompt of a review. Instructions come from this program and from the base commit only.
 
 use super::briefing;
+use super::conventions;
 use super::design::{DesignBriefing, JudgedDecision};
 use super::export::{BASE_DIRECTORY, WORD_FILE, new_word};
+use super::facts;
 use super::material::Material;
 use super::no_result::RunResult;
 use super::reading::Reading;
@@ -31,6 +33,10 @@ const DESIGN_INSTRUCTIONS: &str = include_str!("design_prompt.md");
 const RENAMED: &str = "There, \"renamed-\" stands before names that begin with a dot or that agent \
                        programs obey.";
 
+/// What a reviewer reads if the patch leaves out some content.
+const NOT_SHOWN: &str = "Where the patch says \"Not shown\", it leaves out content. Judge such a \
+                         file by its name, and by the code that uses it.";
+
 /// What a reviewer reads if it is asked about findings.
 const JUDGEMENTS: &str = r#"
 Add this field to your answer, with one item for each of these findings:
@@ -57,7 +63,7 @@ pub(crate) struct Assignment {
     claim: String,
     /// What the patch does not show, a sentence each.
     background: Vec<String>,
-    /// The sections about findings and earlier versions.
+    /// The sections about computed facts, findings and earlier versions.
     briefing: String,
     /// The findings on which the reviewer's judgement counts.
     pub(super) asked: Vec<TrackedFinding>,
@@ -162,7 +168,7 @@ impl Assignment {
         if let Some(&oldest) = versions.last() {
             text += &briefing::undone(session, oldest, first).unwrap_or_default();
         }
-        assignment.briefing = text;
+        assignment.briefing += &text;
         assignment.asked = open;
         assignment.dismissed = dismissed;
         Ok(assignment)
@@ -170,11 +176,13 @@ impl Assignment {
 
     pub fn of_dispute(session: &Session, id: EntryId, dispute: &Dispute) -> Result<Self> {
         let findings = briefing::findings(briefing::DISPUTED, &dispute.findings);
+        let reply = briefing::section(briefing::REPLY, &dispute.reply);
+        let bare = Self::bare(session, id)?;
         Ok(Self {
-            briefing: findings + JUDGEMENTS + &briefing::section(briefing::REPLY, &dispute.reply),
+            briefing: format!("{}{findings}{JUDGEMENTS}{reply}", bare.briefing),
             asked: dispute.findings.clone(),
             is_dispute: true,
-            ..Self::bare(session, id)?
+            ..bare
         })
     }
 
@@ -243,7 +251,7 @@ impl Assignment {
             to,
             claim: format!("{}\n\n{}", change.title, change.text),
             background,
-            briefing: String::new(),
+            briefing: facts::sections(session, first),
             asked: Vec::new(),
             dismissed: Vec::new(),
             is_dispute: false,
@@ -317,6 +325,10 @@ impl Prompt {
             let own = material.instructions.trim();
             text += &format!("\n# Instructions of the project\n{own}\n");
         }
+        text += &material.conventions.section(match assignment.decision {
+            Some(_) => conventions::FOR_DECISION,
+            None => conventions::FOR_CHANGE,
+        });
         text += &assignment.design.text(in_file.is_some());
         text += &assignment.briefing;
         if let Some(decision) = &assignment.decision {
@@ -326,10 +338,14 @@ impl Prompt {
             );
             return Ok(Self { text, words });
         }
+        let mut background = assignment.background.clone();
+        if !material.not_read.is_empty() {
+            background.push(NOT_SHOWN.to_owned());
+        }
         text += &format!(
             "\n# The patch\n{}\n\ncheck-word: {before}\n{}check-word: {after}\n\
              \n# The author's words\nThey are a claim. Judge the patch.{}\n",
-            assignment.background.join("\n"),
+            background.join("\n"),
             material.patch,
             quote::indented(assignment.claim.trim_end()),
         );

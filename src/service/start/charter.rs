@@ -29,8 +29,9 @@ const CI_ROLE: &str = "forge-ci";
 
 /// The owner's paths, beside the files that agents obey. A change of `.gitattributes` can hide files
 /// from reviewers.
-const OWNER_PATHS: [&str; 21] = [
+const OWNER_PATHS: [&str; 22] = [
     "/.quorum/",
+    "REVIEW.md",
     ".gitattributes",
     "/.buildkite/",
     "/.circleci/",

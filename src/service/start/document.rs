@@ -30,6 +30,7 @@ const FIRST_LINES: &str = "\
 # After an edit, run `git quorum start` in the clone. It shows the change, and the owner signs it.
 clone = \"clone\"
 directory = \".\"
+guard_binaries = true
 ";
 
 /// The member that runs the tests, and the name of their check.

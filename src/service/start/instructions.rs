@@ -14,12 +14,7 @@ use crate::id::{EntryId, Oid};
 use crate::quote;
 use crate::reader::read_bytes;
 use crate::repo::{ObjectKind, Objects};
-
-/// How the line begins, whatever the branch is called.
-const START: &str = "Never push or merge to `";
-
-/// What a text contains if it has the line, also in the owner's own words.
-const COMMAND: &str = "git quorum propose --wait";
+use crate::service::reviewer::agent_line::{COMMAND, START, is_ours};
 
 /// What only the line for pull-request mode contains.
 const OPEN_REQUEST: &str = "open a pull request";
@@ -115,11 +110,6 @@ fn line_for_requests(branch: &str) -> String {
     line(branch)
         .replacen("commit on a branch", &first, 1)
         .replacen("Before you write", "In such a clone, before you write", 1)
-}
-
-fn is_ours(line: &[u8]) -> bool {
-    let text = String::from_utf8_lossy(line);
-    text.starts_with(START) && text.contains(COMMAND)
 }
 
 /// Returns whether an agent that reads this file gets the line. Only Claude Code follows imports.

@@ -12,6 +12,7 @@ mod job_environment;
 mod lazy_agent;
 mod life_cycle;
 pub mod moves;
+mod prompts;
 mod published;
 mod queue;
 mod refusals;

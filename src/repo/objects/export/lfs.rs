@@ -13,7 +13,7 @@ use sha2::{Digest as _, Sha256};
 use super::budget::Budget;
 use crate::id::{Digest, Oid};
 use crate::repo::process::git::{self, GitCommand, parse_oid};
-use crate::repo::{Repo, RepoError};
+use crate::repo::{ObjectKind, Objects, Repo, RepoError, TreeFile};
 
 /// A pointer of Git LFS is shorter than this many bytes.
 pub(super) const POINTER_BYTES: usize = 1024;
@@ -48,6 +48,17 @@ pub(in crate::repo) fn is_filled(path: &Path) -> bool {
         }
         Ok(file) => file.is_file(),
         Err(_) => false,
+    }
+}
+
+impl Objects {
+    /// Returns whether a file of a commit is a pointer of Git LFS.
+    pub(crate) fn is_lfs_pointer(&self, file: TreeFile) -> Result<bool, RepoError> {
+        if !file.is_regular() || self.size_of(file.oid)? >= POINTER_BYTES as u64 {
+            return Ok(false);
+        }
+        let bytes = self.expect(file.oid, ObjectKind::Blob)?;
+        Ok(Pointer::parse(Path::new(""), &bytes).is_some())
     }
 }
 

@@ -4,7 +4,7 @@ use git2::DiffOptions;
 
 use super::escape::{hunks_as_text, quoted_path};
 use crate::repo::RepoError;
-use crate::repo::objects::change::TreeFile;
+use crate::repo::objects::change::{ChangedFile, TreeFile};
 use crate::repo::objects::database::{MAX_BYTES, ObjectKind, Objects, database};
 use crate::repo::objects::tree::GITLINK;
 
@@ -48,6 +48,17 @@ enum Body {
     Binary,
 }
 
+impl From<ChangedFile> for FileChange {
+    fn from(ChangedFile { path, old, new }: ChangedFile) -> Self {
+        Self {
+            path,
+            rename: None,
+            old,
+            new,
+        }
+    }
+}
+
 impl FileChange {
     pub fn old_path(&self) -> &[u8] {
         self.rename.as_ref().map_or(&self.path, |it| &it.from)
@@ -66,6 +77,23 @@ impl FileChange {
     /// the change removes it.
     pub fn is_binary(&self, objects: &Objects) -> Result<bool, RepoError> {
         Ok(text_of(objects, self.new.or(self.old), false)?.is_none())
+    }
+
+    /// The same as [`Self::is_binary`] for the new content, but a small file or a script can look
+    /// binary too.
+    pub fn looks_binary(&self, objects: &Objects) -> Result<bool, RepoError> {
+        Ok(text_of(objects, self.new, false)?.is_none_or(|bytes| looks_binary(&bytes)))
+    }
+
+    /// Returns the patch of the file as if its sides had these texts.
+    pub fn as_lines_of(
+        &self,
+        objects: &Objects,
+        old: &str,
+        new: &str,
+    ) -> Result<String, RepoError> {
+        let body = lines(old.as_bytes(), new.as_bytes())?;
+        self.section(body).text(objects)
     }
 
     /// Returns the patch of the file line by line, also if it is binary.
@@ -134,7 +162,7 @@ impl FileChange {
         Section { change, body }
     }
 
-    fn keeps_content(&self) -> bool {
+    pub fn keeps_content(&self) -> bool {
         self.old.map(|file| file.oid) == self.new.map(|file| file.oid)
     }
 
@@ -251,11 +279,15 @@ fn text_of(
     Ok(if is_binary(&bytes) { None } else { Some(bytes) })
 }
 
+fn is_binary(bytes: &[u8]) -> bool {
+    bytes.len() > SMALL_BYTES && !bytes.starts_with(b"#!") && looks_binary(bytes)
+}
+
 /// Returns whether a file has a NUL, and over a tenth of its bytes are not text.
 ///
 /// Git needs only the NUL. Then one byte in a comment hides a program that still runs.
-fn is_binary(bytes: &[u8]) -> bool {
-    if bytes.len() <= SMALL_BYTES || bytes.starts_with(b"#!") || !bytes.contains(&0) {
+fn looks_binary(bytes: &[u8]) -> bool {
+    if !bytes.contains(&0) {
         return false;
     }
     let is_control = |byte: &&u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();

@@ -195,14 +195,8 @@ impl Listing {
 /// directory in the place of a renamed link.
 fn join_renames(changed: Vec<ChangedFile>, renames: BTreeMap<Vec<u8>, Rename>) -> Vec<FileChange> {
     let mut by_path = BTreeMap::new();
-    for ChangedFile { path, old, new } in changed {
-        let change = FileChange {
-            path: path.clone(),
-            rename: None,
-            old,
-            new,
-        };
-        by_path.insert(path, change);
+    for file in changed {
+        by_path.insert(file.path.clone(), FileChange::from(file));
     }
     for (path, rename) in renames {
         if by_path
