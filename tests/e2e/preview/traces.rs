@@ -71,7 +71,7 @@ fn edits_are_read_without_a_write_to_an_index_or_a_run_of_a_hook() {
 fn the_filter_of_git_lfs_stores_nothing_in_the_repository() {
     let project = Project::new();
     let seat = &project.seat;
-    seat.git(&["lfs", "install", "--local"]);
+    seat.git(&["lfs", "install", "--local", "--skip-repo"]);
     project.write(".gitattributes", "*.bin filter=lfs -text\n");
     seat.commit("data.bin", "old\n");
     project.write("data.bin", "new\n");
@@ -108,7 +108,7 @@ fn an_interrupted_preview_prints_what_it_has_and_leaves_nothing() {
     seat.commit("a", "slow\n");
     project.write("untracked", "2\n");
     // It ignores the request to end, and keeps writing temporary files.
-    let hangs = r#"grep -q '^+slow' "$seen/prompt" || exec printf %s "$answer"
+    let hangs = r#"grep -q '^+slow' "$seen/prompt" || { printf %s "$answer"; exit; }
         trap '' TERM; : >"$seen/hangs"; while :; do mkdir -p "$TMPDIR/more"; sleep 0.05; done"#;
     project.reviewer("slow", "BUG", hangs);
     let mark = project.world.path("seen/slow/hangs");
