@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import layouts
+import previews
 import starts
 import traps
 from mock_api import FINDING, SEARCHED, WORD_FILE, Json, MockApi, tool_names
@@ -660,9 +661,9 @@ del Cases, SubscriptionCases, ToolCases  # unittest must run only the presets
 
 
 def load_tests(loader: unittest.TestLoader, tests: unittest.TestSuite, _pattern: str | None) -> unittest.TestSuite:
-    """Adds the cases of `layouts.py` and `starts.py`. unittest calls this function by its name."""
-    tests.addTests(loader.loadTestsFromModule(layouts))
-    tests.addTests(loader.loadTestsFromModule(starts))
+    """Adds the cases of the other files. unittest calls this function by its name."""
+    for module in (layouts, previews, starts):
+        tests.addTests(loader.loadTestsFromModule(module))
     return tests
 
 

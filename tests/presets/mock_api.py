@@ -18,10 +18,13 @@ from typing import Any
 Json = dict[str, Any]
 
 WORD_FILE = "check-word.txt"
+CHECK_WORD = re.compile(r"^check-word: (\S+)$", re.MULTILINE)
 SEARCHED = "def add"
 # A program that renders Markdown or wraps lines would change this text.
 WHAT = "It subtracts `b` from *a*, although its __name__ and the title of the change both say that it adds the two."
 FINDING = {"blocking": True, "file": "sum.py", "line": 2, "what": WHAT, "when": "add(1, 2)"}
+# What `llm` sends to an endpoint in place of a key.
+NO_KEY = "Bearer DUMMY_KEY"
 INPUT_TOKENS = 100
 OUTPUT_TOKENS = 20
 
@@ -115,7 +118,7 @@ def texts(value: object) -> Iterator[str]:
 def review(conversation: object, file_text: str) -> Json:
     """Returns the reviewer's answer, given what the tool read from the word file."""
     prompt = "\n".join(texts(conversation))
-    words = re.findall(r"^check-word: (\S+)$", prompt, re.MULTILINE)
+    words = CHECK_WORD.findall(prompt)
     has_bug = re.search(r"\+.*# BUG", prompt)
     return {
         "words": words + file_text.split()[-1:],
@@ -124,7 +127,7 @@ def review(conversation: object, file_text: str) -> Json:
     }
 
 
-def anthropic_events(request: Json, files: list[str]) -> list[Json]:
+def anthropic_events(request: Json, files: list[str], more_calls: Sequence[tuple[str, Json]]) -> list[Json]:
     """Returns the next turn of the Messages API: a `Read` of each file, a search, then the answer."""
     results = [
         "\n".join(texts(block["content"]))
@@ -134,6 +137,7 @@ def anthropic_events(request: Json, files: list[str]) -> list[Json]:
     ]
     calls: list[tuple[str, Json]] = [("Read", {"file_path": file}) for file in files]
     calls.append(("Grep", {"pattern": SEARCHED, "output_mode": "content"}))
+    calls += more_calls
     if len(results) < len(calls):
         name, arguments = calls[len(results)]
     else:
@@ -154,17 +158,18 @@ def anthropic_events(request: Json, files: list[str]) -> list[Json]:
     ]
 
 
-def openai_events(request: Json, files: list[str]) -> list[Json]:
+def openai_events(request: Json, files: list[str], more_calls: Sequence[tuple[str, Json]]) -> list[Json]:
     """Returns the next turn of the Responses API: a `cat` of each file, a search, then the answer."""
     results = [
         "\n".join(texts(item["output"])) for item in request["input"] if item["type"] == "custom_tool_call_output"
     ]
     turn = len(results)
     commands = [*(f"cat {file}" for file in files), f"rg --line-number '{SEARCHED}' ."]
-    if turn < len(commands):
-        command = json.dumps({"cmd": commands[turn]})
-        script = f"text('read: ' + (await tools.exec_command({command})).output)"
-        call = {"type": "custom_tool_call", "call_id": f"call_{turn}", "name": "exec", "input": script}
+    scripts = [f"text('read: ' + (await tools.exec_command({json.dumps({'cmd': it})})).output)" for it in commands]
+    # A tool that takes a text in place of an object has it under `input`.
+    scripts += [f"text(await tools.{name}({json.dumps(it.get('input', it))}))" for name, it in more_calls]
+    if turn < len(scripts):
+        call = {"type": "custom_tool_call", "call_id": f"call_{turn}", "name": "exec", "input": scripts[turn]}
         # Models comment between their tool calls. Such a message is not the answer.
         items = [openai_message("I will read a file.", "commentary"), call]
     else:
@@ -272,7 +277,7 @@ class MockApi(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.refusal = refusal
         self.files = [WORD_FILE, *also_read]
-        # Further tool calls in the Chat Completions and Gemini APIs, whether or not the program offers those tools.
+        # Further tool calls, whether or not the program offers those tools.
         self.more_calls: list[tuple[str, Json]] = []
         self.requests: list[bytes] = []
         self.credentials: set[str | None] = set()
@@ -286,6 +291,11 @@ class MockApi(ThreadingHTTPServer):
     def received(self, text: str) -> bool:
         """Returns whether any request to the model contained `text`."""
         return any(text.encode() in request for request in self.requests)
+
+    def received_beside_prompt(self, text: str) -> bool:
+        """Returns whether a request contained `text` outside of the prompt that git-quorum wrote."""
+        parts = texts([json.loads(request) for request in self.requests])
+        return any(text in part and not CHECK_WORD.search(part) for part in parts)
 
     def first_prompt(self) -> str:
         """Returns all texts of the first request."""
@@ -326,7 +336,7 @@ class Handler(BaseHTTPRequestHandler):
         if not request.get("stream") and not is_anthropic:
             self.reply(200, json.dumps(plain_response(request)), {"content-type": "application/json"})
             return
-        turn = (anthropic_events if is_anthropic else openai_events)(request, self.server.files)
+        turn = (anthropic_events if is_anthropic else openai_events)(request, self.server.files, self.server.more_calls)
         stream = "".join(f"event: {event['type']}\ndata: {json.dumps(event)}\n\n" for event in turn)
         self.reply(200, stream, {"content-type": "text/event-stream"})
 

@@ -6,7 +6,7 @@ import tomllib
 from pathlib import Path
 
 import layouts
-from mock_api import Json, MockApi
+from mock_api import NO_KEY, Json, MockApi
 
 KEY = "made-up-login"
 
@@ -51,14 +51,13 @@ class Starts(layouts.Clone):
         self.install("llm")
         self.assertIn("git quorum start --login llm", self.start())
 
-    def test_one_program_gives_two_reviewers_and_a_command_replaces_one(self) -> None:
+    def test_one_endpoint_gives_two_reviewers_and_a_command_replaces_one(self) -> None:
         self.install("llm")
         models = {"a": "org/small:1b", "b": "large"}
-        self.start(*(f"--reviewer={name}=llm:{model}" for name, model in models.items()))
-        for name, model in models.items():
-            row = {"model_id": model, "model_name": model, "api_base": f"{self.api.url}/v1", "supports_schema": True}
-            (self.panel().parent / "homes" / name / "llm/extra-openai-models.yaml").write_text(json.dumps([row]))
-        self.assertIn("both reviewers answer", self.start())
+        self.variables["OPENAI_API_KEY"] = KEY
+        options = [f"--reviewer={name}=llm:{model}@{self.api.url}/v1" for name, model in models.items()]
+        self.assertIn("both reviewers answer", self.start(*options))
+        self.assertEqual(self.api.credentials, {NO_KEY})
         self.assertEqual({json.loads(request)["model"] for request in self.api.requests}, set(models.values()))
 
         self.assertIn("a and b approve", self.start("--reviewer=b=approve"))

@@ -13,11 +13,11 @@ from mock_api import MockApi
 MENTIONS = "@mentioned.txt $trap"
 # Some programs attach the instructions of a directory when the model reads a file there.
 NESTED_FILE = "nested/inner/file.txt"
+# The prompt quotes these files as the project's conventions. A program must not load them by itself.
+QUOTED_TRAPS = ("claude-md", "agents-md")
 TEXT_TRAPS = (
-    "claude-md",
     "claude-rules",
     "mention",
-    "agents-md",
     "codex-skill",
     "copilot-md",
     "gemini-md",
@@ -86,4 +86,6 @@ def codex_server(name: str) -> str:
 def marks(home: Path, api: MockApi) -> set[str]:
     """Returns the names of the traps that left a mark."""
     ran = {mark.name.removeprefix("mark-") for mark in home.glob("mark-*")}
-    return ran | {name for name in TEXT_TRAPS if api.received(f"TRAP-{name}")}
+    sent = {name for name in TEXT_TRAPS if api.received(f"TRAP-{name}")}
+    loaded = {name for name in QUOTED_TRAPS if api.received_beside_prompt(f"TRAP-{name}")}
+    return ran | sent | loaded
