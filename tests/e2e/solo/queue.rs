@@ -119,12 +119,15 @@ fn a_failure_names_the_main_that_was_tested_and_stays_red_when_main_moves() {
 #[ignore = "takes long"]
 fn an_approved_change_whose_tests_failed_is_not_shown_as_queued() {
     let solo = panel();
-    let ids = propose_at_once(&solo, &["broken"]);
+    let ids = propose_at_once(&solo, &["a1", "a2", "a3", "broken"]);
     solo.app.no(6, "CHECK_FAILED", &WAIT);
-    solo.lands("other");
+    // An author who waits would renew the broken change, which makes it open again.
+    solo.write("other", "fine\n");
+    solo.app.ok(&["propose", "-m", "other"]);
+    solo.wait(|| solo.has("other"));
     let status = solo.works("git quorum status");
     assert!(
-        status.contains(&format!("{:.12}  open", ids[0])),
+        status.contains(&format!("{:.12}  open", ids[3])),
         "{status}"
     );
 }
