@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, Instant, SystemTime};
 
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
@@ -21,13 +21,16 @@ use crate::ledger::{Dag, LaneRef};
 use crate::quote;
 use crate::repo::{Environment, Repo};
 use crate::service::mirror::{
-    ForgeRemote, MirrorSettings, MirrorState, is_forge_ahead, load_lanes,
+    ForgeRemote, MirrorSettings, MirrorState, find_rival, is_forge_ahead, load_lanes, unknown_lanes,
 };
 use crate::service::state::{Move, PanelHome, Rival, StateFile, for_repair};
 use crate::store::push_others;
 
 /// The remote of the panel's clone: the repository with the gate.
 const HOME: &str = "origin";
+
+/// How long a person waits for the forge to show a rival.
+const FORGE_DEADLINE: Duration = Duration::from_secs(30);
 
 /// The file `clones.json`.
 #[derive(Default, Serialize, Deserialize)]
@@ -193,6 +196,24 @@ fn take_in(panel: &PanelHome, repo: &Repo, clone: &Path, context: &Context) -> R
         give_to_home(&mut known, &mut home_refs, context)?;
     }
     add(&mut known, &private)
+}
+
+/// Asks the forge for a rival once. A forge that cannot be read shows none.
+pub(crate) fn look_for_rival(
+    panel: &PanelHome,
+    repo: &Repo,
+    mirror: &MirrorSettings,
+    context: &Context,
+) -> Result<Option<Rival>> {
+    let forge = ForgeRemote::new(&repo.with_deadline(Instant::now() + FORGE_DEADLINE), mirror)?;
+    // The forge is listed first, because a running panel may sign and publish meanwhile.
+    let Ok(listed) = forge.poll("refs/quorum/") else {
+        return Ok(None);
+    };
+    let mut session = at_home(repo, context)?;
+    let own = own_members(panel, &session)?;
+    forge.fetch_each(&unknown_lanes(&session.loaded, &listed));
+    find_rival(&mut session.loaded, &listed, &own)
 }
 
 /// Gives a panel that has stopped for a rival what that has published, and lands its decisions. A

@@ -118,9 +118,9 @@ pub(super) fn successor(
 ) -> Result<EntryId> {
     let panel = site.home.panel(old);
     if panel.repository().exists() && panel.clone_directory().exists() {
-        recover_from_rival(site, &panel)?;
         // This clone follows only a successor that has all the decisions which it knows.
         recover(site, &panel, Gap::Behind)?;
+        recover_from_rival(site, &panel)?;
     }
     let session = site.home_session(old)?;
     let source = session.repo.clone();

@@ -316,6 +316,8 @@ fn a_ledger_that_the_project_does_not_name_is_continued_only_at_the_owners_word(
 #[ignore = "takes long"]
 fn a_panel_stops_for_good_when_another_copy_has_signed_and_a_successor_keeps_that_work() {
     let mut solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    let idle = solo.plain_clone("idle");
+    idle.ok(&solo.start_args(&[]));
     // Files that are restored in place look like the original, and no clone shows the loss.
     let in_panel = format!("cd '{}'", solo.panel().display());
     solo.app.ok(&["stop"]);
@@ -329,19 +331,21 @@ fn a_panel_stops_for_good_when_another_copy_has_signed_and_a_successor_keeps_tha
     ));
     let panel = solo.panel();
     fs::remove_dir_all(&solo.app.dir).unwrap();
-    solo.app = solo.plain_clone("second");
+    solo.app = idle;
 
-    solo.app.run(&solo.start_args(&[]));
+    solo.app.run(&["start"]);
     solo.wait(|| panel.join("rival.json").exists());
     for command in ["status", "next"] {
         let told = solo.works(&format!("git quorum {command} || true"));
         assert!(told.contains("this copy signs nothing"), "{told}");
         assert!(told.contains("start --again"), "{told}");
     }
-    solo.write("unreviewed", "fine\n");
-    solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
-    let refused = solo.app.run(&solo.start_args(&["--author=helper"]));
-    assert!(refused.err.contains("signs nothing"), "{refused:?}");
+
+    // `start` casts the votes for a new charter itself, so it asks the forge too.
+    solo.app.ok(&["stop"]);
+    fs::remove_file(panel.join("rival.json")).unwrap();
+    let new_author = solo.start_args(&["--author=helper"]);
+    solo.app.no(4, "SIGN_STATE_AHEAD", &new_author);
 
     solo.start(&["--again"]);
     assert!(solo.has("elsewhere"));
