@@ -158,6 +158,7 @@ fn clones_with_other_remotes_or_without_the_branch_are_told_the_way_on() {
 
     solo.lose_the_machine(&url, "second");
     solo.works("git switch -q --detach && git branch -D main && git branch -Dr origin/main");
+    solo.works("git remote set-branches origin docs");
     let refused = solo.app.run(&solo.start_args(&["--again", PANEL[0]]));
     let fetch = "git fetch origin refs/heads/main:refs/remotes/origin/main";
     assert!(refused.err.contains(fetch), "{refused:?}");

@@ -123,7 +123,7 @@ fn files_of_git_lfs_that_the_forge_lacks_move_with_the_panel() {
     solo.write("landed.png", "picture 2\n");
     app.ok(&["propose", "--wait"]);
     solo.write(".github/open.png", "picture 3\n");
-    let open = id(&app.ok(&["propose"]));
+    let open = id(&app.ok(&["propose", "-m", "Open"]));
     app.ok(&["stop"]);
     fs::rename(&away, &solo.forge).unwrap();
     export(&solo);
