@@ -198,7 +198,8 @@ fn ask(host: &Host, command: Vec<OsString>) -> Vec<PathBuf> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::{PermissionsExt as _, symlink};
+    use std::os::unix::fs::symlink;
+    use std::process::Command;
 
     use super::*;
 
@@ -220,10 +221,16 @@ mod tests {
             path
         }
 
+        /// Another process writes the file. If this one had it open, the child of another test could
+        /// inherit that, and the script would be too busy to run.
         fn script(&self, name: &str, text: &str) {
-            let path = self.new_path(name);
-            fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
-            fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
+            let mut writer = Command::new("sh");
+            writer.args([
+                "-c",
+                r#"printf '#!/bin/sh\n%s\n' "$1" >"$0"; chmod +x "$0""#,
+            ]);
+            writer.arg(self.new_path(name)).arg(text);
+            assert!(writer.status().unwrap().success());
         }
 
         fn link(&self, name: &str, target: &str) {
