@@ -12,8 +12,10 @@ const AS_CODEX: &str = r#"while [ "$1" != -o ]; do shift; done; printf %s "$answ
 #[ignore = "takes long"]
 fn the_preview_of_the_readme_runs_as_written() {
     let project = Project::new();
-    let in_cart = r#"answer=$(printf %s "$answer" | sed 's/"code"/"cart.py"/;
-        s/It is wrong[^"]*/It rounds before it sums./')"#;
+    // Codex gets no files, so its stand-in knows the line.
+    let in_cart = r#"finding='{"blocking":true,"file":"cart.py","line":3,"what":"It rounds before it sums."}'
+        grep -q '^+FLAW' "$seen/prompt" || finding=
+        answer='{"words":['$words'],"summary":"Read it.","findings":['$finding']}'"#;
     project.reviewer("codex", "FLAW", &format!("{in_cart}\n{AS_CODEX}"));
     for (title, file, text) in [
         ("Add discounts", "cart.py", "one\ntwo\nFLAW\n"),
@@ -21,8 +23,6 @@ fn the_preview_of_the_readme_runs_as_written() {
         ("Fix the rounding", "cart.py", "one\ntwo\nthree\n"),
     ] {
         project.write(file, text);
-        // The stand-in takes the line of its finding from this file.
-        project.write("code", text);
         project.seat.git(&["add", "."]);
         project.seat.git(&["commit", "-qm", title]);
     }
