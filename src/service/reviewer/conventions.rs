@@ -131,10 +131,18 @@ fn directories_above(files: &[ChangedFile]) -> Vec<String> {
     directories.into_iter().map(|(_, path)| path).collect()
 }
 
-/// Returns the file at a path. Follows a link, unless it leaves the repository.
-fn regular_file(objects: &Objects, commit: Oid, path: &str) -> RunResult<Option<TreeFile>> {
+/// Returns the file at a path. The file or its directory may be a link that stays in the repository.
+pub(super) fn regular_file(
+    objects: &Objects,
+    commit: Oid,
+    path: &str,
+) -> RunResult<Option<TreeFile>> {
     let mut entry = objects.entry_at(commit, path.as_bytes())?;
-    if entry.is_some_and(TreeFile::is_link)
+    let nearest = match (entry, path.rsplit_once('/')) {
+        (None, Some((directory, _))) => objects.entry_at(commit, directory.as_bytes())?,
+        _ => entry,
+    };
+    if nearest.is_some_and(TreeFile::is_link)
         && let Destination::Inside(way) = objects.follow(commit, path)?
     {
         entry = objects.entry_at(commit, way.end.as_bytes())?;

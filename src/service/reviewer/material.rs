@@ -1,7 +1,7 @@
 //! What a reviewer program reads of a change: its patch, and the instructions and conventions of
 //! its base. Needs no ledger.
 
-use super::conventions::Conventions;
+use super::conventions::{Conventions, regular_file};
 use super::export::{original_path, size_of};
 use super::no_result::{NoResult, RunResult};
 use super::notebook::has_notebook_name;
@@ -74,7 +74,10 @@ impl Material {
 
     fn read_instructions(&self) -> RunResult<String> {
         let (path, limit) = INSTRUCTIONS;
-        let Some(file) = self.file_in(self.from, path)? else {
+        let Some(base) = self.from else {
+            return Ok(String::new());
+        };
+        let Some(file) = regular_file(&self.objects, base, path)? else {
             return Ok(String::new());
         };
         if size_of(&self.objects, file)? > limit {

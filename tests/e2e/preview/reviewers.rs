@@ -142,3 +142,17 @@ fn an_export_serves_the_next_commit_unless_a_reviewer_has_written_it() {
         assert_eq!(directories[0] == directories[1], is_reused, "{name}");
     }
 }
+
+#[test]
+#[ignore = "takes long"]
+fn the_instructions_of_the_project_may_be_a_link() {
+    let project = Project::new();
+    let directory = project.seat.dir.join(".quorum");
+    std::fs::create_dir(&directory).unwrap();
+    std::os::unix::fs::symlink("../rules", directory.join("review.md")).unwrap();
+    project.seat.commit("rules", "Money is counted in cents.\n");
+    project.seat.commit("a", "1\n");
+    project.seat.ok(&["preview", "HEAD"]);
+    let prompt = project.seen("claude/prompt");
+    assert!(prompt.contains("Money is counted in cents."), "{prompt}");
+}

@@ -57,6 +57,15 @@ fn links_and_copies_are_quoted_once_whatever_their_encoding() {
 }
 
 #[test]
+fn a_directory_may_be_a_link() {
+    let text = at_top(&[
+        (".agents/CLAUDE.md", FILE, b"rule"),
+        (".claude", LINK, b".agents"),
+    ]);
+    assert_eq!(text, "From .claude/CLAUDE.md:\n    | rule\n");
+}
+
+#[test]
 fn links_that_lead_nowhere_and_our_own_line_are_no_conventions() {
     let text = at_top(&[
         ("REVIEW.md", LINK, b"../outside"),
