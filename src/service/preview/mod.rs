@@ -3,6 +3,7 @@
 //!
 //! It writes nothing into the repository, and its verdicts count for no panel.
 
+mod default_branch;
 mod reviewers;
 mod run;
 mod selection;

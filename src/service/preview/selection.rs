@@ -2,14 +2,14 @@
 
 use std::collections::HashSet;
 
+use super::default_branch::DefaultBranch;
 use crate::charter::RefName;
 use crate::client::excerpt::clipped;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::objects::history::CommitText;
-use crate::repo::{Objects, Repo, UntrackedFile};
-use crate::service::start::forge_remote;
+use crate::repo::{Objects, Repo, UntrackedFile, valid_ref_name};
 use crate::wording::counted;
 
 /// The most untracked files that are read.
@@ -48,17 +48,10 @@ pub(super) struct Change {
     pub range_end: Oid,
 }
 
-/// The default branch, with the commits that it has here and on the forge.
-struct DefaultBranch {
-    name: String,
-    local: Option<Oid>,
-    remote: Option<Oid>,
-}
-
 impl Selection {
     /// Without `revisions`, selects the current branch with its uncommitted edits.
     pub fn of(repo: &Repo, revisions: &[String]) -> Result<Self> {
-        let branch = default_branch(repo)?;
+        let branch = DefaultBranch::of(repo)?;
         let mut selection = Self {
             repo: repo.clone(),
             branch: branch.as_ref().map(|it| it.name.clone()),
@@ -103,7 +96,7 @@ impl Selection {
         let head = self.repo.resolve("HEAD")?;
         let edits = self.commit_edits(head)?;
         let base = match (head, branch) {
-            (Some(head), Some(branch)) => Some(self.base_of(head, branch)?),
+            (Some(head), Some(branch)) => Some(self.base_of(head, edits.is_some(), branch)?),
             _ => head,
         };
         let mut commits = match (base, head) {
@@ -114,6 +107,13 @@ impl Selection {
         let Some(to) = edits.or(head) else {
             return Ok(());
         };
+        if head.is_some() && branch.is_none_or(|it| it.is_guess) {
+            self.notes.push(
+                "The default branch is not known, so this may leave out commits of your branch. \
+                 To review them all, name their base: git quorum preview BASE...HEAD"
+                    .to_owned(),
+            );
+        }
         if edits.is_none() && commits.is_empty() {
             self.notes.push(
                 "There are no uncommitted edits and no commits beyond a default branch, so this \
@@ -164,26 +164,14 @@ impl Selection {
     }
 
     /// Returns the last commit of `head` that the default branch has, here or on the forge.
-    fn base_of(&self, head: Oid, branch: &DefaultBranch) -> Result<Oid> {
-        // On the default branch itself, the change is what the forge lacks.
-        let tips = if self.repo.head()?.as_ref() == Some(&branch.name) {
-            [branch.remote.or(branch.local), None]
-        } else {
-            [branch.local, branch.remote]
-        };
-        let mut bases = Vec::new();
-        for tip in tips.into_iter().flatten() {
-            bases.extend(self.repo.merge_bases(tip, head)?);
+    fn base_of(&self, head: Oid, has_edits: bool, branch: &DefaultBranch) -> Result<Oid> {
+        let mut ends = vec![head];
+        if has_edits {
+            // During a merge, the working tree also has the commits of the other side.
+            ends.extend(self.repo.resolve("MERGE_HEAD")?);
         }
-        let mut latest = None;
-        for base in bases {
-            let distance = self.repo.commits_between(&[base], head)?.len();
-            if latest.is_none_or(|(shortest, _)| distance < shortest) {
-                latest = Some((distance, base));
-            }
-        }
-        match latest {
-            Some((_, base)) => Ok(base),
+        match branch.base_of(&self.repo, &ends)? {
+            Some(base) => Ok(base),
             None => Err(self.no_merge_base(RefName::shorten(&branch.name), "HEAD")),
         }
     }
@@ -195,8 +183,25 @@ impl Selection {
             self.add_each(self.resolve(base)?, self.resolve(tip)?)
         } else {
             let commit = self.resolve(text)?;
+            self.note_if_branch(text)?;
             self.add_commit(&self.repo.objects()?, commit, commit)
         }
+    }
+
+    /// Explains what a lone branch means, because `git diff` takes it for the base of the change.
+    fn note_if_branch(&mut self, text: &str) -> Result<()> {
+        for prefix in ["refs/heads/", "refs/remotes/"] {
+            let full = format!("{prefix}{text}");
+            if valid_ref_name(&full) && self.repo.read(&full)?.is_some() {
+                let name = quote::line(text);
+                self.notes.push(format!(
+                    "This reviews only the last commit of {name}. To review your commits beyond \
+                     that branch, name {name}...HEAD instead."
+                ));
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Adds what `git diff BASE...TIP` shows.
@@ -324,22 +329,6 @@ impl Change {
         }
         Ok(claim.trim_start().to_owned())
     }
-}
-
-fn default_branch(repo: &Repo) -> Result<Option<DefaultBranch>> {
-    let forge = forge_remote(repo)?.unwrap_or_else(|| "origin".to_owned());
-    for name in repo.likely_main_branches(&forge)? {
-        let local = repo.read(&name)?;
-        let remote = repo.read(&format!("refs/remotes/{forge}/{}", RefName::shorten(&name)))?;
-        if local.is_some() || remote.is_some() {
-            return Ok(Some(DefaultBranch {
-                name,
-                local,
-                remote,
-            }));
-        }
-    }
-    Ok(None)
 }
 
 /// Refuses a working tree whose build output or data is not ignored, before any of it is read.

@@ -137,3 +137,39 @@ fn too_many_reviews_or_untracked_files_are_refused_before_any_review() {
     let data = seat.ok(&[&range[..], &["--yes"]].concat());
     assert_eq!(data["usage"]["runs"], 22);
 }
+
+#[test]
+#[ignore = "takes long"]
+fn commits_of_the_default_branch_stay_out_in_a_fork_and_during_a_merge() {
+    let project = Project::new();
+    let seat = &project.seat;
+    seat.git(&["switch", "-qc", "original"]);
+    let theirs = seat.commit("theirs", "BUG\n");
+    seat.git(&["update-ref", "refs/remotes/upstream/main", &theirs]);
+    seat.commit("mine", "1\n");
+    assert_eq!(each(&seat.ok(&["preview"]), "base"), [json!(theirs)]);
+
+    seat.git(&["switch", "-qc", "topic", "main"]);
+    seat.commit("other", "2\n");
+    seat.git(&["merge", "-q", "--no-commit", &theirs]);
+    assert_eq!(each(&seat.ok(&["preview"]), "base"), [json!(theirs)]);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_note_says_when_less_than_the_branch_may_be_reviewed() {
+    let project = Project::new();
+    let seat = &project.seat;
+    let (_, notes) = seat.noted(&["preview", "main"]);
+    assert!(notes.contains("only the last commit of main"), "{notes}");
+    let (_, notes) = seat.noted(&["preview", "main~0"]);
+    assert!(!notes.contains("only the last commit"), "{notes}");
+
+    project.write("code", "edited\n");
+    let (_, notes) = seat.noted(&["preview"]);
+    assert!(!notes.contains("default branch is not known"), "{notes}");
+    seat.git(&["remote", "remove", "origin"]);
+    seat.git(&["branch", "-m", "topic"]);
+    let (_, notes) = seat.noted(&["preview"]);
+    assert!(notes.contains("default branch is not known"), "{notes}");
+}
