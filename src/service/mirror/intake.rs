@@ -76,7 +76,7 @@ impl<'a> Intake<'a> {
         let lanes = unknown_lanes(&self.session.loaded, listed);
         self.unfetched = self.forge.fetch_each(&lanes).into_keys().collect();
         self.outcome.must_repeat = !self.unfetched.is_empty();
-        // First, because a member's lane would carry the rival's entries to the gate, and hide them.
+        // First, because a member's lane would bring a rival's entries to the gate, and hide them.
         self.outcome.rival = find_rival(&mut self.session.loaded, listed, own)?;
         if self.outcome.rival.is_some() {
             self.outcome.must_repeat = true;

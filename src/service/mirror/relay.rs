@@ -28,6 +28,10 @@ const IDLE: Duration = Duration::from_secs(60);
 /// How long a panel that opens waits for the first poll. A silent forge must not stop it.
 const FIRST_POLL: Duration = Duration::from_secs(5);
 
+/// The least pause between two deletions, in push intervals. A forge may refuse them for ever, and
+/// the mirror needs its turn.
+const TIDY_PUSHES: u32 = 3;
+
 /// What the thread has found.
 #[derive(Clone, Default, PartialEq, Eq)]
 struct Findings {
@@ -64,6 +68,7 @@ impl Relay {
         let Some(home) = choose_remote(&session.repo, home)? else {
             return Ok(None);
         };
+        let least_pause = settings.push_interval().saturating_mul(TIDY_PUSHES);
         let poller = Poller {
             forge: ForgeRemote::new(&session.repo.polling(), settings)?.paced(pace),
             clone: session.repo.clone(),
@@ -72,6 +77,7 @@ impl Relay {
             context: context.clone(),
             prefix: session.loaded.refs.prefix().to_owned(),
             mirror_interval: settings.poll_interval(),
+            tidy_interval: settings.poll_interval().max(least_pause),
             settled: None,
             is_busy: false,
             tidied_at: None,
@@ -127,6 +133,8 @@ struct Poller {
     prefix: String,
     /// The mirror's `poll_interval`.
     mirror_interval: Duration,
+    /// The pause between two pushes of deletions.
+    tidy_interval: Duration,
     /// The last listing that has left nothing to do.
     settled: Option<BTreeMap<String, Oid>>,
     is_busy: bool,
@@ -183,7 +191,7 @@ impl Poller {
             // Deletions share the forge's limit of pushes with the mirror, so they are rare.
             if self
                 .tidied_at
-                .is_none_or(|at| at.elapsed() >= self.mirror_interval)
+                .is_none_or(|at| at.elapsed() >= self.tidy_interval)
             {
                 let pushed = self.forge.push(&outcome.deletions);
                 if pushed != Err(MirrorCondition::Pending) {

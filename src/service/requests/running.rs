@@ -59,6 +59,8 @@ pub(crate) struct Requests {
     pushed_at: i64,
     /// Whether that comparison left refs that the forge lacks.
     is_unpublished: bool,
+    /// Whether the branch of a request has had a push since that comparison.
+    is_ledger_next: bool,
     stop: Arc<AtomicBool>,
 }
 
@@ -99,6 +101,7 @@ impl Requests {
             offered: Publication::default(),
             pushed_at: 0,
             is_unpublished: false,
+            is_ledger_next: false,
             stop: Arc::default(),
         }
     }
@@ -172,10 +175,14 @@ impl Requests {
         for action in &self.plan.actions {
             pause = pause.min(self.pause_before(action, now));
         }
-        if self.is_unpublished || self.offered != *self.publisher.publication() {
+        if self.has_unpublished_refs() {
             pause = pause.min(self.until_push(now));
         }
         Some(pause.max(self.outage.left(now)))
+    }
+
+    fn has_unpublished_refs(&self) -> bool {
+        self.is_unpublished || self.offered != *self.publisher.publication()
     }
 
     fn until_push(&self, now: i64) -> Duration {
@@ -191,16 +198,35 @@ impl Requests {
         pause
     }
 
-    /// Returns the actions of the next visit. At most one of them pushes.
+    /// Returns the actions of the next visit. At most one of them pushes. New requests and the
+    /// ledger take turns, because a merge looks like a gap until its receipt is on the forge.
     fn due_actions(&self, now: i64) -> Vec<Action> {
-        let mut due: Vec<Action> = Vec::new();
+        let mut is_push_taken = self.is_ledger_next && self.has_unpublished_refs();
+        let mut due = Vec::new();
         for action in &self.plan.actions {
-            let is_second_push = action.pushes() && due.iter().any(Action::pushes);
-            if !is_second_push && self.pause_before(action, now).is_zero() {
+            if action.pushes() && is_push_taken {
+                continue;
+            }
+            if self.pause_before(action, now).is_zero() {
+                is_push_taken |= action.pushes();
                 due.push(action.clone());
             }
         }
         due
+    }
+
+    /// Returns what a visit with these actions publishes. `None` if it has no push to spare.
+    fn take_publication(&mut self, actions: &[Action], now: i64) -> Option<Publication> {
+        if actions.iter().any(Action::pushes) {
+            self.is_ledger_next = true;
+            return None;
+        }
+        if !self.until_push(now).is_zero() {
+            return None;
+        }
+        self.is_ledger_next = false;
+        self.offered = self.publisher.publication().clone();
+        Some(self.offered.clone())
     }
 
     fn reconcile(
@@ -288,12 +314,7 @@ impl Requests {
             }
         };
         let actions = self.due_actions(now);
-        let may_publish = self.until_push(now).is_zero() && !actions.iter().any(Action::pushes);
-        let mut publication = None;
-        if may_publish {
-            self.offered = self.publisher.publication().clone();
-            publication = Some(self.offered.clone());
-        }
+        let publication = self.take_publication(&actions, now);
         let mut requests = self.plan.requests.clone();
         if self.basis.is_none() || self.reader.sighting.value.is_none() {
             // The reconciler has not seen them.
@@ -411,5 +432,20 @@ mod tests {
             requests.plan.actions.retain(|it| !due.contains(it));
         }
         assert_eq!(pushes, Vec::from_iter((100..220).step_by(10)));
+    }
+
+    #[test]
+    fn new_requests_and_the_ledger_take_turns() {
+        let mut requests = requests();
+        requests.plan.actions = Vec::from_iter((0..12).map(open));
+        requests.is_unpublished = true;
+        let mut turns = Vec::new();
+        for now in [100_000, 110_000, 120_000, 130_000] {
+            let due = requests.due_actions(now);
+            let publication = requests.take_publication(&due, now);
+            turns.push((due.len(), publication.is_some()));
+            requests.pushed_at = now;
+        }
+        assert_eq!(turns, [(1, false), (0, true), (1, false), (0, true)]);
     }
 }
