@@ -12,10 +12,12 @@ use std::time::{Duration, Instant, SystemTime};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
-use crate::charter::MemberName;
+use crate::charter::{MemberName, PublicKey};
 use crate::client::changes::land::land;
 use crate::client::error::path_setting;
-use crate::client::{Code, Context, Error, Participant, Result, Session, WriteOptions, parse_name};
+use crate::client::{
+    Code, Context, Error, Participant, Result, Session, WriteOptions, parse_name, public_key,
+};
 use crate::id::Oid;
 use crate::ledger::{Dag, LaneRef};
 use crate::quote;
@@ -279,9 +281,23 @@ fn denial_of_access(clone: &Path, cause: &io::Error) -> Option<Error> {
 
 /// Returns the members of the charter in force whose keys a panel has.
 pub(crate) fn own_members(panel: &PanelHome, session: &Session) -> Result<Vec<MemberName>> {
-    let members = session.charter()?.1.members().iter();
-    let names = members.map(|member| member.name.clone());
-    Ok(names.filter(|name| panel.key(name).exists()).collect())
+    let mut own = Vec::new();
+    for member in session.charter()?.1.members() {
+        if holds_key(&panel.key(&member.name), member.key) {
+            own.push(member.name.clone());
+        }
+    }
+    Ok(own)
+}
+
+/// Returns whether a file holds a key. A member that has moved elsewhere with a new key leaves its
+/// old file behind, and must not pass for a rival.
+fn holds_key(file: &Path, key: PublicKey) -> bool {
+    match public_key(file) {
+        Ok(found) => found == key,
+        // A damaged file may have held it.
+        Err(_) => file.exists(),
+    }
 }
 
 /// Reads the ledger as the repository with the gate has it now.
@@ -313,6 +329,21 @@ impl Gap {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::signer::keygen;
+
+    #[test]
+    fn a_key_file_with_the_name_of_a_member_need_not_hold_its_key() {
+        let directory = tempfile::tempdir().unwrap();
+        for name in ["old", "new"] {
+            keygen(directory.path(), name, None).unwrap();
+        }
+        let file = directory.path().join("old");
+        let old = public_key(&file).unwrap();
+        let new = public_key(&directory.path().join("new")).unwrap();
+        assert!(holds_key(&file, old));
+        assert!(!holds_key(&file, new));
+        assert!(!holds_key(&directory.path().join("missing"), old));
+    }
 
     #[test]
     fn a_clone_that_the_system_withholds_does_not_count_as_deleted() {
