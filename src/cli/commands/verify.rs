@@ -11,7 +11,7 @@ use crate::cli::{CommandResult, shell, texts};
 use crate::client::SHOWN;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::verify::{
-    AuditedDecision, VerifiedWithMerges, Verify, verify_with_merges,
+    AuditedDecision, VerifiedWithMerges, Verify, require_evidence, verify_with_merges,
 };
 use crate::client::evidence::verify_wait::verify_waiting;
 use crate::client::session::published::fetch_published;
@@ -91,7 +91,9 @@ pub fn run(args: VerifyArgs) -> CommandResult {
         Some(wait) => verify_waiting(repo, &context, &request, wait)?,
         None => verify_with_merges(repo, &context, &request)?,
     };
-    reply(answer.notes(fetched), verified_text, refusal)
+    let violations = &answer.view.verified.violations.shown;
+    require_evidence(fetched.failure.as_deref(), violations)?;
+    reply(answer.notes(fetched.notes), verified_text, refusal)
 }
 
 /// Why the result is negative.

@@ -9,6 +9,7 @@ use super::earlier::{EarlierLedger, earlier_ledgers};
 use super::fault::{FaultView, evidence_of, first_faults};
 use super::merges::branch::{BranchView, walk_afresh};
 use super::unexplained::{UnexplainedMove, unexplained_moves};
+pub(crate) use super::violation::require_evidence;
 pub use super::violation::{ViolationKind, ViolationView};
 use super::violation::{
     differs, last_decided, note_on_published_copy, verify_with_progress, view_violation,

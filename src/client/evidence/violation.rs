@@ -6,8 +6,8 @@ use serde::Serialize;
 use super::unexplained::MoveContent;
 use crate::audit::{Backing, Location, RefAudit, Strictness, Verification, Violation};
 use crate::charter::RefName;
-use crate::client::Note;
 use crate::client::session::Session;
+use crate::client::{Code, Error, NextStep, Note, Result};
 use crate::consensus::Subject;
 use crate::id::{EntryId, Oid};
 use crate::store::{BindingError, BoundField};
@@ -184,6 +184,32 @@ pub(super) fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
     tally.ref_change(slot.base)?.to
 }
 
+/// Fails if the fetch of a ledger has failed, and missing entries would explain all violations. A
+/// report would then accuse somebody without evidence.
+pub(crate) fn require_evidence(failure: Option<&str>, violations: &[ViolationView]) -> Result<()> {
+    let Some(why) = failure else {
+        return Ok(());
+    };
+    let mut is_unbacked = false;
+    for violation in violations {
+        if violation.kind == ViolationKind::NotBacked {
+            is_unbacked = true;
+        } else if !violation.is_missing_evidence() {
+            return Ok(());
+        }
+    }
+    if !is_unbacked {
+        return Ok(());
+    }
+    let message = format!(
+        "The newest commits cannot be checked, because evidence is missing. This clone's copy of \
+         the ledger does not cover them, and a newer one could not be fetched: {why}"
+    );
+    let next = "repeat the command later, or ask a member where the ledger is published\n\
+                to see what this copy shows anyway, leave out --genesis";
+    Err(Error::new(Code::IncompleteClone, message).next(NextStep::Do(next.to_owned())))
+}
+
 /// Tells an auditor what a value without a decision can mean. A copy of a ledger cannot show that it
 /// is complete.
 pub(super) fn note_on_published_copy(
@@ -212,16 +238,14 @@ pub(super) fn note_on_published_copy(
 mod tests {
     use super::*;
 
+    fn violations(kinds: &[ViolationKind]) -> Vec<ViolationView> {
+        let views = kinds
+            .iter()
+            .map(|kind| about_decisions(*kind, Vec::new(), String::new()));
+        views.collect()
+    }
+
     fn note(kinds: &[ViolationKind], backing: Backing) -> Option<String> {
-        let violations = kinds.iter().map(|kind| ViolationView {
-            kind: *kind,
-            name: None,
-            place: None,
-            value: None,
-            decisions: Vec::new(),
-            text: String::new(),
-            content: None,
-        });
         let value = RefAudit {
             name: "refs/heads/main".parse().unwrap(),
             place: Location::Here,
@@ -232,7 +256,7 @@ mod tests {
             decided: 0,
             set_back_from: None,
         };
-        let note = note_on_published_copy(&Vec::from_iter(violations), &[value]);
+        let note = note_on_published_copy(&violations(kinds), &[value]);
         note.map(|note| format!("{note:?}"))
     }
 
@@ -242,6 +266,17 @@ mod tests {
         assert!(unbacked.contains("lack the newest entries"), "{unbacked}");
         let emptied = note(&[], Backing::NothingDecided).unwrap();
         assert!(emptied.contains("proves nothing"), "{emptied}");
+    }
+
+    #[test]
+    fn a_failed_fetch_explains_an_unbacked_value_and_hides_no_other_violation() {
+        let unbacked = violations(&[ViolationKind::NotBacked]);
+        let error = require_evidence(Some("away"), &unbacked).unwrap_err();
+        assert_eq!(error.code, Code::IncompleteClone);
+        assert!(require_evidence(None, &unbacked).is_ok());
+        assert!(require_evidence(Some("away"), &[]).is_ok());
+        let proven = violations(&[ViolationKind::NotBacked, ViolationKind::AgreementBroken]);
+        assert!(require_evidence(Some("away"), &proven).is_ok());
     }
 
     #[test]

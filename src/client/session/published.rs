@@ -136,27 +136,38 @@ pub(crate) fn landed_ref(ledger: EntryId) -> String {
     format!("{}landed", LedgerRefs::of(ledger).prefix())
 }
 
+/// The result of [`fetch_published`].
+#[derive(Default)]
+pub(crate) struct Refresh {
+    pub notes: Vec<Note>,
+    /// Why the clone has only an earlier copy of the ledger. `None` unless the fetch has failed.
+    pub failure: Option<String>,
+}
+
 /// Fetches the ledger that an auditor names into a plain clone.
 ///
 /// Uses no network in a repository that pins a ledger, or that has this ledger under the names of a
 /// server. If the fetch fails and an earlier one has brought the ledger, a note says so.
-pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Vec<Note>> {
+pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
     let (Some(asked), None) = (asked, pinned_ledger(repo)?) else {
-        return Ok(Vec::new());
+        return Ok(Refresh::default());
     };
     check_whole(repo)?;
     let Ok(ledger) = find_id(asked, "ledger", find_ledgers(repo)?.into_iter()) else {
         return fetch_named(repo, asked);
     };
     if has_own_lanes(repo, ledger)? {
-        return Ok(Vec::new());
+        return Ok(Refresh::default());
     }
-    fetch_named(repo, asked).or_else(|error| {
-        Ok(vec![Note::ToDo(format!(
-            "The ledger could not be fetched, so its newest entries may be missing: {}",
-            quote::line(&error.message)
-        ))])
-    })
+    Ok(fetch_named(repo, asked).unwrap_or_else(|error| {
+        let why = quote::line(&error.message);
+        let note =
+            format!("The ledger could not be fetched, so its newest entries may be missing: {why}");
+        Refresh {
+            notes: vec![Note::ToDo(note)],
+            failure: Some(why),
+        }
+    }))
 }
 
 fn has_own_lanes(repo: &Repo, ledger: EntryId) -> Result<bool> {
@@ -165,10 +176,10 @@ fn has_own_lanes(repo: &Repo, ledger: EntryId) -> Result<bool> {
     Ok(names.any(|name| matches!(refs.read(&name), Some(LaneRef::Lane(_)))))
 }
 
-fn fetch_named(repo: &Repo, asked: &str) -> Result<Vec<Note>> {
+fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
     let remote = &match choose_remote(repo, None) {
         Ok(Some(remote)) => remote,
-        Ok(None) => return Ok(Vec::new()),
+        Ok(None) => return Ok(Refresh::default()),
         // The usual hint offers `--remote`, which `verify` and `audit` lack.
         Err(error) if error.code == Code::NoRemote => {
             let next = "name the remote that has the ledger: git config quorum.remote NAME";
@@ -192,7 +203,10 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Vec<Note>> {
             quote::first_few(successors.iter().map(EntryId::to_string), LEDGERS_NAMED)
         )));
     }
-    Ok(notes)
+    Ok(Refresh {
+        notes,
+        failure: None,
+    })
 }
 
 fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Error {

@@ -132,6 +132,28 @@ fn an_auditor_needs_one_command_and_is_told_what_is_missing() {
 
 #[test]
 #[ignore = "takes long"]
+fn an_older_copy_of_a_ledger_that_the_forge_has_lost_accuses_nobody() {
+    let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
+    solo.lands("one");
+    solo.wait_until_published();
+    let ledger = solo.ledger();
+    let auditor = solo.plain_clone("auditor");
+    assert_verifies(&auditor, &ledger);
+    solo.lands("two");
+    solo.wait_until_published();
+    solo.app.ok(&["stop"]);
+    let names = solo.on_forge(&["for-each-ref", "--format=%(refname)", "refs/quorum/"]);
+    for name in names.lines() {
+        solo.on_forge(&["update-ref", "-d", name]);
+    }
+    auditor.git(&["pull", "-q", "--ff-only"]);
+    for command in ["verify", "audit"] {
+        auditor.no(7, "INCOMPLETE_CLONE", &[command, "--genesis", &ledger]);
+    }
+}
+
+#[test]
+#[ignore = "takes long"]
 fn clones_with_other_remotes_or_without_the_branch_are_told_the_way_on() {
     let mut solo = Solo::with_quick_mirror(&["--publish-ledger"]);
     let ledger = solo.ledger();

@@ -21,6 +21,7 @@ use crate::client::Error;
 use crate::client::evidence::audit::{Audit, ReportWithMerges, Scope, audit_with_merges};
 use crate::client::evidence::export::{Document, Evidence};
 use crate::client::evidence::merges::report::ForgeReport;
+use crate::client::evidence::verify::require_evidence;
 use crate::client::session::published::fetch_published;
 
 /// The format of the report.
@@ -131,7 +132,8 @@ pub fn run(args: AuditArgs) -> CommandResult {
         reviewers: args.reviewers,
     };
     let fetched = fetch_published(&repo, scope.genesis.as_deref())?;
-    let answer = audit_with_merges(repo, &context, &request, &scope)?.notes(fetched);
+    let answer = audit_with_merges(repo, &context, &request, &scope)?.notes(fetched.notes);
+    require_evidence(fetched.failure.as_deref(), &answer.view.report.violations)?;
     let document = document(args.format, &answer.view)?;
     let reply = reply(answer, terminal_text, never)?;
     Ok(match document {
