@@ -24,7 +24,7 @@ use crate::service::panel::Report;
 use crate::service::state::directory::{Recorded, is_served};
 use crate::service::state::memory::usage_by_change;
 use crate::service::state::{
-    Health, Home, Move, PanelHome, Rival, RunningJob, SignedSettings, StateFile, Usage,
+    Health, Home, Move, MoveStage, PanelHome, Rival, RunningJob, SignedSettings, StateFile, Usage,
 };
 
 /// After how long without a response the service counts as frozen.
@@ -94,8 +94,15 @@ impl PanelHealth {
         // `stop --remove` leaves the directory, but takes the marker and the clone's setting.
         let is_removed = panel.service().is_some() && !panel.is_in_use() && !has_service(repo);
         // The service reports a record of a move that cannot be read.
-        let is_elsewhere = matches!(Move::read(&panel), Ok(Some(it)) if !it.may_sign());
-        if is_removed || is_elsewhere || !panel.0.exists() {
+        if let Ok(Some(record)) = Move::read(&panel)
+            && !record.may_sign()
+        {
+            if !has_service(repo) {
+                return Ok(None);
+            }
+            return Ok(PanelState::of_move(record.stage).map(Self::idle));
+        }
+        if is_removed || !panel.0.exists() {
             return Ok(None);
         }
         // `read` reports an address that cannot be read.
@@ -189,6 +196,25 @@ impl PanelState {
             reason: reason.into(),
             step: NextStep::StartService,
         }
+    }
+
+    /// Returns the state of a departed panel for a clone that is still connected to it.
+    fn of_move(stage: MoveStage) -> Option<Self> {
+        let (reason, step) = match stage {
+            MoveStage::Exported => (
+                "It is exported, but the export has not finished in this clone.",
+                "finish it: git quorum stop --export FILE",
+            ),
+            MoveStage::Gone => (
+                "It has moved to another machine.",
+                "let this clone work through the forge: git quorum start",
+            ),
+            MoveStage::Importing | MoveStage::Arrived => return None,
+        };
+        Some(Self::Failed {
+            reason: reason.to_owned(),
+            step: NextStep::Do(step.to_owned()),
+        })
     }
 
     fn read(panel: &PanelHome) -> Result<Self> {

@@ -63,7 +63,9 @@ pub(super) fn leave_for_forge(site: &Site<'_>, ledger: EntryId) -> Result<()> {
         session.fetch(&path_setting(&repository)?)?;
     }
     let branch = protected_branch(session.charter()?.1, &Start::default())?;
-    attach_to_forge(site, &branch)
+    attach_to_forge(site, &branch)?;
+    // Otherwise the next command would report that the service's remote is gone.
+    Session::open(site.repo.clone(), site.context)?.forget_former_remotes()
 }
 
 /// Removes the keys of each exported panel that another machine has claimed.

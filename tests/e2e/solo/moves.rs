@@ -198,7 +198,11 @@ fn a_move_that_is_killed_at_every_point_goes_on_and_only_one_machine_signs() {
     for point in EXPORTING {
         kill_at(point, &solo.app, &export_args(&solo));
     }
+    let told = solo.works("git quorum next || true");
+    assert!(told.contains("stop --export FILE"), "{told}");
     export(&solo);
+    let (_, notes) = solo.app.noted(&["status"]);
+    assert!(!notes.contains("no longer a remote"), "{notes}");
     let server = Server::new(&solo, "server");
     let rival = Server::new(&solo, "rival");
     for point in BEFORE_CLAIM {
