@@ -59,7 +59,7 @@ impl Reply {
         }
     }
 
-    /// The same reply with the next step. Only its command is printed, so its warning becomes a note.
+    /// The same reply with the next step. Only its command is printed, so a note has its warning.
     pub fn with_next(mut self, next: Option<Hint>) -> Self {
         if let Some(warning) = next.as_ref().and_then(|hint| hint.warning.as_ref()) {
             self.notes

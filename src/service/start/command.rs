@@ -138,12 +138,10 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         completed.publish_ledger.get_or_insert(true);
     }
     let situation = Situation::of(site)?;
-    let mut hint = None;
+    let mut hints = Vec::new();
     if situation == Situation::New {
-        if !request.again {
-            naming::refuse_rival(site, request)?;
-        }
-        hint = offer::offer(site, &mut completed)?;
+        hints.extend(naming::check_named_ledger(site, request)?);
+        hints.extend(offer::offer(site, &mut completed)?);
     }
     let request = &completed;
     let connection = Connection::if_needed(site, request, situation)?;
@@ -187,7 +185,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         Report::request(&panel.0)?;
         report = await_report(site, (&panel, &document), false)?;
     }
-    notes.extend(hint);
+    notes.extend(hints);
     if is_recovery {
         notes.extend(forge_copy::note_on_owners(&charter));
     }

@@ -134,8 +134,8 @@ pub(super) fn require_commit(repo: &Repo, commit: Oid) -> Result<()> {
     Err(Error::new(Code::Incomplete, message).next(NextStep::Do(next.to_owned())))
 }
 
-/// Adds the ways on to the error of a `start` that would create a first ledger, and finds one on the
-/// forge. After `--again`, that is none which it could continue.
+/// Adds the next steps to the error of a first `start` that finds a ledger on the forge. With
+/// `--again`, this error means that `start` has found no ledger that it may continue.
 pub(super) fn with_ways_on(error: Error, again: bool) -> Error {
     let own = if again {
         "if it is your lost panel's, name it, and repeat this: git quorum join --genesis ID"

@@ -97,8 +97,8 @@ fn import(site: &Site<'_>, file: &Path) -> Result<()> {
     Ok(site.repo.set_config(PANEL_KEY, &ledger.to_string())?)
 }
 
-/// Returns the claimant for a new import. An interrupted import of another file may have claimed its
-/// move, and only the same claimant can finish that one later.
+/// Returns the claimant for a new import. An interrupted import of another file may have claimed
+/// its move, and only the same claimant can finish that one later.
 fn claimant_after(earlier: Option<Move>) -> Result<LedgerNonce> {
     match earlier {
         Some(record) if !record.may_sign() => Ok(record.claimant),

@@ -25,16 +25,32 @@ use crate::repo::Repo;
 const LANDING_TIME: Duration = Duration::from_secs(120);
 const LANDING_POLL: Duration = Duration::from_millis(300);
 
-/// Fails if the project names a ledger. Two panels would fight over its branch.
-pub(super) fn refuse_rival(site: &Site<'_>, request: &Start) -> Result<()> {
+/// Fails if the project names a ledger, because two panels would fight over its branch.
+///
+/// `--again` goes on without that ledger's history. A person confirms that, and otherwise the
+/// returned note says so.
+pub(super) fn check_named_ledger(site: &Site<'_>, request: &Start) -> Result<Option<Note>> {
     // A later step explains a missing branch, or takes it from the forge.
     let Ok((branch, own)) = detect::branch(site.repo, request.protect.as_deref()) else {
-        return Ok(());
+        return Ok(None);
     };
     let commit = newest_commit(site.repo, branch.as_str(), own)?;
     let Naming::Ledger(ledger) = Naming::of(&site.repo.objects()?, commit)? else {
-        return Ok(());
+        return Ok(None);
     };
+    if request.again {
+        let warning = format!(
+            "{LEDGER_FILE} names the ledger {}, but neither this clone nor the forge has it. The \
+             new ledger does not continue it, and has NONE of its decisions. To keep them, use \
+             --again in a clone that has the old ledger instead.",
+            ledger.short()
+        );
+        if site.person.is_none() {
+            return Ok(Some(Note::Install(warning)));
+        }
+        site.confirm(&[warning])?;
+        return Ok(None);
+    }
     let message = format!(
         "Another panel already protects this project: {LEDGER_FILE} names its ledger {}. A second \
          one would fight with it over {}, so nothing was created.",

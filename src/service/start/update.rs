@@ -11,6 +11,7 @@ use super::lost_entries::recover;
 use super::mode::{ModeChange, check_same_mode};
 use super::moved_settings::lacks_owner_key;
 use super::owner::{self, Owner};
+use super::owners::further_owners;
 use super::rename::Rename;
 use super::request::{Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
@@ -27,7 +28,7 @@ use crate::id::EntryId;
 use crate::quote;
 use crate::reader::read_text;
 use crate::service::restore::Gap;
-use crate::service::state::{Address, Label, PanelHome};
+use crate::service::state::{Address, Label, Move, PanelHome};
 use crate::service::state::{SignedSettings, for_repair};
 
 /// A panel after an update.
@@ -137,6 +138,16 @@ pub(super) fn update(
     changes.extend(mode.iter().flat_map(|it| it.lines(&charter)));
     if forge.is_some_and(|it| !it.is_token_in(&panel)) && text.contains(TOKEN_FILE) {
         changes.push("The panel gets a new token for the forge.".to_owned());
+    }
+    if Document::parse(signed, &panel)?.publishes_ledger()
+        && !document.publishes_ledger()
+        && (Move::read(&panel)?.is_some() || !further_owners(&charter).is_empty())
+    {
+        changes.push(
+            "Members who work through the forge are CUT OFF, because they reach the panel only \
+             through its published ledger."
+                .to_owned(),
+        );
     }
     if !panel.is_in_use() && !is_new {
         changes.push("The service runs this panel.".to_owned());

@@ -248,6 +248,17 @@ fn an_export_after_a_cancel_that_was_killed_can_be_imported() {
 
 #[test]
 #[ignore = "takes long"]
+fn a_moved_panel_warns_before_it_stops_publishing_its_ledger() {
+    let solo = hurried();
+    export(&solo);
+    let server = Server::new(&solo, "server");
+    server.import();
+    let started = server.clone.ok(&solo.start_args(&["--no-publish-ledger"]));
+    assert_says(&started["changes"], "CUT OFF");
+}
+
+#[test]
+#[ignore = "takes long"]
 fn bad_files_and_a_forged_claim_change_nothing_and_a_lost_file_is_written_again() {
     let solo = hurried();
     let inside = ["stop", "--export=app.panel", "--owner-key", &solo.owner_key];

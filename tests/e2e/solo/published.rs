@@ -337,6 +337,15 @@ fn a_ledger_that_the_project_does_not_name_is_continued_only_at_the_owners_word(
 
 #[test]
 #[ignore = "takes long"]
+fn a_new_ledger_says_that_it_drops_a_history_which_was_never_published() {
+    let mut solo = Solo::with_quick_mirror(&[]);
+    solo.lose_the_machine(&solo.forge.display().to_string(), "second");
+    let (_, notes) = solo.app.noted(&solo.start_args(&["--again", PANEL[0]]));
+    assert!(notes.contains("NONE of its decisions"), "{notes}");
+}
+
+#[test]
+#[ignore = "takes long"]
 fn a_panel_stops_for_good_when_another_copy_has_signed_and_a_successor_keeps_that_work() {
     let mut solo = Solo::with_quick_mirror(&["--publish-ledger"]);
     let idle = solo.plain_clone("idle");
