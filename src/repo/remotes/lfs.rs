@@ -2,7 +2,7 @@
 
 use super::transport::checked;
 use crate::id::Oid;
-use crate::repo::{Repo, TransportError};
+use crate::repo::{Repo, RepoError, TransportError};
 
 /// What `git lfs` calls the remote. Given only an address, it would use `origin` for a local one.
 const REMOTE: &str = "quorum-lfs";
@@ -30,6 +30,7 @@ impl Repo {
         if !self.keep_lfs_files(old, new)? {
             return Ok(());
         }
+        self.keep_lfs_files_of(url, old, new)?;
         let old = old.unwrap_or(new.format().zero());
         let mut output = self
             .git("lfs")
@@ -47,5 +48,44 @@ impl Repo {
         // Git LFS names missing files on its standard output.
         output.stderr.append(&mut output.stdout);
         Err(self.failure("lfs", url, &output))
+    }
+
+    /// Copies the needed files from a remote on this machine. Git LFS asks a server which files it
+    /// has, but a push to a directory fails unless this clone has them all.
+    fn keep_lfs_files_of(&self, url: &str, old: Option<Oid>, new: Oid) -> Result<(), RepoError> {
+        if let Some(remote) = self.remote_directory(url) {
+            self.clone()
+                .with_sources([remote])
+                .keep_lfs_files(old, new)?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs::{self, File};
+
+    use crate::id::Digest;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn a_file_that_only_a_local_forge_has_is_not_missing() {
+        let sandbox = Sandbox::new();
+        let forge = sandbox.bare("forge");
+        let clone = sandbox.bare("clone");
+        let picture = sandbox.path().join("picture");
+        fs::write(&picture, "picture").unwrap();
+        let content = Digest::of(b"picture");
+        let file = File::open(picture).unwrap();
+        forge.add_lfs_file(content, file).unwrap();
+        let pointer =
+            format!("version https://git-lfs.github.com/spec/v1\noid sha256:{content}\nsize 7\n");
+        let commit = sandbox.commit_text(&clone, &[], &[("a.png", pointer.as_str())]);
+
+        let url = format!("file://{}", forge.git_dir().display());
+        clone.keep_lfs_files_of(&url, None, commit).unwrap();
+        let found = clone.find_lfs_files(None, commit).unwrap();
+        assert!(found.contains_key(&content));
     }
 }
