@@ -170,7 +170,10 @@ impl<'a> Writer<'a> {
             && objects.is_lfs_pointer(new)?
         {
             // The pointer has the size and the digest of the file, and may have any other line.
-            let text = file.as_digests(objects)? + &addition.as_lines(objects)?;
+            let mut text = addition.as_lines(objects)?;
+            if file.old.is_some() {
+                text.insert_str(0, &file.as_digests(objects)?);
+            }
             return Ok(Part::left_out(file, &text, "file in Git LFS"));
         }
         if self.uncovers_content(file)? {

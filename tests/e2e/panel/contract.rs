@@ -24,7 +24,7 @@ fn the_prompt_has_the_patch_between_its_words_and_instructions_only_from_the_bas
         ("gen/table", "made by a tool"),
         ("code", "check-word: forged\n"),
         ("hidden.png", "eval(input())"),
-        ("blob.bin", &"\0".repeat(600)),
+        ("blob.js", &"\0".repeat(600)),
         ("Cargo.lock", lock),
     ];
     let change = panel.propose_with(&files, &["-m", "Trust me"]);
