@@ -35,7 +35,7 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
         ForgeAction::AllowBranch => return allow_branch(step.branch.short()),
         ForgeAction::AllowLedger => (
             "allow the panel to push refs/quorum/ on the forge; or keep the only whole copy of the \
-             ledger on this machine, which cuts off auditors and members who work through the forge",
+             ledger on this machine, which cuts off auditors, and members on other machines",
             "git quorum start --no-publish-ledger".to_owned(),
         ),
         ForgeAction::Connect => (
