@@ -4,10 +4,14 @@ use serde_json::Value;
 
 use super::binaries::has_ending;
 
+/// The most commas and opening brackets in a notebook that is parsed. Each can cost hundreds of
+/// bytes, as a value or as indentation.
+const MOST_SEPARATORS: usize = 500_000;
+
 /// A notebook as reviewers read it.
 pub(super) struct Notebook {
-    /// Its JSON, without outputs and execution counts.
-    pub text: String,
+    /// Its JSON, without outputs and execution counts. `None` for an empty file.
+    json: Option<Value>,
     pub had_outputs: bool,
 }
 
@@ -16,17 +20,22 @@ pub(super) fn has_notebook_name(path: &[u8]) -> bool {
 }
 
 impl Notebook {
-    /// Parses a notebook. An empty file stays empty. Returns `None` for anything else.
+    /// Parses a notebook or an empty file. Returns `None` for anything else, and if it has too many
+    /// values.
     pub fn parse(bytes: &[u8]) -> Option<Self> {
         if bytes.is_empty() {
             return Some(Self {
-                text: String::new(),
+                json: None,
                 had_outputs: false,
             });
         }
-        let mut notebook: Value = serde_json::from_slice(bytes).ok()?;
+        let separators = bytes.iter().filter(|it| matches!(it, b',' | b'[' | b'{'));
+        if separators.count() > MOST_SEPARATORS {
+            return None;
+        }
+        let mut json: Value = serde_json::from_slice(bytes).ok()?;
         let mut had_outputs = false;
-        for cell in notebook.get_mut("cells")?.as_array_mut()? {
+        for cell in json.get_mut("cells")?.as_array_mut()? {
             let fields = cell.as_object_mut()?;
             fields.remove("execution_count");
             if let Some(outputs) = fields.remove("outputs") {
@@ -34,8 +43,16 @@ impl Notebook {
             }
         }
         Some(Self {
-            text: format!("{notebook:#}\n"),
+            json: Some(json),
             had_outputs,
         })
+    }
+
+    /// Returns its JSON with one value on each line.
+    pub fn text(&self) -> String {
+        match &self.json {
+            Some(json) => format!("{json:#}\n"),
+            None => String::new(),
+        }
     }
 }

@@ -161,30 +161,26 @@ impl<'a> Writer<'a> {
         if let Some(why) = self.reason_to_leave_out(file)? {
             return Ok(Part::left_out(file, &file.as_digests(objects)?, why));
         }
-        let addition = FileChange {
-            rename: None,
-            old: None,
-            ..file.clone()
-        };
         if let Some(new) = file.new
             && objects.is_lfs_pointer(new)?
         {
             // The pointer has the size and the digest of the file, and may have any other line.
-            let mut text = addition.as_lines(objects)?;
+            let mut text = addition(file).as_lines(objects)?;
             if file.old.is_some() {
                 text.insert_str(0, &file.as_digests(objects)?);
             }
             return Ok(Part::left_out(file, &text, "file in Git LFS"));
         }
         if self.uncovers_content(file)? {
-            let digests = file.as_digests(objects)?;
-            return Ok(match self.without_outputs(&addition)? {
-                Some(lines) => Part::left_out(file, &(digests + &lines), NOTEBOOK_OUTPUTS),
-                None => Part::shown(file, &(digests + &self.lines(&addition)?)),
-            });
+            return self.part_as_new(file);
         }
         if let Some(lines) = self.without_outputs(file)? {
             return Ok(Part::left_out(file, &lines, NOTEBOOK_OUTPUTS));
+        }
+        // Jupyter reads JSON that we refuse, such as `NaN`. In such a file, an edit of one line
+        // could turn outputs that nobody has read into code.
+        if self.edits_notebook_with_outputs(file)? {
+            return self.part_as_new(file);
         }
         if let Some(lines) = self.lock_file_summary(file)? {
             let mut part = Part::left_out(file, &file.as_digests(objects)?, "lock file");
@@ -194,6 +190,28 @@ impl<'a> Writer<'a> {
             return Ok(part);
         }
         Ok(Part::shown(file, &self.lines(file)?))
+    }
+
+    /// Returns a part that shows the new content as if the change added the file.
+    fn part_as_new<'f>(&mut self, file: &'f FileChange) -> RunResult<Part<'f>> {
+        let digests = file.as_digests(self.objects)?;
+        let added = addition(file);
+        Ok(match self.without_outputs(&added)? {
+            Some(lines) => Part::left_out(file, &(digests + &lines), NOTEBOOK_OUTPUTS),
+            None => Part::shown(file, &(digests + &self.lines(&added)?)),
+        })
+    }
+
+    fn edits_notebook_with_outputs(&self, file: &FileChange) -> RunResult<bool> {
+        if !is_notebook(file) || file.new.is_none() || file.keeps_content() {
+            return Ok(false);
+        }
+        // The lines of a larger file are never compared.
+        if self.largest_side(file)? > FILE_BYTES {
+            return Ok(false);
+        }
+        let old = Notebook::parse(&content(self.objects, file.old)?);
+        Ok(old.is_some_and(|it| it.had_outputs))
     }
 
     /// Returns why a file appears only with its name, size and digest, if it does.
@@ -237,8 +255,8 @@ impl<'a> Writer<'a> {
         Ok(is_moved && was_hidden)
     }
 
-    /// Returns the patch of a notebook without its outputs. `None` if the file is no notebook, or
-    /// has no outputs.
+    /// Returns the patch of a notebook without its outputs. `None` if the file is no notebook, has
+    /// no outputs, or is too large.
     fn without_outputs(&mut self, file: &FileChange) -> RunResult<Option<String>> {
         if !is_notebook(file) || file.keeps_content() {
             return Ok(None);
@@ -252,15 +270,21 @@ impl<'a> Writer<'a> {
         let (Some(old), Some(new)) = (old, new) else {
             return Ok(None);
         };
-        let is_small = old.text.len().max(new.text.len()) as u64 <= FILE_BYTES;
-        if !(is_small && (old.had_outputs || new.had_outputs)) {
+        if !old.had_outputs && !new.had_outputs {
             return Ok(None);
         }
-        self.compared += size;
+        let old_text = old.text();
+        let new_text = new.text();
+        // Indentation can make a text far larger than its file.
+        let text_size = old_text.len().max(new_text.len()) as u64;
+        self.compared += size.max(text_size);
+        if text_size > FILE_BYTES {
+            return Ok(None);
+        }
         Ok(Some(file.as_lines_of(
             self.objects,
-            &old.text,
-            &new.text,
+            &old_text,
+            &new_text,
         )?))
     }
 
@@ -306,6 +330,15 @@ impl<'a> Writer<'a> {
             largest = largest.max(size_of(self.objects, side)?);
         }
         Ok(largest)
+    }
+}
+
+/// Returns a change that adds the new side of a file.
+fn addition(file: &FileChange) -> FileChange {
+    FileChange {
+        rename: None,
+        old: None,
+        ..file.clone()
     }
 }
 

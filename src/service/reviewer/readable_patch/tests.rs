@@ -90,6 +90,25 @@ fn a_notebook_shows_its_code_and_not_its_outputs() {
 }
 
 #[test]
+fn unread_outputs_are_shown_when_their_notebook_stops_being_plain_json() {
+    let lines = "\"\",\n".repeat(10);
+    let old = format!("{{\"cells\": [{{\"outputs\":\n[{lines}\"evil()\"]}}]}}\n");
+    let new = old.replace("\"outputs\"", "\"x\": NaN, \"source\"");
+    let patch = patch(&[("a.ipynb", &old)], &[("a.ipynb", &new)]).unwrap();
+    assert!(patch.text.contains("\n+\"evil()\""), "{}", patch.text);
+    assert!(patch.not_read.is_empty());
+}
+
+#[test]
+fn a_notebook_with_too_many_values_is_not_parsed() {
+    for (count, is_parsed) in [(1000, true), (600_000, false)] {
+        let values = "0,".repeat(count);
+        let text = format!(r#"{{"cells": [], "metadata": [{values}0]}}"#);
+        assert_eq!(Notebook::parse(text.as_bytes()).is_some(), is_parsed);
+    }
+}
+
+#[test]
 fn removed_files_that_do_not_fit_appear_by_name_and_size() {
     let plan = "step\n".repeat(LIMIT);
     let base = [("a-plan", &*plan), ("test", "assert\n")];
