@@ -80,10 +80,11 @@ impl Conventions {
                     left_out.push(path);
                     continue;
                 };
+                if quoted.is_empty() {
+                    continue;
+                }
                 if let Some(same) = documents.iter_mut().find(|it| it.quoted == quoted) {
                     same.paths.push(path);
-                } else if quoted.is_empty() {
-                    continue;
                 } else if documents.len() < MOST_FILES {
                     let paths = vec![path];
                     documents.push(Document { paths, quoted });
@@ -118,7 +119,7 @@ impl Conventions {
 }
 
 /// Returns the top directory as an empty text, and each directory above a file with a final slash.
-/// Those near the top come first.
+/// Those near the top come first. The list ends with the first one that is not searched.
 fn directories_above(files: &[ChangedFile]) -> Vec<String> {
     let mut directories = BTreeSet::from([(0, String::new())]);
     for file in files {
@@ -126,6 +127,9 @@ fn directories_above(files: &[ChangedFile]) -> Vec<String> {
         for (depth, (slash, _)) in path.match_indices('/').enumerate() {
             let (directory, _) = path.split_at(slash + 1);
             directories.insert((depth + 1, directory.to_owned()));
+            if directories.len() > MOST_DIRECTORIES + 1 {
+                directories.pop_last();
+            }
         }
     }
     directories.into_iter().map(|(_, path)| path).collect()

@@ -1,7 +1,7 @@
 //! What a panel computes about a change, because no reviewer can see it in the patch
 //! (`docs/reference/prompts.md`, "Computed facts").
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::briefing;
 use crate::charter::wildcard;
@@ -72,6 +72,7 @@ pub(super) fn sections(session: &Session, id: EntryId) -> String {
 fn undone_commits(repo: &Repo, from: Oid, to: Oid) -> Result<String> {
     let objects = repo.objects()?;
     let patch = repo.patch(Some(from), Some(to), Pathspecs::default())?;
+    let changed = BTreeMap::from_iter(patch.files().iter().map(|it| (&it.path, it)));
     let mut compared = 0;
     let mut text = String::new();
     for step in objects.first_parent_line(from).take(RECENT_COMMITS) {
@@ -81,7 +82,7 @@ fn undone_commits(repo: &Repo, from: Oid, to: Oid) -> Result<String> {
         };
         let mut paths = Vec::new();
         for landed in objects.changed_files(Some(parent), Some(commit))? {
-            let Some(own) = patch.files().iter().find(|it| it.path == landed.path) else {
+            let Some(&own) = changed.get(&landed.path) else {
                 continue;
             };
             compared += 1;

@@ -119,6 +119,18 @@ fn the_total_is_bounded_and_the_prompt_says_what_it_leaves_out() {
 }
 
 #[test]
+fn deep_paths_do_not_fill_the_memory_with_their_directories() {
+    let file = ChangedFile {
+        path: "d/".repeat(2000).into_bytes(),
+        old: None,
+        new: None,
+    };
+    let directories = directories_above(&[file]);
+    assert_eq!(directories.len(), MOST_DIRECTORIES + 1);
+    assert_eq!(directories[..2], ["", "d/"]);
+}
+
+#[test]
 fn of_many_files_the_first_ones_are_quoted_and_the_next_ones_named() {
     let paths = Vec::from_iter((10..60).map(|number| format!("d{number}/AGENTS.md")));
     let base = Vec::from_iter(paths.iter().map(|it| (it.as_str(), FILE, it.as_bytes())));
