@@ -159,7 +159,9 @@ pub(crate) fn find_program(name: &str, base: &Path, host: &Host) -> Result<PathB
 
 fn is_script_name(arg: &str) -> bool {
     let (_, ending) = arg.rsplit_once('.').unwrap_or_default();
-    SCRIPT_ENDINGS.contains(&ending) && !arg.starts_with('-') && !arg.contains([' ', '*'])
+    // The host of an endpoint can end like a script, as in `.pl` or `.sh`.
+    let is_path = !arg.starts_with('-') && !arg.contains([' ', '*']) && !arg.contains("://");
+    is_path && SCRIPT_ENDINGS.contains(&ending)
 }
 
 fn not_found(message: String) -> Error {
@@ -180,6 +182,12 @@ mod tests {
         let found = Installation::of(&words, Path::new("/"), &Host::with_variables(&[]));
         let message = found.unwrap_err().message;
         assert_eq!(message, "No shell expands the ~ in ~/review.sh.");
+    }
+
+    #[test]
+    fn a_url_is_no_script() {
+        assert!(is_script_name("review.pl"));
+        assert!(!is_script_name("https://models.example.pl"));
     }
 
     #[test]
