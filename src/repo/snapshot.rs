@@ -1,12 +1,13 @@
 //! Stores the files of the user's working tree as a commit, and writes nothing into the repository.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
 use super::process::git::{GitCommand, parse_oid};
+use super::process::ignored::ignored_for_user;
 use super::text::os_string;
-use super::{Repo, RepoError};
+use super::{ObjectKind, Repo, RepoError};
 use crate::id::Oid;
 use crate::quote;
 
@@ -20,6 +21,11 @@ pub(crate) struct UntrackedFile {
 impl UntrackedFile {
     pub fn quoted(&self) -> String {
         quote::path(os_string(&self.path))
+    }
+
+    /// Without `./`, Git would read a name that begins with a colon as a pattern.
+    fn pathspec(&self) -> Vec<u8> {
+        [b"./".as_slice(), &self.path].concat()
     }
 }
 
@@ -44,6 +50,34 @@ impl Repo {
             }
         }
         Ok(files)
+    }
+
+    /// Removes and returns those `files` that Git would ignore if `commit` were checked out.
+    pub(crate) fn take_ignored_in(
+        &self,
+        commit: Oid,
+        files: &mut Vec<UntrackedFile>,
+    ) -> Result<Vec<UntrackedFile>, RepoError> {
+        if files.is_empty() {
+            return Ok(Vec::new());
+        }
+        let objects = self.objects()?;
+        let temporary = self.env.temp_dir();
+        let rules = tempfile::tempdir_in(&temporary).map_err(RepoError::io(&temporary))?;
+        let paths = Vec::from_iter(files.iter().map(|it| it.path.as_slice()));
+        for (path, blob) in objects.files_above(commit, &paths, ".gitignore")? {
+            let copy = rules.path().join(os_string(&path));
+            let text = objects.expect(blob, ObjectKind::Blob)?;
+            fs::create_dir_all(copy.parent().unwrap_or(rules.path()))
+                .and_then(|()| fs::write(&copy, text))
+                .map_err(RepoError::io(&copy))?;
+        }
+        let command = self.git("check-ignore").env("GIT_WORK_TREE", rules.path());
+        let ignored = ignored_for_user(command, files.iter().map(UntrackedFile::pathspec))?;
+        let all = std::mem::take(files).into_iter();
+        let (taken, kept): (Vec<_>, Vec<_>) = all.partition(|it| ignored.contains(&it.pathspec()));
+        *files = kept;
+        Ok(taken)
     }
 
     /// Commits the tracked files as they are on disk, and the `untracked` ones. Returns the commit,

@@ -51,18 +51,9 @@ impl Objects {
 
     /// Returns the `.gitattributes` files above some paths, as input for `git update-index`.
     fn attribute_files(&self, commit: Oid, paths: &[&[u8]]) -> Result<Vec<u8>, RepoError> {
-        let mut directories = BTreeSet::from([&b""[..]]);
-        for path in paths {
-            let slashes = (0..path.len()).filter(|index| path.get(*index) == Some(&b'/'));
-            directories.extend(slashes.filter_map(|index| path.get(..=index)));
-        }
         let mut records = Vec::new();
-        for directory in directories {
-            let path = [directory, b".gitattributes"].concat();
-            if let Some(file) = self.entry_at(commit, &path)?.filter(|it| it.is_regular()) {
-                records
-                    .extend([format!("100644 {}\t", file.oid).as_bytes(), &path, b"\0"].concat());
-            }
+        for (path, blob) in self.files_above(commit, paths, ".gitattributes")? {
+            records.extend([format!("100644 {blob}\t").as_bytes(), &path, b"\0"].concat());
         }
         Ok(records)
     }

@@ -1,5 +1,7 @@
 //! Reads and writes single files of a commit, without a walk through its whole tree.
 
+use std::collections::BTreeSet;
+
 use super::tree::{TreeEntry, encode_tree, entries};
 use super::{ObjectKind, Objects};
 use crate::id::Oid;
@@ -19,6 +21,29 @@ impl Objects {
             found = entry.map(|TreeEntry { mode, oid, .. }| TreeFile { mode, oid });
         }
         Ok(found)
+    }
+
+    /// Returns the regular files with a name, in the top directory of a commit and in the
+    /// directories above some paths. Each comes with its path.
+    pub(in crate::repo) fn files_above(
+        &self,
+        commit: Oid,
+        paths: &[&[u8]],
+        name: &str,
+    ) -> Result<Vec<(Vec<u8>, Oid)>, RepoError> {
+        let mut directories = BTreeSet::from([&b""[..]]);
+        for path in paths {
+            let slashes = (0..path.len()).filter(|index| path.get(*index) == Some(&b'/'));
+            directories.extend(slashes.filter_map(|index| path.get(..=index)));
+        }
+        let mut files = Vec::new();
+        for directory in directories {
+            let path = [directory, name.as_bytes()].concat();
+            if let Some(file) = self.entry_at(commit, &path)?.filter(|it| it.is_regular()) {
+                files.push((path, file.oid));
+            }
+        }
+        Ok(files)
     }
 
     /// Stores a tree with another content at a path. A file keeps its mode, and missing directories

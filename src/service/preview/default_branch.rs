@@ -44,6 +44,11 @@ impl DefaultBranch {
         Ok(None)
     }
 
+    /// Returns its commit here, or else on the forge.
+    pub fn tip(&self) -> Option<Oid> {
+        self.local.or(self.remote.first().copied())
+    }
+
     /// Returns the latest commit that this branch shares with one of `ends`. Returns `None` if they
     /// have no common history.
     pub fn base_of(&self, repo: &Repo, ends: &[Oid]) -> Result<Option<Oid>> {

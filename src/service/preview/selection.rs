@@ -94,7 +94,7 @@ impl Selection {
 
     fn add_current_branch(&mut self, branch: Option<&DefaultBranch>) -> Result<()> {
         let head = self.repo.resolve("HEAD")?;
-        let edits = self.commit_edits(head)?;
+        let edits = self.commit_edits(head, branch)?;
         let base = match (head, branch) {
             (Some(head), Some(branch)) => Some(self.base_of(head, edits.is_some(), branch)?),
             _ => head,
@@ -141,11 +141,15 @@ impl Selection {
     }
 
     /// Returns a temporary commit with the working tree. `None` if nothing is uncommitted.
-    fn commit_edits(&mut self, head: Option<Oid>) -> Result<Option<Oid>> {
+    fn commit_edits(
+        &mut self,
+        head: Option<Oid>,
+        branch: Option<&DefaultBranch>,
+    ) -> Result<Option<Oid>> {
         if self.repo.is_bare() {
             return Ok(None);
         }
-        let untracked = self.repo.untracked_files()?;
+        let untracked = self.untracked_files(branch)?;
         check_size(&untracked)?;
         let (repo, commit) = self.repo.snapshot(head, &untracked)?;
         let changed = repo.objects()?.changed_paths(head, Some(commit))?;
@@ -154,13 +158,31 @@ impl Selection {
         }
         if !untracked.is_empty() {
             // They go to the reviewers' providers, and she may have forgotten to ignore one.
-            let paths = untracked.iter().map(UntrackedFile::quoted);
-            let names = quote::first_few(paths, UNTRACKED_NAMED);
+            let names = first_names(&untracked);
             let note = format!("The change includes untracked files: {names}");
             self.notes.push(note);
         }
         self.repo = repo;
         Ok(Some(commit))
+    }
+
+    /// Returns the untracked files that the default branch does not ignore either. Otherwise a
+    /// colleague's branch could edit `.gitignore`, and send the user's `.env` to the reviewers.
+    fn untracked_files(&mut self, branch: Option<&DefaultBranch>) -> Result<Vec<UntrackedFile>> {
+        let mut untracked = self.repo.untracked_files()?;
+        if let Some(branch) = branch
+            && let Some(tip) = branch.tip()
+        {
+            let ignored = self.repo.take_ignored_in(tip, &mut untracked)?;
+            if !ignored.is_empty() {
+                self.notes.push(format!(
+                    "Untracked files that {} ignores are left out, unless you stage them: {}",
+                    RefName::shorten(&branch.name),
+                    first_names(&ignored)
+                ));
+            }
+        }
+        Ok(untracked)
     }
 
     /// Returns the last commit of `head` that the default branch has, here or on the forge.
@@ -329,6 +351,10 @@ impl Change {
         }
         Ok(claim.trim_start().to_owned())
     }
+}
+
+fn first_names(files: &[UntrackedFile]) -> String {
+    quote::first_few(files.iter().map(UntrackedFile::quoted), UNTRACKED_NAMED)
 }
 
 /// Refuses a working tree whose build output or data is not ignored, before any of it is read.

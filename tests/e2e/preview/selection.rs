@@ -40,6 +40,27 @@ fn a_branch_is_one_change_with_all_edits_and_without_ignored_files() {
 
 #[test]
 #[ignore = "takes long"]
+fn a_branch_cannot_uncover_the_files_that_the_default_branch_ignores() {
+    let project = Project::new();
+    let seat = &project.seat;
+    project.write("deep/.gitignore", "keys/\n");
+    seat.commit(".gitignore", ".env\n");
+    seat.git(&["switch", "-qc", "topic"]);
+    project.write("deep/.gitignore", "");
+    seat.commit(".gitignore", "");
+    project.write(".env", "hidden\n");
+    project.write("deep/keys/own", "hidden\n");
+    project.write(":new", "shown\n");
+
+    let (_, notes) = seat.noted(&["preview"]);
+    assert!(notes.contains("that main ignores are left out"), "{notes}");
+    let prompt = project.seen("claude/prompt");
+    assert!(prompt.contains("+shown\n"), "{prompt}");
+    assert!(!prompt.contains("+hidden"), "{prompt}");
+}
+
+#[test]
+#[ignore = "takes long"]
 fn without_edits_it_reviews_what_the_forge_lacks_or_else_the_last_commit() {
     let project = Project::new();
     let seat = &project.seat;
