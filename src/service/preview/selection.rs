@@ -18,8 +18,8 @@ const UNTRACKED_FILES: usize = 2_000;
 /// The most bytes in all untracked files.
 const UNTRACKED_BYTES: u64 = 256 << 20;
 
-/// How many untracked files a note names.
-const UNTRACKED_NAMED: usize = 5;
+/// How many files or commits a note names.
+const NAMED: usize = 5;
 
 /// The most bytes of commit messages that a reviewer gets.
 const CLAIM_BYTES: usize = 16_000;
@@ -251,6 +251,7 @@ impl Selection {
         let objects = self.repo.objects()?;
         let range: HashSet<Oid> = HashSet::from_iter(self.repo.commits_between(&[base], tip)?);
         let mut line = Vec::new();
+        let mut skipped = Vec::new();
         let mut next = Some(tip);
         while let Some(commit) = next.filter(|it| range.contains(it)) {
             let parents = objects.parents(commit)?;
@@ -262,7 +263,17 @@ impl Selection {
             }
             if brings_news {
                 line.push(commit);
+            } else {
+                skipped.push(commit.short());
             }
+        }
+        if !skipped.is_empty() {
+            // Such a merge can still have edits of its own, which nobody reads here.
+            self.notes.push(format!(
+                "Merges of the base are not reviewed: {}. To include what they changed, review \
+                 the range as one change, with three dots.",
+                quote::first_few(skipped.into_iter(), NAMED)
+            ));
         }
         for commit in line.into_iter().rev() {
             self.add_commit(&objects, commit, tip)?;
@@ -354,7 +365,7 @@ impl Change {
 }
 
 fn first_names(files: &[UntrackedFile]) -> String {
-    quote::first_few(files.iter().map(UntrackedFile::quoted), UNTRACKED_NAMED)
+    quote::first_few(files.iter().map(UntrackedFile::quoted), NAMED)
 }
 
 /// Refuses a working tree whose build output or data is not ignored, before any of it is read.

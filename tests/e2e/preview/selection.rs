@@ -106,7 +106,8 @@ fn a_merge_stands_for_what_it_brings_unless_that_is_the_base() {
     seat.git(&["merge", "-q", "--no-edit", "main"]);
     seat.git(&["commit", "-q", "--allow-empty", "-m", "Nothing"]);
     let last = seat.commit("b", "3\n");
-    let data = seat.ok(&["preview", "main..", "HEAD"]);
+    let (data, notes) = seat.noted(&["preview", "main..", "HEAD"]);
+    assert!(notes.contains("Merges of the base are not"), "{notes}");
     assert_eq!(each(&data, "commit"), [json!(first), json!(last)]);
     assert_eq!(
         each(&seat.ok(&["preview", "main..."]), "base"),

@@ -35,8 +35,8 @@ const REVIEWERS_GRACE: Duration = Duration::from_secs(5);
 /// untracked files. The agent programs that you have installed are the reviewers. They run with
 /// your own login, on a copy of the files that leaves out ignored ones.
 ///
-/// It needs no ledger, key or service, runs no tests, and changes nothing in the repository. The exit
-/// status is 6 if a reviewer objects. Otherwise it is 1 if a reviewer has no result.
+/// It needs no ledger, key or service, runs no tests, and changes nothing in the repository. The
+/// exit status is 6 if a reviewer objects. Otherwise it is 1 if a reviewer has no result.
 #[derive(Debug, clap::Args)]
 pub struct PreviewArgs {
     /// Review these instead: a commit, A..B for each commit of a range, or A...B for all of B's
