@@ -15,8 +15,8 @@ const MEDIA: &str = "aac apng avi avif bmp cur eot flac gif heic icns ico jpeg j
                      mov mp3 mp4 ogg opus otf pdf png psd tif tiff ttc ttf wav webm webp woff woff2";
 
 /// The endings of archives, compiled code, documents and data. An ending under which a tool runs
-/// text, such as Python's `pth`, must not stand here.
-const OTHER_FORMATS: &str = "7z br bundle bz2 cab deb dmg gz img iso lz lz4 lzma pack rar rpm tar tgz \
+/// text, such as Python's `pth` or React Native's `bundle`, must not stand here.
+const OTHER_FORMATS: &str = "7z br bz2 cab deb dmg gz img iso lz lz4 lzma pack rar rpm tar tgz \
                              xz zip zst \
                              a aar apk class dex dll dylib egg exe gem jar mo node nupkg o obj pdb pyc \
                              pyd qm rlib so war wasm whl \
