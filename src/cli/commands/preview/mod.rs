@@ -151,7 +151,7 @@ fn confirm(reviews: usize, plan: &str) -> Result<(), Failure> {
 fn next_step(repo: &Repo, reviewers: &[String]) -> Result<Hint, Failure> {
     if pinned_ledger(repo)?.is_some() {
         return Ok(Hint::words(
-            "a preview counts for no panel; `git quorum propose` asks for a decision",
+            "a preview counts for no panel; `git quorum propose --wait` asks for a decision",
         ));
     }
     let mut command = "git quorum start".to_owned();
