@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::Hosted;
 use super::hosted::{MODE, REVIEWERS, STATUS};
+use crate::world::id;
 
 /// Starts a panel in direct mode, whose mirror pushes with the token.
 fn start_direct(hosted: &Hosted) -> String {
@@ -57,7 +58,9 @@ fn the_mode_begins_only_when_the_forge_has_every_decision() {
     hosted.instruct_agents();
     hosted.project.protect("main", &[]);
     start_direct(&hosted);
-    solo.lands("decided");
+    solo.write("decided", "fine\n");
+    let change = id(&solo.app.ok(&["propose"]));
+    solo.wait(|| solo.has("decided"));
     solo.app.no(7, "NOT_LANDED", &solo.start_args(&[MODE[0]]));
     assert_eq!(hosted.charter().get("forge"), None);
 
@@ -68,6 +71,15 @@ fn the_mode_begins_only_when_the_forge_has_every_decision() {
     assert_eq!(
         hosted.charter()["forge"]["branches"][0]["start"],
         solo.main()
+    );
+
+    // The change is on a chain that has ended, and still counts as landed.
+    solo.app.sync();
+    let status = solo.app.run(&["status"]);
+    assert!(!status.out.contains("cannot land"), "{status:?}");
+    assert_eq!(
+        solo.app.ok(&["show", &change])["proposal"]["state"],
+        "landed"
     );
 }
 

@@ -213,7 +213,7 @@ impl Session {
         let standing = self.standing_of(tally.proposed_refs())?;
         let mut candidates: BTreeSet<_> = tally.unsettled().map(|proposal| proposal.id).collect();
         candidates.extend(standing.ahead());
-        candidates.extend(tally.decided_elsewhere());
+        candidates.extend(self.stranded_decisions(&standing));
         candidates.extend(tally.unfinished().map(|proposal| proposal.id));
         candidates.retain(|id| self.needs_action(*id, &standing));
         self.views(Vec::from_iter(candidates), &standing, limit)

@@ -151,8 +151,71 @@ impl Session {
             return false;
         };
         let (progress, value) = (standing.progress(proposal), standing.value(proposal));
-        progress.is_some_and(|progress| progress.has_landed(proposal))
-            && !is_left_out(tally, self.loaded.objects(), id, value)
+        match progress {
+            Some(progress) if progress.root == proposal.root => {
+                progress.has_landed(proposal)
+                    && !is_left_out(tally, self.loaded.objects(), id, value)
+            }
+            _ => self.is_in_history(id, value),
+        }
+    }
+
+    /// Whether the history of a ref with this value shows a decision. Only the history can answer
+    /// for a chain that has ended, because its ref has changed its mode or lost its protection.
+    /// Returns `false` if commits or refs cannot be read.
+    fn is_in_history(&self, id: EntryId, value: Option<Oid>) -> bool {
+        let Some(change) = self.loaded.tally.ref_change(id) else {
+            return false;
+        };
+        let Some(to) = change.to else {
+            return value.is_none();
+        };
+        let tips = match value {
+            Some(value) => vec![value],
+            // A renamed branch has its history under another name.
+            None => match self.protected_values() {
+                Ok(values) => Vec::from_iter(values.into_values()),
+                Err(_) => return false,
+            },
+        };
+        let mut ancestry = Ancestry::new(self.loaded.objects());
+        for tip in tips {
+            // A rewrite has not landed while the ref has the commits that it removes.
+            if change.rewrite
+                && let Some(from) = change.from
+                && matches!(ancestry.contains(tip, from), Ok(true))
+            {
+                continue;
+            }
+            if matches!(ancestry.contains(tip, to), Ok(true)) {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Returns the decisions that are on no chain of the charter in force and have not landed,
+    /// although their refs are protected.
+    pub(super) fn stranded_decisions(&self, standing: &RefStanding<'_>) -> Vec<EntryId> {
+        let tally = &self.loaded.tally;
+        let mut landed = BTreeSet::new();
+        let mut stranded = Vec::new();
+        for id in tally.decided_elsewhere() {
+            let Some(proposal) = tally.proposal(id) else {
+                continue;
+            };
+            if !standing.is_protected(proposal) {
+                continue;
+            }
+            // The latest decision of a chain comes first. Those before a landed one have landed
+            // too, which saves a walk through the history for each of them.
+            if landed.contains(&id) || self.has_landed(id, standing) {
+                landed.insert(proposal.slot.base);
+            } else {
+                stranded.push(id);
+            }
+        }
+        stranded
     }
 
     /// Whether an undecided proposal expects a value that the ref neither has nor will have.

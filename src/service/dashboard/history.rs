@@ -125,8 +125,32 @@ impl Reader {
                 timed.push((latest, change));
             }
         }
+        timed.extend(self.landed_on_ended_chains(end.saturating_add(1))?);
         timed.extend(last_merges(tally, end.saturating_add(1)));
         timed.sort_by_key(|(time, _)| Reverse(*time));
         Ok(timed.into_iter().map(|(_, id)| id).collect())
+    }
+
+    /// Returns the last `count` changes that landed before their ref changed its mode or lost its
+    /// protection, each with its time.
+    fn landed_on_ended_chains(&self, count: usize) -> Result<Vec<(u64, EntryId)>> {
+        let session = &self.session;
+        let tally = &session.loaded.tally;
+        let mut decisions = tally.decided_elsewhere();
+        decisions.sort_by_key(|id| Reverse(session.time_of(*id)));
+        let standing = session.ref_standing(decisions.iter().copied())?;
+        let mut timed = Vec::new();
+        for id in decisions {
+            if timed.len() >= count {
+                break;
+            }
+            if session.proposal_state(id, State::Decided, &standing) == ProposalState::Landed
+                && let Some(time) = session.time_of(id)
+            {
+                let newest_first = tally.parts_or_itself(id).into_iter().rev();
+                timed.extend(newest_first.map(|change| (time, change)));
+            }
+        }
+        Ok(timed)
     }
 }

@@ -192,7 +192,9 @@ fn clones_with_other_remotes_or_without_the_branch_are_told_the_way_on() {
 #[ignore = "takes long"]
 fn one_fetch_finds_a_renamed_branch_and_its_old_changes_are_not_open() {
     let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
-    solo.lands("one");
+    solo.write("one", "fine\n");
+    let change = id(&solo.app.ok(&["propose"]));
+    solo.wait(|| solo.has("one"));
     solo.wait_until_published();
     let ledger = solo.ledger();
     let verify = ["verify", "--genesis", &ledger];
@@ -202,6 +204,10 @@ fn one_fetch_finds_a_renamed_branch_and_its_old_changes_are_not_open() {
     solo.start(&["--protect=trunk"]);
     let status = solo.app.run(&["status"]);
     assert!(status.out.contains("no open change"), "{status:?}");
+    assert_eq!(
+        solo.app.ok(&["show", &change])["proposal"]["state"],
+        "landed"
+    );
 
     let watcher = solo.plain_clone("watcher");
     solo.wait(|| watcher.run(&verify).out.contains("refs/heads/trunk"));
