@@ -18,7 +18,7 @@ pub use charter::{charter_changes, describe_condition, describe_scope};
 pub use discount::{discount_detail, discount_reason};
 pub use fault::{broken_slot, fault_kind, fault_rule, fault_sentence};
 pub(crate) use forge::describe_forge;
-pub(crate) use names::{and_more, counted, duration, with_and};
+pub(crate) use names::{and_more, counted, describe_threshold, duration, quorum_size, with_and};
 pub use names::{kind_name, with_commas};
 pub(crate) use policy::describe_policy;
 pub use workflow::describe_workflow;

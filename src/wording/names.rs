@@ -47,6 +47,18 @@ pub(crate) fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
+/// Writes the size of a quorum, as in "3 make a quorum".
+pub(crate) fn quorum_size(size: usize) -> String {
+    let verb = if size == 1 { "makes" } else { "make" };
+    format!("{size} {verb} a quorum")
+}
+
+/// Writes how many members vote, how many of them may be faulty, and how many make a quorum.
+pub(crate) fn describe_threshold(voters: usize, faulty: usize, quorum: usize) -> String {
+    let members = counted(voters, "voting member");
+    format!("{members}, {faulty} may be faulty, {}", quorum_size(quorum))
+}
+
 /// Writes a number of seconds in the largest unit that fits.
 pub(crate) fn duration(seconds: u64) -> String {
     match seconds {

@@ -135,7 +135,7 @@ fn an_objection_a_fix_and_the_landing_take_one_command() {
     let run = desk.run(&[]);
     let expected = format!(
         "codex objects to {0}: code:297 ignores the servings. `1:6` prints 600.\n\
-         codex notes: a b\n\
+         codex notes: a: b\n\
          if a finding is wrong: git quorum comment {0} -m WHY\n\
          next: fix it, commit, and run: git quorum propose --wait\n",
         short(&first)

@@ -63,7 +63,7 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests(
     The panel merges the cleared requests from dependabot/*.
     The ledger is published on the forge, with the text of all findings. --no-publish-ledger ends that.
     Pull request #3 adds the agents' command to AGENTS.md: FORGE/ann/app/pulls/3
-    It needs your approval before you merge it: git quorum next
+    Once the panel has reviewed it, approve it and then merge it: git quorum next
     "#);
 
     let charter = hosted.charter();

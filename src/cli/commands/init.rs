@@ -23,7 +23,7 @@ use crate::client::setup::switch_ledger::found_successor;
 use crate::client::{Code, Note, Result, Session, parse_name, public_key};
 use crate::quote;
 use crate::repo::Repo;
-use crate::wording::with_commas;
+use crate::wording::{counted, quorum_size, with_commas};
 
 /// Create a ledger in this repository and push it.
 ///
@@ -320,11 +320,11 @@ pub(super) fn text(founded: &Founded) -> String {
         None => "not pushed".to_owned(),
     };
     format!(
-        "ledger {}\n{} voting members: up to {} may be faulty, {} make a quorum\nprotects {}\n{pushed}",
+        "ledger {}\n{}: up to {} may be faulty, {}\nprotects {}\n{pushed}",
         founded.ledger,
-        founded.n,
+        counted(founded.n, "voting member"),
         founded.f,
-        founded.q,
+        quorum_size(founded.q),
         with_commas(founded.protect.iter().map(|p| p.as_str())),
     )
 }

@@ -11,6 +11,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply};
 use crate::client::setup::join::{Join, Joined, join};
 use crate::client::{Code, WriteOptions, parse_name, public_key};
+use crate::wording::describe_threshold;
 
 /// Join a ledger as a member or as an observer.
 ///
@@ -99,7 +100,8 @@ fn text(joined: &Joined) -> String {
         None => "as an observer".to_owned(),
     };
     format!(
-        "joined ledger {} {who}\n{} voting members, {} may be faulty, {} make a quorum",
-        joined.ledger, joined.n, joined.f, joined.q
+        "joined ledger {} {who}\n{}",
+        joined.ledger,
+        describe_threshold(joined.n, joined.f, joined.q)
     )
 }

@@ -14,7 +14,7 @@ use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
 use crate::service::health::PanelHealth;
-use crate::wording::{and_more, duration};
+use crate::wording::{and_more, describe_threshold, duration};
 
 /// Show protected refs and open proposals, or the progress of one proposal.
 ///
@@ -199,8 +199,8 @@ fn overview_text(view: &Overview, branches: &[ForgeBranchView]) -> Text {
     let mut lines = vec![
         Text::from(format!("ledger {}", view.ledger)).with(Role::Bad, pinned),
         Text::from(format!(
-            "charter {charter}: {} voting members, {} may be faulty, {} make a quorum",
-            view.n, view.f, view.q
+            "charter {charter}: {}",
+            describe_threshold(view.n, view.f, view.q)
         )),
         Text::from(format!("{} entries", view.entries)),
     ];

@@ -258,8 +258,9 @@ fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
 }
 
 fn finding(finding: &Finding) -> String {
-    let line = finding.line.map(|it| format!(":{it}")).unwrap_or_default();
+    // Without a line number, the colon alone separates the path from the text.
+    let line = finding.line.map(|it| it.to_string()).unwrap_or_default();
     let what = finding.what.replacen(". When: ", " When: ", 1);
     let what = quote::line(&what.replacen(" When: ", ". ", 1));
-    format!("{}{line} {what}", quote::path(&finding.file))
+    format!("{}:{line} {what}", quote::path(&finding.file))
 }

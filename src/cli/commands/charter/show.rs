@@ -7,7 +7,8 @@ use crate::cli::{CommandResult, shell};
 use crate::client::charter::file::to_toml;
 use crate::client::charter::show::{CharterView, show_charter};
 use crate::wording::{
-    describe_condition, describe_forge, describe_policy, describe_workflow, kind_name,
+    describe_condition, describe_forge, describe_policy, describe_threshold, describe_workflow,
+    kind_name,
 };
 
 /// Show the charter in force, or another one.
@@ -44,10 +45,7 @@ fn describe(view: &CharterView) -> String {
             "charter {id}{}",
             if in_force { "" } else { "  (not in force)" }
         ),
-        format!(
-            "{} voting members, {} may be faulty, {} make a quorum",
-            view.n, view.f, view.q
-        ),
+        describe_threshold(view.n, view.f, view.q),
         format!("digest {}, for certificates", view.digest),
     ];
     lines.extend(charter.protected().iter().map(|p| format!("protects {p}")));

@@ -119,7 +119,10 @@ fn pull_requests(view: &Started, mode: &RequestMode) -> Vec<String> {
             "Pull request #{} {purpose}: {}",
             request.number, request.url
         ));
-        lines.push("It needs your approval before you merge it: git quorum next".to_owned());
+        lines.push(
+            "Once the panel has reviewed it, approve it and then merge it: git quorum next"
+                .to_owned(),
+        );
     }
     lines.push(format!("Dashboard: {}", view.dashboard));
     lines.iter().map(|line| quote::line(line)).collect()

@@ -78,7 +78,7 @@ impl Standing {
             Self::Deciding => (Pending, "Waiting for the quorum.".to_owned()),
             Self::WaitsForCi(names) if names.is_empty() => (Pending, "Waiting for CI.".to_owned()),
             Self::WaitsForCi(names) => (Pending, format!("Waiting for CI: {names}")),
-            Self::NeedsOwner(why) => (Pending, format!("The owner must act: {why}")),
+            Self::NeedsOwner(why) => (Pending, format!("The owner must act. Reason from {why}")),
             Self::Rejected { by } => (
                 Failure,
                 format!(
