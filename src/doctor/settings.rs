@@ -22,16 +22,16 @@ pub(super) fn examine_repository(
     let whole = !repo.is_shallow() && !partial;
     // After a clone with a filter, packs and settings say that objects may be missing, whatever is
     // fetched later.
-    let mend = if partial {
-        "clone it again without --filter"
-    } else {
-        "git fetch --unshallow"
+    let mend = match repo.leftover_promisor()? {
+        Some(leftover) => leftover.removal_command(),
+        None if partial => "clone it again without --filter".to_owned(),
+        None => "git fetch --unshallow".to_owned(),
     };
     let wording = Wording {
         holds: "the history is complete",
         missing: "the repository is shallow or partial, so what it lacks cannot be checked",
     };
-    findings.judge("complete", complete, whole, wording, mend);
+    findings.judge("complete", complete, whole, wording, &mend);
 
     let replaced = repo.list(&["refs/replace/"])?;
     let wording = Wording {

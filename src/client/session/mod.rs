@@ -34,6 +34,7 @@ use crate::consensus::Tally;
 use crate::consensus::landing::furthest;
 use crate::id::{EntryId, IdError, Oid};
 use crate::ledger::{Succession, parse_again};
+use crate::quote;
 use crate::repo::{ObjectKind, Repo, remedy_of_failed_write};
 use crate::store::{
     KeptRemotes, LoadError, Loaded, Trust, charter_in_force, find_ledgers, load, resettle,
@@ -91,6 +92,18 @@ fn required_charter(tally: &Tally) -> Result<(EntryId, &Charter)> {
 
 /// Refuses a clone whose history is cut off or has holes.
 pub fn check_whole(repo: &Repo) -> Result<()> {
+    if let Some(leftover) = repo.leftover_promisor()? {
+        let message = format!(
+            "This clone may lack objects, because {} marks a pack as part of a partial clone.",
+            quote::path(&leftover.file)
+        );
+        let next = format!(
+            "check that nothing is missing, and remove the mark: {}\n\
+             if objects are missing, clone the original repository again, without --filter",
+            leftover.removal_command()
+        );
+        return Err(Error::new(Code::IncompleteClone, message).next(NextStep::Do(next)));
+    }
     let (kind, more, next) = if repo.is_partial()? {
         ("partial", "", NextStep::CloneAgain)
     } else if repo.is_shallow() {

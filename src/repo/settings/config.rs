@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use super::cache::Listing;
 use crate::fault;
+use crate::quote;
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::refs::transaction::PAUSES;
 use crate::repo::{GitError, Repo, RepoError, list_directory};
@@ -116,8 +117,18 @@ impl Repo {
     /// Returns whether the repository is a partial clone, so that some objects may only be on a
     /// remote.
     pub fn is_partial(&self) -> Result<bool, RepoError> {
-        let settings = self.settings()?;
-        Ok(settings.iter().any(|(key, _)| marks_partial_clone(key)) || self.has_promisor_pack()?)
+        Ok(self.has_partial_clone_setting()? || self.promisor_file()?.is_some())
+    }
+
+    /// Returns a `.promisor` file if no setting marks the repository as a partial clone.
+    ///
+    /// Git goes by the settings alone. But a local clone of a partial clone gets its packs without
+    /// its settings, so it may lack objects, and only a walk over all of them can tell.
+    pub(crate) fn leftover_promisor(&self) -> Result<Option<LeftoverPromisor>, RepoError> {
+        if self.has_partial_clone_setting()? {
+            return Ok(None);
+        }
+        Ok(self.promisor_file()?.map(|file| LeftoverPromisor { file }))
     }
 
     /// Returns all settings, in git's order.
@@ -126,10 +137,15 @@ impl Repo {
             .get_or_read(|| all_settings(self.git("config")))
     }
 
-    fn has_promisor_pack(&self) -> Result<bool, RepoError> {
+    fn has_partial_clone_setting(&self) -> Result<bool, RepoError> {
+        let settings = self.settings()?;
+        Ok(settings.iter().any(|(key, _)| marks_partial_clone(key)))
+    }
+
+    fn promisor_file(&self) -> Result<Option<PathBuf>, RepoError> {
         let files = list_directory(&self.git_dir().join("objects").join("pack"))?;
         let mut paths = files.iter().map(|file| file.path());
-        Ok(paths.any(|path| path.extension().is_some_and(|e| e == "promisor")))
+        Ok(paths.find(|path| path.extension().is_some_and(|e| e == "promisor")))
     }
 
     fn change_config(&self, args: &[&str]) -> Result<(), RepoError> {
@@ -153,6 +169,19 @@ impl Repo {
                 },
             }
         }
+    }
+}
+
+/// A file that marks a pack as part of a partial clone, in a repository without such settings.
+pub(crate) struct LeftoverPromisor {
+    pub file: PathBuf,
+}
+
+impl LeftoverPromisor {
+    /// Returns a shell command that removes all such files, but only if no object is missing.
+    pub fn removal_command(&self) -> String {
+        let packs = quote::shell_path(self.file.parent().unwrap_or(&self.file));
+        format!("git fsck --connectivity-only --no-dangling && rm -f {packs}/*.promisor")
     }
 }
 
@@ -322,6 +351,19 @@ mod tests {
             assert!(repo.config(key).is_err(), "{key:?}");
         }
         assert!(repo.config("remote.a/b.c d.url").is_ok());
+    }
+
+    #[test]
+    fn a_promisor_file_is_left_over_only_without_the_settings_of_a_partial_clone() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        assert!(repo.leftover_promisor().unwrap().is_none());
+        let file = repo.git_dir().join("objects/pack/pack-1.promisor");
+        std::fs::write(&file, "").unwrap();
+        assert!(repo.is_partial().unwrap());
+        assert_eq!(repo.leftover_promisor().unwrap().unwrap().file, file);
+        repo.set_config("remote.origin.promisor", "true").unwrap();
+        assert!(repo.leftover_promisor().unwrap().is_none());
     }
 
     #[test]
