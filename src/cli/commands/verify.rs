@@ -23,6 +23,7 @@ use crate::wording::{override_clause, with_commas};
 ///
 /// Recomputes every decision from the entries. Uses no cache. Uses the network only with --wait,
 /// or with --genesis in a plain clone: it then fetches that ledger, and those that it continues.
+/// In pull-request mode, --genesis also fetches in a clone that has joined as an observer.
 ///
 /// A branch of this clone may be behind what the remote showed: that is not a violation. It may
 /// have commits that have not landed. They are a violation only if you name the branch. origin/main
@@ -87,10 +88,13 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     let context = shell::context();
     let repo = shell::open_repo()?;
     let fetched = fetch_published(&repo, request.genesis.as_deref())?;
-    let answer = match args.wait.map(Duration::from_secs) {
-        Some(wait) => verify_waiting(repo, &context, &request, wait)?,
-        None => verify_with_merges(repo, &context, &request)?,
+    let mut answer = match args.wait.map(Duration::from_secs) {
+        Some(wait) => verify_waiting(repo.clone(), &context, &request, wait)?,
+        None => verify_with_merges(repo.clone(), &context, &request)?,
     };
+    if args.wait.is_none() && answer.view.forge_branches.iter().any(|it| !it.passes) {
+        answer.next = fetched.sync_first(&repo, answer.next.take())?;
+    }
     let violations = &answer.view.verified.violations.shown;
     require_evidence(fetched.failure.as_deref(), violations)?;
     reply(answer.notes(fetched.notes), verified_text, refusal)

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Session, check_whole, choose_remote, find_id, pinned_ledger};
+use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
 use crate::client::{Code, Context, Error, NextStep, Note, Result};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{GenesisPayload, LaneRef, LedgerRefs, parse};
@@ -142,16 +142,40 @@ pub(crate) struct Refresh {
     pub notes: Vec<Note>,
     /// Why the clone has only an earlier copy of the ledger. `None` unless the fetch has failed.
     pub failure: Option<String>,
+    /// Whether the ledger was fetched.
+    pub has_fetched: bool,
 }
 
-/// Fetches the ledger that an auditor names into a plain clone.
+impl Refresh {
+    /// Puts a sync before the advice on a forge branch that does not pass, unless the ledger was
+    /// just fetched. `git pull` fetches a merge without its receipt, which looks like a gap.
+    pub fn sync_first(&self, repo: &Repo, next: Option<NextStep>) -> Result<Option<NextStep>> {
+        match next {
+            Some(NextStep::Do(advice)) if !self.has_fetched && repo.has_remotes()? => {
+                Ok(Some(NextStep::Do(format!(
+                    "first run `git quorum sync`, because this clone may lack the newest entries; \
+                     after that, {advice}"
+                ))))
+            }
+            other => Ok(other),
+        }
+    }
+}
+
+/// Fetches the ledger that an auditor names.
 ///
-/// Uses no network in a repository that pins a ledger, or that has this ledger under the names of a
-/// server. If the fetch fails and an earlier one has brought the ledger, a note says so.
+/// Uses no network in a repository that has this ledger under the names of a server, or that pins a
+/// ledger, unless it [observes a forge](observes_forge). If the fetch fails and an earlier one has
+/// brought the ledger, a note says so.
 pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
-    let (Some(asked), None) = (asked, pinned_ledger(repo)?) else {
+    let Some(asked) = asked else {
         return Ok(Refresh::default());
     };
+    if let Some(pin) = pinned_ledger(repo)?
+        && !observes_forge(repo, pin, asked)?
+    {
+        return Ok(Refresh::default());
+    }
     check_whole(repo)?;
     let Ok(ledger) = find_id(asked, "ledger", find_ledgers(repo)?.into_iter()) else {
         return fetch_named(repo, asked);
@@ -166,8 +190,21 @@ pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refres
         Refresh {
             notes: vec![Note::ToDo(note)],
             failure: Some(why),
+            has_fetched: false,
         }
     }))
+}
+
+/// Returns whether a clone has joined the ledger `asked` as an observer, and that ledger has a branch
+/// in pull-request mode. In direct mode, callers rely on a pinned clone verifying offline.
+fn observes_forge(repo: &Repo, pin: EntryId, asked: &str) -> Result<bool> {
+    let is_asked = find_id(asked, "ledger", std::iter::once(pin)).is_ok();
+    if !is_asked || configured_member(repo)?.is_some() {
+        return Ok(false);
+    }
+    // The command loads the ledger again, and reports a failure with its hint.
+    let loaded = load(repo, pin, Trust::Nothing);
+    Ok(loaded.is_ok_and(|loaded| !loaded.tally.periods().is_empty()))
 }
 
 fn has_own_lanes(repo: &Repo, ledger: EntryId) -> Result<bool> {
@@ -206,6 +243,7 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
     Ok(Refresh {
         notes,
         failure: None,
+        has_fetched: true,
     })
 }
 

@@ -124,6 +124,47 @@ fn missing_objects_are_reported_as_missing() {
 
 #[test]
 #[ignore = "takes long"]
+fn an_observer_who_joined_before_a_receipt_is_told_to_sync_or_fetches_it() {
+    let mut scene = Scene::new();
+    let ledger = scene.forge.lab.ledger.to_string();
+    let request = scene.forge.cleared(&[("new", "1\n")]);
+    let receipt = scene.forge.squash(&request);
+    let auditor = scene.clone_as("auditor");
+    auditor.ok(&["join", "--genesis", &ledger]);
+    let fetched = auditor.run(&["verify", "--genesis", &ledger]);
+    assert_eq!(fetched.code, 7);
+    assert!(!fetched.err.contains("git quorum sync"), "{}", fetched.err);
+
+    scene.forge.record(receipt);
+    scene.publish();
+    for command in ["verify", "audit"] {
+        let stale = auditor.run(&[command]);
+        let printed = format!("{}{}", stale.out, stale.err);
+        assert!(printed.contains("first run `git quorum sync`"), "{printed}");
+    }
+    let branch = passing(&auditor, &["--genesis", &ledger]);
+    assert_eq!(branch["counts"]["backed"], 1);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_leftover_promisor_file_is_named_with_its_cure() {
+    let mut scene = Scene::new();
+    scene.merge("first");
+    let auditor = scene.auditor();
+    let file = auditor.dir.join(".git/objects/pack/pack-1.promisor");
+    std::fs::write(&file, "").unwrap();
+    let refused = auditor.run(&["verify"]);
+    assert_eq!(refused.code, 7);
+    for part in ["pack-1.promisor", "git fsck --connectivity-only"] {
+        assert!(refused.err.contains(part), "{}", refused.err);
+    }
+    std::fs::remove_file(file).unwrap();
+    passing(&auditor, &[]);
+}
+
+#[test]
+#[ignore = "takes long"]
 fn a_check_waits_for_the_receipt_of_a_fresh_merge() {
     let mut scene = Scene::new();
     let request = scene.forge.cleared(&[("new", "1\n")]);

@@ -132,10 +132,13 @@ pub fn run(args: AuditArgs) -> CommandResult {
         reviewers: args.reviewers,
     };
     let fetched = fetch_published(&repo, scope.genesis.as_deref())?;
-    let answer = audit_with_merges(repo, &context, &request, &scope)?.notes(fetched.notes);
+    let mut answer = audit_with_merges(repo.clone(), &context, &request, &scope)?;
+    if answer.view.forge.next_step().is_some() {
+        answer.next = fetched.sync_first(&repo, answer.next.take())?;
+    }
     require_evidence(fetched.failure.as_deref(), &answer.view.report.violations)?;
     let document = document(args.format, &answer.view)?;
-    let reply = reply(answer, terminal_text, never)?;
+    let reply = reply(answer.notes(fetched.notes), terminal_text, never)?;
     Ok(match document {
         Some(document) => reply.with_document(document),
         None => reply,
