@@ -24,6 +24,7 @@ pub(crate) const LEDGERS_NAMED: usize = 5;
 pub(crate) struct Genesis {
     pub commit: Oid,
     pub payload: GenesisPayload,
+    is_on_remote: bool,
 }
 
 /// The geneses that a repository and its remote show, by ledger id.
@@ -35,12 +36,14 @@ impl Geneses {
         let mut refs = repo.list(&[PROPOSED, "refs/quorum/"])?;
         refs.retain(|name, _| leads_to_genesis(name));
         let mut commits = BTreeSet::from_iter(refs.into_values());
+        let mut on_remote = BTreeSet::new();
         if let Some(remote) = remote {
             let mut shown = repo.ls_remote(remote, &["refs/quorum*"])?;
             shown.retain(|name, _| leads_to_genesis(name));
             fetch_possible(repo, remote, &Vec::from_iter(shown.keys().cloned()))?;
-            commits.extend(shown.into_values());
+            on_remote.extend(shown.into_values());
         }
+        commits.extend(&on_remote);
         let objects = repo.objects()?;
         let mut found = BTreeMap::new();
         for commit in commits {
@@ -56,7 +59,12 @@ impl Geneses {
                 continue;
             };
             if let Some(payload) = entry.genesis().cloned() {
-                found.insert(entry.id, Genesis { commit, payload });
+                let genesis = Genesis {
+                    commit,
+                    payload,
+                    is_on_remote: on_remote.contains(&commit),
+                };
+                found.insert(entry.id, genesis);
             }
         }
         Ok(Self(found))
@@ -140,7 +148,8 @@ pub(crate) fn landed_ref(ledger: EntryId) -> String {
 #[derive(Default)]
 pub(crate) struct Refresh {
     pub notes: Vec<Note>,
-    /// Why the clone has only an earlier copy of the ledger. `None` unless the fetch has failed.
+    /// Why the clone has only an earlier copy of the ledger. `None` unless the fetch has failed, or
+    /// the remote has lost the ledger.
     pub failure: Option<String>,
     /// Whether the ledger was fetched.
     pub has_fetched: bool,
@@ -232,6 +241,7 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
         found => found?,
     };
     let mut notes = geneses.fetch(repo, remote, ledger)?.notes;
+    let is_lost = geneses.0.get(&ledger).is_some_and(|it| !it.is_on_remote);
     let successors = geneses.successors(ledger);
     if !successors.is_empty() {
         notes.push(Note::ToDo(format!(
@@ -242,7 +252,7 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
     }
     Ok(Refresh {
         notes,
-        failure: None,
+        failure: is_lost.then(|| format!("{} no longer has it.", quote::line(remote))),
         has_fetched: true,
     })
 }
