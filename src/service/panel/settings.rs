@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
+use super::proxy_logins::ProxyLogins;
 use super::ssh_agent;
 use crate::charter::MemberName;
 use crate::client::file::directory_of;
@@ -19,7 +20,7 @@ use crate::repo::{Environment, Keeping};
 use crate::service::mirror::MirrorSettings;
 use crate::service::requests::RequestSettings;
 use crate::service::reviewer::isolation::Host;
-use crate::service::reviewer::network::{NETWORK, ProxyLogins, is_proxy};
+use crate::service::reviewer::network::{NETWORK, is_proxy};
 use crate::service::reviewer::settings::{ReviewerSettings, Words};
 use crate::service::reviewer::toolchains::chooses_versions;
 use crate::service::state::signed::SignedSettings;

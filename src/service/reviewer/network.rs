@@ -1,15 +1,6 @@
-//! The variables that lead through a company's network, and the logins of its proxies.
-//!
-//! Signed settings have the address of a proxy, and every job gets that. The login is in a private
-//! file of the panel, and only reviewers and the panel's own Git get it. That file is not signed,
-//! because a login counts only for the signed address.
+//! The variables that lead through a company's network, and the logins in the addresses of proxies.
 
 use std::ffi::OsString;
-use std::path::Path;
-
-use super::isolation::Host;
-use crate::client::Result;
-use crate::service::state::StateFile;
 
 /// The variables that name proxies and certificates.
 pub(crate) const NETWORK: [&str; 18] = [
@@ -49,7 +40,7 @@ pub(crate) fn without_login(address: &str) -> String {
 }
 
 /// Returns the addresses of the proxies that have a login.
-fn addresses_with_login(variables: &[(OsString, OsString)]) -> Vec<String> {
+pub(crate) fn addresses_with_login(variables: &[(OsString, OsString)]) -> Vec<String> {
     let mut addresses = Vec::new();
     for (name, value) in variables {
         let address = value.to_string_lossy();
@@ -73,45 +64,10 @@ pub(super) fn proxy_secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
     secrets
 }
 
-/// The addresses with logins that a panel knows.
-pub(crate) struct ProxyLogins(Vec<String>);
-
-impl ProxyLogins {
-    /// Reads those of the panel in a directory.
-    pub fn read(directory: &Path) -> Result<Self> {
-        let text: Option<String> = StateFile::PROXY_LOGINS.read(directory)?;
-        let text = text.unwrap_or_default();
-        Ok(Self(text.lines().map(str::to_owned).collect()))
-    }
-
-    /// Saves the logins of this shell, if it has any. Returns whether they are new. The panel must
-    /// then be opened again.
-    pub fn renew(directory: &Path, host: &Host) -> Result<bool> {
-        let mut addresses = addresses_with_login(&host.environment);
-        addresses.sort();
-        addresses.dedup();
-        if addresses.is_empty() || addresses == Self::read(directory)?.0 {
-            return Ok(false);
-        }
-        StateFile::PROXY_LOGINS.write(directory, &addresses.join("\n"))?;
-        Ok(true)
-    }
-
-    /// Returns a recorded value, with its login if it is the address of a known proxy. `of_process`
-    /// is the value of the same variable in this process, which counts if no login is saved.
-    pub fn complete<'a>(&'a self, recorded: &'a str, of_process: Option<&'a str>) -> &'a str {
-        let mut known = self.0.iter().map(String::as_str).chain(of_process);
-        known
-            .find(|it| without_login(it) == recorded)
-            .unwrap_or(recorded)
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt as _;
-
     use super::*;
+    use crate::service::reviewer::isolation::Host;
 
     #[test]
     fn a_password_is_found_in_every_form_of_an_address() {
@@ -130,24 +86,5 @@ mod tests {
             assert_eq!(proxy_secrets(&host.environment), [password, address]);
         }
         assert_eq!(without_login("http://p.test"), "http://p.test");
-    }
-
-    #[test]
-    fn a_saved_login_is_private_and_counts_only_for_its_own_address() {
-        let directory = tempfile::tempdir().unwrap();
-        let panel = directory.path();
-        let address = "http://ann:sesame@p.test";
-        let office = Host::with_variables(&[("HTTPS_PROXY", address), ("http_proxy", address)]);
-        assert!(ProxyLogins::renew(panel, &office).unwrap());
-        assert!(!ProxyLogins::renew(panel, &office).unwrap());
-        assert!(!ProxyLogins::renew(panel, &Host::with_variables(&[])).unwrap());
-        let file = StateFile::PROXY_LOGINS.path(panel).metadata().unwrap();
-        assert_eq!(file.permissions().mode() & 0o077, 0);
-
-        let logins = ProxyLogins::read(panel).unwrap();
-        let other = Some("http://bea:word@q.test");
-        assert_eq!(logins.complete("http://p.test", other), address);
-        assert_eq!(Some(logins.complete("http://q.test", other)), other);
-        assert_eq!(logins.complete("http://r.test", other), "http://r.test");
     }
 }

@@ -6,8 +6,9 @@
 //! So the versions are chosen here, as for a shell in the user's home.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs;
+use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -130,7 +131,8 @@ fn asdf_defaults(host: &Host) -> BTreeMap<OsString, OsString> {
 fn path_around_shims(host: &Host) -> Option<OsString> {
     let mut directories = Vec::new();
     let mut has_more = false;
-    for directory in std::env::split_paths(host.variable("PATH")?) {
+    for bytes in host.variable("PATH")?.as_bytes().split(|it| *it == b':') {
+        let directory = PathBuf::from(OsStr::from_bytes(bytes));
         // A relative directory would be one of the proposed files.
         if directory.is_relative() {
             continue;
@@ -143,7 +145,8 @@ fn path_around_shims(host: &Host) -> Option<OsString> {
     if !has_more {
         return None;
     }
-    std::env::join_paths(directories).ok()
+    let names = Vec::from_iter(directories.iter().map(|it| it.as_os_str()));
+    Some(names.join(OsStr::new(":")))
 }
 
 /// Asks mise or Volta for the directories of the programs that their shims in a directory start.

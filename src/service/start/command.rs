@@ -31,9 +31,8 @@ use crate::id::EntryId;
 use crate::quote;
 use crate::service::daemon::{Manager, linger_command};
 use crate::service::mirror::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
-use crate::service::panel::{Proof, Report, Trial, TriedNow, ssh_agent};
+use crate::service::panel::{Proof, ProxyLogins, Report, Trial, TriedNow, ssh_agent};
 use crate::service::requests::STATUS;
-use crate::service::reviewer::network::ProxyLogins;
 use crate::service::state::{PanelHome, StateFile};
 use crate::wording::with_and;
 
