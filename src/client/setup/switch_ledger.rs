@@ -145,8 +145,9 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
         return Err(Error::new(Code::LedgerExists, message).next(NextStep::Overview));
     }
     let found = geneses.get(&ledger);
-    let Genesis { commit, payload } =
-        found.ok_or_else(|| Error::internal("A listed genesis could not be read."))?;
+    let Genesis {
+        commit, payload, ..
+    } = found.ok_or_else(|| Error::internal("A listed genesis could not be read."))?;
     let goes_back = session
         .succession()?
         .is_some_and(|succession| succession.ledger == ledger);
