@@ -29,6 +29,7 @@ pub(crate) mod program;
 pub(crate) mod prompt;
 mod readable_patch;
 pub(crate) mod reading;
+mod secrets;
 pub(crate) mod settings;
 pub(crate) mod toolchains;
 

@@ -16,20 +16,19 @@ use super::export::{Export, Exports};
 use super::installation::Installation;
 use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
 use super::material::Material;
-use super::network::proxy_secrets;
 use super::no_result::{Lack, NoResult, RunResult, shortened};
 use super::output::Output;
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
+use super::secrets::Secrets;
 use super::settings::{ApiKey, ReviewerSettings};
 use super::toolchains::toolchain_variables;
 use crate::client::file::directory_of;
-use crate::client::runtime::jobs::{is_name_of_secret, mask_credentials, masked, secrets};
 use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};
 use crate::ledger::Verdict;
 use crate::quote;
-use crate::reader::{read_bytes, to_text_lossy};
+use crate::reader::read_bytes;
 use crate::repo::{Ending, Filtered, IsolatedCommand, Repo, Scratch};
 
 /// How many seconds a review may take by default.
@@ -49,9 +48,6 @@ const DENIALS: [&str; 3] = ["Permission denied", "EACCES", "Operation not permit
 
 /// How many characters of a program's errors an operator sees.
 const DETAIL_CHARS: usize = 1000;
-
-/// The bytes of the shortest value that counts as an API key.
-const SHORTEST_KEY: usize = 10;
 
 const ANSWER_FILE: &str = "{answer_file}";
 
@@ -191,8 +187,8 @@ impl Program {
             .words(self.args(&workspace, &schema)?);
         let limit = self.settings.time_limit();
         let mut ran = self.run(&workspace, words, Some(input), limit, stop)?;
-        ran.stdout = self.without_keys(&ran.stdout);
-        ran.stderr = self.without_keys(&ran.stderr);
+        ran.stdout = self.secrets().mask_keys(&ran.stdout);
+        ran.stderr = self.secrets().mask_keys(&ran.stderr);
         let printed = [&ran.stdout[..], &ran.stderr].concat();
         write(&kept.join("output"), printed)?;
         let output = Output::new(&self.settings, &ran.stdout, &ran.stderr);
@@ -262,7 +258,7 @@ impl Program {
             return Err(output.failure(ran.ending));
         }
         let bytes = if workspace.installation.args.contains(&ANSWER_FILE.into()) {
-            self.without_keys(&workspace.answer())
+            self.secrets().mask_keys(&workspace.answer())
         } else if self.settings.answer_at.is_some() {
             output.answer()
         } else {
@@ -432,29 +428,11 @@ impl Program {
         for (path, short) in paths {
             text = text.replace(&*path.to_string_lossy(), short);
         }
-        self.without_secrets(&text)
+        self.secrets().mask_all(&text)
     }
 
-    fn without_secrets(&self, text: &str) -> String {
-        let variables = [self.environment.clone(), self.proxy_logins()].concat();
-        mask_credentials(&masked(text, &secrets(&variables)))
-    }
-
-    /// Returns the secrets in the addresses of proxies, as if each had a variable of its own.
-    fn proxy_logins(&self) -> Vec<(OsString, OsString)> {
-        let variables = [&self.inherited[..], &self.environment].concat();
-        let found = proxy_secrets(&variables).into_iter();
-        found.map(|it| ("PASSWORD".into(), it.into())).collect()
-    }
-
-    /// Removes colours and API keys before an output is kept or cut. Other values are masked later,
-    /// because a short one can be a part of the JSON.
-    fn without_keys(&self, output: &[u8]) -> Vec<u8> {
-        let mut keys = [self.environment.clone(), self.proxy_logins()].concat();
-        keys.retain(|(name, _)| is_name_of_secret(&name.to_string_lossy()));
-        let mut values = secrets(&keys);
-        values.retain(|value| value.len() >= SHORTEST_KEY);
-        masked(&to_text_lossy(output), &values).into_bytes()
+    fn secrets(&self) -> Secrets {
+        Secrets::of(&self.environment, &self.inherited)
     }
 
     /// Masks the secrets in a failure. Adds the cost of the run, and what the owner can do.
@@ -465,7 +443,7 @@ impl Program {
             failure.detail = output.message();
         }
         // A cut could split a secret, so it comes second.
-        failure.detail = shortened(&self.without_secrets(&failure.detail), DETAIL_CHARS);
+        failure.detail = shortened(&self.secrets().mask_all(&failure.detail), DETAIL_CHARS);
         if failure.lacks(Lack::Login)
             && let Some(args) = &self.settings.login_args
         {

@@ -1,0 +1,40 @@
+//! Masks the secrets of a reviewer in what it prints.
+
+use std::ffi::OsString;
+
+use super::network::proxy_secrets;
+use crate::client::runtime::jobs::{is_name_of_secret, mask_credentials, masked, secrets};
+use crate::reader::to_text_lossy;
+
+/// The bytes of the shortest value that counts as an API key.
+const SHORTEST_KEY: usize = 10;
+
+/// The variables whose values must not be shown or signed.
+pub(super) struct Secrets(Vec<(OsString, OsString)>);
+
+impl Secrets {
+    /// Collects the variables that a reviewer is `given` by name. Of those that it has `inherited`
+    /// from the user, only the logins of proxies count.
+    pub fn of(given: &[(OsString, OsString)], inherited: &[(OsString, OsString)]) -> Self {
+        let mut variables = given.to_vec();
+        for login in proxy_secrets(&[inherited, given].concat()) {
+            variables.push(("PASSWORD".into(), login.into()));
+        }
+        Self(variables)
+    }
+
+    /// Masks the values of the variables, and everything else that looks like a credential.
+    pub fn mask_all(&self, text: &str) -> String {
+        mask_credentials(&masked(text, &secrets(&self.0)))
+    }
+
+    /// Removes colours and API keys before an output is kept or cut. Other values are masked later,
+    /// because a short one can be a part of the JSON.
+    pub fn mask_keys(&self, output: &[u8]) -> Vec<u8> {
+        let mut keys = self.0.clone();
+        keys.retain(|(name, _)| is_name_of_secret(&name.to_string_lossy()));
+        let mut values = secrets(&keys);
+        values.retain(|value| value.len() >= SHORTEST_KEY);
+        masked(&to_text_lossy(output), &values).into_bytes()
+    }
+}
