@@ -59,7 +59,7 @@ fn the_mode_begins_only_when_the_forge_has_every_decision() {
     hosted.project.protect("main", &[]);
     start_direct(&hosted);
     solo.write("decided", "fine\n");
-    let change = id(&solo.app.ok(&["propose"]));
+    let change = id(&solo.app.ok(&["propose", "-m", "A change"]));
     solo.wait(|| solo.has("decided"));
     solo.app.no(7, "NOT_LANDED", &solo.start_args(&[MODE[0]]));
     assert_eq!(hosted.charter().get("forge"), None);

@@ -193,7 +193,7 @@ fn clones_with_other_remotes_or_without_the_branch_are_told_the_way_on() {
 fn one_fetch_finds_a_renamed_branch_and_its_old_changes_are_not_open() {
     let solo = Solo::with_quick_mirror(&["--publish-ledger"]);
     solo.write("one", "fine\n");
-    let change = id(&solo.app.ok(&["propose"]));
+    let change = id(&solo.app.ok(&["propose", "-m", "A change"]));
     solo.wait(|| solo.has("one"));
     solo.wait_until_published();
     let ledger = solo.ledger();
