@@ -521,11 +521,12 @@ fn after_three_rejections_the_owner_sees_the_last_finding_and_status_names_who_m
     assert_has(&stopped, r#""next":"git quorum start""#);
 
     solo.app.ok(&["start"]);
-    solo.objected_edit("s/4/four/");
-    assert_has(
-        &solo.app.run(&["next"]).out,
-        "It is a bug. When: Always. (finding",
-    );
+    solo.works("sed -i s/4/four/ code && git commit -qam Edit");
+    let unread = solo.sh("git quorum propose --wait").out;
+    assert_has(&unread, "a has not reviewed");
+    let next = solo.app.run(&["next"]).out;
+    assert_has(&next, "a has not reviewed this version");
+    assert_has(&next, "It is a bug. When: Always. (finding");
 }
 
 #[test]
