@@ -7,6 +7,7 @@ use git_quorum::ledger::{AnswerProposal, Ask, Statement};
 use serde_json::Value;
 
 use crate::forge_lab::files::write_ledger;
+use crate::formats::Formats;
 use crate::lab::{Lab, approve, charter, name, prevote};
 use crate::world::{Team, World, id};
 
@@ -142,7 +143,8 @@ fn ledger_with(count: usize) -> Lab {
 #[ignore = "takes long"]
 fn after_a_thousand_design_decisions_each_output_fits_in_eight_kilobytes() {
     let lab = ledger_with(1000);
-    let world = World::new();
+    // The lab writes its entries as SHA-1 commits.
+    let world = World::in_formats(Formats::SHA1_FILES);
     let server = world.server("ledger.git");
     write_ledger(&server, &lab.tally, lab.made.iter().map(|made| &made.raw));
     world.git(&server, &["repack", "-adq"]);
