@@ -118,13 +118,17 @@ mod http;
 pub mod install;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod interrupt;
+mod preview;
 mod private_directory;
+mod project;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod quote;
 mod reader;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod repo;
+mod reviewer;
 mod service;
+pub mod setup;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod signer;
 #[cfg_attr(not(clippy), doc(hidden))]
@@ -157,17 +161,3 @@ pub use crate::{
     ledger::{Review, Verdict},
     repo::{Environment, Repo},
 };
-
-/// Creates keys and ledgers, and joins a ledger from a clone.
-pub mod setup {
-    #[doc(inline)]
-    pub use crate::{
-        charter::{Member, MemberKind, MemberName, RefPattern},
-        client::charter::file::{RulesInput, assemble, parse_pattern},
-        client::setup::init::{Founded, Init, init},
-        client::setup::join::{Join, Joined, join},
-        client::setup::keygen::keygen,
-        client::{parse_name, public_key},
-        signer::new_nonce,
-    };
-}

@@ -9,7 +9,7 @@ use crate::client::{Code, Error, NextStep, Result};
 use crate::confine::Confinement;
 use crate::doctor::{Finding, Status, Weight};
 use crate::repo::Repo;
-use crate::service::reviewer::isolation::secrets_of_clone;
+use crate::reviewer::isolation::secrets_of_clone;
 
 /// What to do where nothing holds.
 const USE_RUNNER: &str = "set quorum.runner to a command that starts its arguments in a container: git quorum try --help";

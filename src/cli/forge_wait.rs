@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use super::panel_health;
 use crate::client::changes::progress::{Progress, Stage};
 use crate::repo::Repo;
-use crate::service::mirror::Delivery;
+use crate::service::forge::Delivery;
 
 /// How long the author waits for a push. A forge that hangs delays her no longer.
 const LONGEST: Duration = Duration::from_secs(5);

@@ -11,7 +11,7 @@ use super::{environment, shell};
 use crate::client::{Answer, Note, Participant, Result, Session, WriteOptions, pinned_ledger};
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
-use crate::service::start;
+use crate::setup;
 
 /// A view, and the health of the clone's panel.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -93,7 +93,7 @@ pub fn now() -> u64 {
 /// Removes the keys of exported panels that another machine has taken over. No service runs for
 /// such a panel, so the everyday commands do that.
 pub fn finish_moves() {
-    let finished = environment::home().and_then(|home| start::finish_moves(&home, &host(false)?));
+    let finished = environment::home().and_then(|home| setup::finish_moves(&home, &host(false)?));
     if let Err(error) = finished {
         // The command itself may need no data directory.
         tracing::debug!("{error}");

@@ -11,7 +11,7 @@ use super::{CommandResult, environment, progress, shell};
 use crate::client::{Code, Error, Result};
 use crate::interrupt::EchoGuard;
 use crate::quote;
-use crate::service::start::{Person, Site};
+use crate::setup::{Person, Site};
 use crate::signer::PassphraseSource;
 
 /// How often she may try to type one new passphrase twice.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::client::Error;
 use crate::client::runtime::jobs::RunOptions;
-use crate::service::reviewer::isolation::Host;
+use crate::reviewer::isolation::Host;
 
 /// How many seconds a command may run by default.
 pub const TIMEOUT: u64 = 3600;

@@ -10,8 +10,8 @@ use crate::client::changes::attention::{
 use crate::client::changes::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
+use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::health::{Dismissed, PanelHealth};
-use crate::service::mirror::{MirrorCondition, MirrorState};
 use crate::service::state::{Home, MainCheck, ReviewerHealth, ReviewerState, StateFile};
 
 /// Returns what needs the owner, the most urgent first. `open` has all open proposals. Without the

@@ -19,7 +19,7 @@ use crate::fault;
 use crate::http;
 use crate::id::{Digest, EntryId};
 use crate::repo::Repo;
-use crate::service::mirror::MirrorState;
+use crate::service::forge::MirrorState;
 use crate::service::panel::Report;
 use crate::service::state::directory::{Recorded, is_served};
 use crate::service::state::memory::usage_by_change;

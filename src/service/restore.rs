@@ -22,7 +22,7 @@ use crate::id::Oid;
 use crate::ledger::{Dag, LaneRef};
 use crate::quote;
 use crate::repo::{Environment, Repo};
-use crate::service::mirror::{
+use crate::service::forge::{
     ForgeRemote, MirrorSettings, MirrorState, find_rival, is_forge_ahead, load_lanes, unknown_lanes,
 };
 use crate::service::state::{Move, PanelHome, Rival, StateFile, for_repair};

@@ -9,16 +9,15 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::cli::dashboard::{Site, Source};
-use crate::cli::environment;
 use crate::cli::output::print_one;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, Reply, shell};
+use crate::cli::{CommandResult, Failure, Reply, environment, shell};
 use crate::client::runtime::follow::follow;
 use crate::client::{Code, Context, Error, NextStep, Session};
 use crate::http::{Request, Response, Server, Token};
 use crate::interrupt;
 use crate::repo::Repo;
-use crate::service::start::dashboard_of;
+use crate::setup::dashboard_of;
 use crate::store::{despite_damage, reading_lazily};
 
 /// Show changes, and what needs you, in a browser.

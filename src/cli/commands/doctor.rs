@@ -14,7 +14,7 @@ use crate::client::{Code, Error, Session, has_service};
 use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 use crate::quote;
 use crate::service::health::PanelState;
-use crate::service::start::note_on_mirror;
+use crate::setup::note_on_mirror;
 use crate::wording::counted;
 
 /// Test that this repository's gate refuses what it should.

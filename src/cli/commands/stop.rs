@@ -9,7 +9,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, environment, shell};
 use crate::quote;
 use crate::service::daemon::Service;
-use crate::service::start::{Stopped, export, remove, stop};
+use crate::setup::{Stopped, export, remove, stop};
 use crate::wording::with_and;
 
 /// End the service, or undo `start` in this repository

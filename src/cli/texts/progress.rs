@@ -16,8 +16,8 @@ use crate::client::runtime::propose_wait::Awaited;
 use crate::consensus::ConditionKind;
 use crate::id::EntryId;
 use crate::quote;
+use crate::service::forge::Delivery;
 use crate::service::health::{PanelHealth, PanelState};
-use crate::service::mirror::Delivery;
 use crate::wording::with_and;
 
 /// How many findings of one reviewer are printed.

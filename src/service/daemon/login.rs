@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::quote;
 use crate::repo::is_same_directory;
-use crate::service::reviewer::isolation::Host;
+use crate::reviewer::isolation::Host;
 
 const RUNTIME: &str = "XDG_RUNTIME_DIR";
 

@@ -12,7 +12,7 @@ use crate::client::{Code, Error, NextStep, Note, Result};
 use crate::fault;
 use crate::http::{Token, is_silent};
 use crate::quote;
-use crate::service::reviewer::isolation::Host;
+use crate::reviewer::isolation::Host;
 use crate::service::state::home::{Address, Home};
 use crate::service::state::lock;
 

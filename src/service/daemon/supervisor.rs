@@ -13,7 +13,7 @@ use crate::client::file::{directory_of, json_line};
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::{Context, Error, Result, WriteOptions};
 use crate::id::Digest;
-use crate::service::mirror::{DryPush, MirrorState};
+use crate::service::forge::{DryPush, MirrorState};
 use crate::service::panel::opening::{fetched_session, open_clone};
 use crate::service::panel::proof::{Bench, Proof};
 use crate::service::panel::report::{Report, context_of_panel, request_in};

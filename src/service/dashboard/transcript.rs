@@ -12,7 +12,7 @@ use crate::client::evidence::decision_record::dossier;
 use crate::client::runtime::jobs::Logs;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::EntryId;
-use crate::service::reviewer::prompt::review_key;
+use crate::reviewer::prompt::review_key;
 use crate::service::state::Record;
 use crate::service::state::directory::Tail;
 

@@ -18,13 +18,13 @@ use crate::client::{
 };
 use crate::id::EntryId;
 use crate::quote;
-use crate::service::reviewer::isolation::{Host, Isolation};
-use crate::service::reviewer::network::NETWORK;
-use crate::service::reviewer::no_result::NoResult;
-use crate::service::reviewer::program::{Program, prompt_text};
-use crate::service::reviewer::prompt::Assignment;
-use crate::service::reviewer::settings::ReviewerSettings;
-use crate::service::reviewer::toolchains::manager_roots;
+use crate::reviewer::isolation::{Host, Isolation};
+use crate::reviewer::network::NETWORK;
+use crate::reviewer::no_result::NoResult;
+use crate::reviewer::program::{Program, prompt_text};
+use crate::reviewer::prompt::Assignment;
+use crate::reviewer::settings::ReviewerSettings;
+use crate::reviewer::toolchains::manager_roots;
 use crate::service::state::directory::home_in;
 use crate::service::state::memory::{Memory, Record};
 

@@ -13,7 +13,7 @@ pub(super) static CHECKS: Checks = Checks::new();
 
 /// Whether other checks may run beside a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Company {
+pub(crate) enum Company {
     Any,
     Alone,
 }

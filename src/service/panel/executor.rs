@@ -24,8 +24,8 @@ use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glan
 use crate::client::runtime::tick::{Tick, Ticker};
 use crate::client::{Code, Context, Error, Result, Session, WriteOptions};
 use crate::id::{EntryId, Oid};
-use crate::service::mirror::{Mirror, PushPace, Relay};
-use crate::service::requests::{LiveProposal, Orders, Requests, Step};
+use crate::service::forge::requests::{LiveProposal, Orders, Requests, Step};
+use crate::service::forge::{Mirror, PushPace, Relay};
 use crate::service::state::directory::Directory;
 use crate::service::state::memory::Memory;
 use crate::service::state::{Health, Rival, StateFile};

@@ -7,7 +7,7 @@ use crate::client::{Error, Remote, Result, Retry, Workspace, Writer};
 use crate::consensus::{State, Tally};
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Content, Statement, limits};
-use crate::service::requests::Orders;
+use crate::service::forge::requests::Orders;
 use crate::store::charter_in_force;
 
 /// The most statements in one entry. The rest of it is left to votes.

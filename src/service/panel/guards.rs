@@ -13,8 +13,8 @@ use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Login, Repo, SubmodulePointer, submodule_url};
-use crate::service::mirror::MirrorSettings;
-use crate::service::reviewer::binaries::BinaryGuard;
+use crate::reviewer::binaries::BinaryGuard;
+use crate::service::forge::MirrorSettings;
 
 /// How long the address of a submodule may take to serve one commit.
 const FETCH_LIMIT: Duration = Duration::from_secs(60);

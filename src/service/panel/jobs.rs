@@ -19,10 +19,10 @@ use crate::client::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
 use crate::client::session::Session;
 use crate::client::{Clock, Error, Result};
 use crate::id::{Digest, EntryId};
-use crate::service::requests::LiveProposal;
-use crate::service::reviewer::program::Program;
-use crate::service::reviewer::prompt::Assignment;
-use crate::service::reviewer::reading::Reading;
+use crate::reviewer::program::Program;
+use crate::reviewer::prompt::Assignment;
+use crate::reviewer::reading::Reading;
+use crate::service::forge::requests::LiveProposal;
 use crate::service::state::RunningJob;
 use crate::service::state::memory::Memory;
 

@@ -15,7 +15,7 @@ use crate::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
 use crate::consensus::{State, Tally};
 use crate::id::Digest;
 use crate::ledger::Statement;
-use crate::service::requests::Orders;
+use crate::service::forge::requests::Orders;
 use crate::store::charter_in_force;
 
 /// After how long a voter looks at news even if no vote seems due. Rare duties rely on that, such as
@@ -26,10 +26,10 @@ const HEARTBEAT: Duration = Duration::from_secs(30);
 const REST: Duration = Duration::from_secs(60);
 
 /// How the event for a refused statement begins. The simulator asserts that there is none.
-pub(super) const NOT_SIGNED: &str = "Nothing was signed";
+pub(crate) const NOT_SIGNED: &str = "Nothing was signed";
 
 /// The keys of a panel: in a clone, or in the simulator.
-pub(super) trait Keys {
+pub(crate) trait Keys {
     type Workspace: Merges;
     type Remote: Remote<Self::Workspace>;
 
@@ -55,7 +55,7 @@ pub(super) trait Keys {
 type WriterOf<K> = Writer<<K as Keys>::Workspace, <K as Keys>::Remote>;
 
 /// The members for which a panel signs. Their timers count the panel's uptime.
-pub(super) struct Members(BTreeMap<MemberName, MemberState>);
+pub(crate) struct Members(BTreeMap<MemberName, MemberState>);
 
 #[derive(Default)]
 struct MemberState {

@@ -9,9 +9,9 @@ use std::time::Duration;
 use crate::client::Result;
 use crate::client::excerpt::{REASON, start_of};
 use crate::repo::{Ending, IsolatedCommand};
-use crate::service::reviewer::installation::Installation;
-use crate::service::reviewer::isolation::Host;
-use crate::service::reviewer::settings::Words;
+use crate::reviewer::installation::Installation;
+use crate::reviewer::isolation::Host;
+use crate::reviewer::settings::Words;
 
 /// How long the command may take for one event.
 const TIME_LIMIT: Duration = Duration::from_secs(30);

@@ -9,10 +9,10 @@ use crate::client::{
     Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions,
 };
 use crate::repo::{Environment, Repo};
+use crate::reviewer::export::Exports;
+use crate::reviewer::isolation::{Host, Isolation};
+use crate::reviewer::program::Program;
 use crate::service::restore::known_clones;
-use crate::service::reviewer::export::Exports;
-use crate::service::reviewer::isolation::{Host, Isolation};
-use crate::service::reviewer::program::Program;
 use crate::service::state::directory::home_in;
 
 /// Opens the clone of a panel, and finds out what confines its jobs.

@@ -7,9 +7,9 @@ use super::settings::Settings;
 use crate::charter::MemberName;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::repo::Repo;
-use crate::service::reviewer::installation::Installation;
-use crate::service::reviewer::isolation::{Host, Isolation, is_for_login, prepare_home};
-use crate::service::reviewer::toolchains::toolchain_variables;
+use crate::reviewer::installation::Installation;
+use crate::reviewer::isolation::{Host, Isolation, is_for_login, prepare_home};
+use crate::reviewer::toolchains::toolchain_variables;
 use crate::service::state::directory::home_in;
 use crate::service::state::signed::SignedSettings;
 

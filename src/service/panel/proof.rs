@@ -15,11 +15,11 @@ use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::session::Session;
 use crate::quote;
-use crate::service::mirror::{DryPush, dry_push};
-use crate::service::reviewer::isolation::{Host, Isolation};
-use crate::service::reviewer::no_result::{Lack, Reaction};
-use crate::service::reviewer::program::Program;
-use crate::service::reviewer::prompt::Assignment;
+use crate::reviewer::isolation::{Host, Isolation};
+use crate::reviewer::no_result::{Lack, Reaction};
+use crate::reviewer::program::Program;
+use crate::reviewer::prompt::Assignment;
+use crate::service::forge::{DryPush, dry_push};
 use crate::service::state::directory::new_scratch;
 
 /// What was tried, and how it ended.

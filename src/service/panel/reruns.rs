@@ -19,7 +19,7 @@ use crate::id::{EntryId, Oid};
 use crate::repo::Warmth;
 
 /// What a job does next.
-pub(super) enum Next<T> {
+pub(crate) enum Next<T> {
     Run(Run),
     /// The job ends with this result.
     Done(T),
@@ -27,7 +27,7 @@ pub(super) enum Next<T> {
 
 /// One run of the command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Run {
+pub(crate) struct Run {
     pub commit: Oid,
     /// A directory without warm state runs cold, whatever this asks for.
     pub warmth: Warmth,
@@ -35,21 +35,21 @@ pub(super) struct Run {
 }
 
 /// How a run ended.
-pub(super) struct Ended {
+pub(crate) struct Ended {
     pub outcome: CheckOutcome,
     pub was_cold_and_alone: bool,
 }
 
 /// The value of a ref without the proposal.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Base {
+pub(crate) struct Base {
     pub commit: Oid,
     pub has_passed_lately: bool,
 }
 
 /// What a job on a proposal tests. That decides how many failed runs its failure takes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Candidate {
+pub(crate) enum Candidate {
     /// One change, whose files have not been tested.
     Change,
     /// One change, whose files have failed before: as a batch, or before the author's retry.
@@ -99,7 +99,7 @@ fn has_parts_of(tally: &Tally, version: EntryId, batch: EntryId) -> Option<bool>
 }
 
 /// The result of a job on a proposal.
-pub(super) struct ProposalResult {
+pub(crate) struct ProposalResult {
     /// An error if the command failed, and the change may not be the cause.
     pub outcome: Result<CheckOutcome>,
     /// Whether the command passed on the base. `None` if it did not run there.
@@ -107,7 +107,7 @@ pub(super) struct ProposalResult {
 }
 
 /// The result of the daily cold job on the main branch.
-pub(super) struct ColdResult {
+pub(crate) struct ColdResult {
     pub outcome: CheckOutcome,
     /// Whether the commit fails cold, but passes with the warm state.
     pub warm_hides_failure: bool,
@@ -142,7 +142,7 @@ impl Run {
 /// Tests a proposal. The failure of a change counts if it happens twice, and the base passes.
 ///
 /// The second run happens even if the first one was cold and alone, because a test may be flaky.
-pub(super) fn on_proposal(
+pub(crate) fn on_proposal(
     (commit, candidate): (Oid, Candidate),
     base: Option<Base>,
     runs: &[Ended],
@@ -193,7 +193,7 @@ fn done(outcome: Result<CheckOutcome>, base_passed: Option<bool>) -> Next<Propos
 }
 
 /// Tests a commit that has landed: the main branch, or the base of a proposal.
-pub(super) fn on_landed(commit: Oid, runs: &[Ended]) -> Next<CheckOutcome> {
+pub(crate) fn on_landed(commit: Oid, runs: &[Ended]) -> Next<CheckOutcome> {
     match runs {
         [] => Next::Run(Run::warm(commit)),
         [first] if !first.outcome.passed && !first.was_cold_and_alone => {
@@ -205,7 +205,7 @@ pub(super) fn on_landed(commit: Oid, runs: &[Ended]) -> Next<CheckOutcome> {
 
 /// Tests the main branch cold. After a failure, a warm run shows whether the warm state hides it.
 /// If the job may not use that state, a pass of the second run only shows that a test is flaky.
-pub(super) fn on_main_cold(commit: Oid, may_be_warm: bool, runs: &[Ended]) -> Next<ColdResult> {
+pub(crate) fn on_main_cold(commit: Oid, may_be_warm: bool, runs: &[Ended]) -> Next<ColdResult> {
     match runs {
         [] => Next::Run(Run::cold(commit)),
         [first] if first.outcome.passed => Next::Done(ColdResult {

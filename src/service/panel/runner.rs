@@ -18,7 +18,7 @@ use crate::client::note::Note;
 use crate::client::runtime::events::Event;
 use crate::client::{Context, Error, Result};
 use crate::repo::Environment;
-use crate::service::reviewer::isolation::Host;
+use crate::reviewer::isolation::Host;
 use crate::time::rfc3339_of_millis;
 
 /// What to serve.

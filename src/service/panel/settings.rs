@@ -17,12 +17,12 @@ use crate::client::{Code, Error, Result, WriteOptions};
 use crate::quote;
 use crate::reader::read_text;
 use crate::repo::{Environment, Keeping};
-use crate::service::mirror::MirrorSettings;
-use crate::service::requests::RequestSettings;
-use crate::service::reviewer::isolation::Host;
-use crate::service::reviewer::network::{NETWORK, is_proxy};
-use crate::service::reviewer::settings::{ReviewerSettings, Words};
-use crate::service::reviewer::toolchains::chooses_versions;
+use crate::reviewer::isolation::Host;
+use crate::reviewer::network::{NETWORK, is_proxy};
+use crate::reviewer::settings::{ReviewerSettings, Words};
+use crate::reviewer::toolchains::chooses_versions;
+use crate::service::forge::MirrorSettings;
+use crate::service::forge::requests::RequestSettings;
 use crate::service::state::signed::SignedSettings;
 
 /// The largest settings file, in bytes.

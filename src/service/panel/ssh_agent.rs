@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::client::Result;
 use crate::repo::Environment;
-use crate::service::reviewer::isolation::Host;
+use crate::reviewer::isolation::Host;
 use crate::service::state::StateFile;
 
 const VARIABLE: &str = "SSH_AUTH_SOCK";

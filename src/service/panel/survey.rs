@@ -17,8 +17,8 @@ use crate::client::session::Session;
 use crate::client::{Clock, Code, Error, Result};
 use crate::consensus::{State, Subject, Tally};
 use crate::id::{Digest, EntryId};
-use crate::service::requests::LiveProposal;
-use crate::service::reviewer::prompt::review_key;
+use crate::reviewer::prompt::review_key;
+use crate::service::forge::requests::LiveProposal;
 use crate::service::state::memory::Memory;
 use crate::store::Fit;
 

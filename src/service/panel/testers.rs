@@ -24,8 +24,8 @@ use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::EntryId;
 use crate::repo::{Checkout, Keeping};
-use crate::service::requests::CheckedHead;
-use crate::service::reviewer::isolation::{Host, Isolation};
+use crate::reviewer::isolation::{Host, Isolation};
+use crate::service::forge::requests::CheckedHead;
 use crate::service::state::checks_directory;
 
 /// Runs the line `$0`, and then the arguments. Each has its own shell, so a `cd` does not last.

@@ -16,7 +16,7 @@ use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};
 use crate::quote;
 use crate::repo::{Checkout, Keeping, Warmth};
-use crate::service::reviewer::isolation::Isolation;
+use crate::reviewer::isolation::Isolation;
 use crate::service::state::StateFile;
 
 /// The directories of one check. The planner starts no more jobs than there are.

@@ -10,7 +10,7 @@ use super::health::Usage;
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::id::{Digest, EntryId};
-use crate::service::reviewer::reading::Reading;
+use crate::reviewer::reading::Reading;
 
 /// How many rejections are recent at most.
 const RECENT_COUNT: usize = 256;

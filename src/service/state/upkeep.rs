@@ -16,7 +16,7 @@ use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::ledger::Verdict;
 use crate::repo::{list_directory, remove_all};
-use crate::service::reviewer::prompt::review_key;
+use crate::reviewer::prompt::review_key;
 
 /// The shortest time between two runs.
 const INTERVAL: Duration = Duration::from_secs(10);

@@ -6,8 +6,8 @@ use crate::cli::environment;
 use crate::cli::run_options::host;
 use crate::client::{Answer, Code, NextStep, Outcome, Result, Session};
 use crate::doctor::{Diagnosis, Finding, Status, Weight};
-use crate::service::requests::STATUS;
-use crate::service::start::{Access, examine_forge, token_advice};
+use crate::service::forge::requests::STATUS;
+use crate::setup::{Access, examine_forge, token_advice};
 use crate::wording::with_and;
 
 /// Adds the findings about the forge. The result turns negative if a needed one is not proven.

@@ -13,10 +13,8 @@ use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, output, progress, shell};
 use crate::client::{Code, Error, Outcome, pinned_ledger};
+use crate::preview::{Observer, Previewed, PreviewedChange, Selection, choose_reviewers, preview};
 use crate::repo::{Repo, Scratch};
-use crate::service::preview::{
-    Observer, Previewed, PreviewedChange, Selection, choose_reviewers, preview,
-};
 use crate::wording::{counted, duration, with_and};
 use crate::{interrupt, quote};
 

@@ -2,10 +2,10 @@
 
 use crate::cli::style::{Role, Text};
 use crate::cli::texts::health::cost;
-use crate::quote;
-use crate::service::preview::{
+use crate::preview::{
     Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview,
 };
+use crate::quote;
 use crate::wording::{counted, with_and};
 
 /// How many files that a reviewer did not read are named.

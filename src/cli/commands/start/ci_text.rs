@@ -1,8 +1,8 @@
 //! What `start --show-ci` prints.
 
 use crate::cli::style::Text;
+use crate::project::ci::{CiCommand, Coverage, Purpose};
 use crate::quote;
-use crate::service::start::{CiCommand, Coverage, Purpose};
 
 const LEFT_OUT: [(Purpose, &str); 4] = [
     (Purpose::Check, "Checks that are left out:"),

@@ -14,7 +14,8 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::charter::workflow::parse_names;
 use crate::client::{Code, Error, Outcome, parse_name};
-use crate::service::start::{Coverage, RequestOptions, Start, Started, show_ci, start};
+use crate::project::ci::Coverage;
+use crate::setup::{RequestOptions, Start, Started, show_ci, start};
 
 const FORGE: &str = "The forge";
 const REQUESTS: &str = "Pull requests";

@@ -3,9 +3,9 @@
 use crate::cli::style::Text;
 use crate::quote;
 use crate::service::daemon::Manager;
-use crate::service::mirror::{DryPush, ForgeBranch};
+use crate::service::forge::{DryPush, ForgeBranch};
 use crate::service::panel::Trial;
-use crate::service::start::{RequestMode, Started, rule_text};
+use crate::setup::{RequestMode, Started, rule_text};
 use crate::wording::with_and;
 
 /// Nothing is called protected before all trials have passed.

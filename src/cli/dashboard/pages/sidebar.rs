@@ -7,8 +7,8 @@ use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, ago, branch, line, seconds};
 use crate::cli::texts::health as words;
 use crate::service::dashboard::board::Board;
+use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::health::{PanelHealth, PanelState};
-use crate::service::mirror::{MirrorCondition, MirrorState};
 use crate::service::state::{Health, ReviewerHealth, ReviewerState};
 use crate::wording::{duration, with_commas};
 

@@ -11,9 +11,9 @@ use crate::charter::MemberName;
 use crate::client::changes::successor::replaced_changes;
 use crate::consensus::Opinion;
 use crate::id::Digest;
-use crate::service::reviewer::no_result::{Lack, NoResult, Reaction};
-use crate::service::reviewer::prompt::review_key;
-use crate::service::reviewer::reading::Reading;
+use crate::reviewer::no_result::{Lack, NoResult, Reaction};
+use crate::reviewer::prompt::review_key;
+use crate::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 use crate::service::state::{ReviewerHealth, ReviewerState, Usage};
 

@@ -8,7 +8,7 @@ use crate::client::changes::successor::replaced_changes;
 use crate::client::design::is_design_decision;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
-use crate::service::reviewer::reading::Reading;
+use crate::reviewer::reading::Reading;
 
 /// Returns whether the reviews of a proposal wait for a design decision that is being judged.
 pub(super) fn waits_for_design(planning: &Planning<'_>, change: &OpenChange) -> bool {

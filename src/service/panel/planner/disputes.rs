@@ -17,8 +17,8 @@ use crate::client::changes::notices::{is_disputed, needs_person, replies};
 use crate::consensus::Opinion;
 use crate::id::EntryId;
 use crate::ledger::{Comment, Statement, Verdict};
-use crate::service::reviewer::prompt::{Dispute, review_key};
-use crate::service::reviewer::reading::Reading;
+use crate::reviewer::prompt::{Dispute, review_key};
+use crate::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 
 /// The most findings of one hearing. So many lines fit into a comment.

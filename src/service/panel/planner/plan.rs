@@ -21,9 +21,9 @@ use crate::client::{Error, Result};
 use crate::consensus::{Tally, head_of_report};
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Statement, Verdict};
-use crate::service::reviewer::no_result::NoResult;
-use crate::service::reviewer::prompt::Dispute;
-use crate::service::reviewer::reading::Reading;
+use crate::reviewer::no_result::NoResult;
+use crate::reviewer::prompt::Dispute;
+use crate::reviewer::reading::Reading;
 use crate::service::state::MainCheck;
 use crate::service::state::memory::Rejection;
 

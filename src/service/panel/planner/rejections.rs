@@ -10,7 +10,7 @@ use super::situation::Situation;
 use crate::client::changes::finding_state::{FindingState, findings_of};
 use crate::client::changes::findings::latest_reviews;
 use crate::client::changes::notices::is_disputed;
-use crate::service::reviewer::prompt::review_key;
+use crate::reviewer::prompt::review_key;
 use crate::service::state::memory::Rejection;
 
 /// Returns the rejections whose changes are not withdrawn, approved after all, or rejected by the owner.

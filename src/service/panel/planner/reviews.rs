@@ -18,9 +18,9 @@ use crate::client::changes::successor::replaced_changes;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;
 use crate::ledger::{Statement, Verdict};
-use crate::service::reviewer::no_result::Reaction;
-use crate::service::reviewer::prompt::review_key;
-use crate::service::reviewer::reading::Reading;
+use crate::reviewer::no_result::Reaction;
+use crate::reviewer::prompt::review_key;
+use crate::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 
 /// Where the reviewers of a panel stand on one change.

@@ -9,8 +9,8 @@ use crate::client::changes::guards::Hazard;
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
-use crate::service::requests::LiveProposal;
-use crate::service::reviewer::reading::Reading;
+use crate::reviewer::reading::Reading;
+use crate::service::forge::requests::LiveProposal;
 use crate::service::state::memory::Rejection;
 
 /// What the settings of a panel say about its members.

@@ -1,0 +1,17 @@
+//! `preview`: what the reviewers say about a change, without a ledger, a key or a service
+//! ([ADR 0027](../../docs/internals/adr/0027-preview.md)).
+//!
+//! It writes nothing into the repository, and its verdicts count for no panel.
+
+mod default_branch;
+mod reviewers;
+mod run;
+mod selection;
+mod view;
+
+pub(crate) use reviewers::choose_reviewers;
+pub(crate) use run::{Observer, preview};
+pub(crate) use selection::Selection;
+pub(crate) use view::{
+    Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview,
+};

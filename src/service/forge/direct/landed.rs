@@ -1,0 +1,58 @@
+//! What the forge should hold, according to the ledger.
+
+use crate::charter::RefName;
+use crate::client::session::Session;
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::{Code, Error, Result};
+use crate::consensus::Subject;
+use crate::id::Oid;
+use crate::service::forge::settings::MirrorSettings;
+
+/// The protected branch at the home of the ledger.
+#[derive(Debug, Clone)]
+pub(crate) struct LandedBranch {
+    pub branch: RefName,
+    pub commit: Oid,
+    /// Whether a decision leads to the commit, or the decisions begin there.
+    pub is_decided: bool,
+}
+
+impl LandedBranch {
+    pub fn read(session: &Session, settings: &MirrorSettings) -> Result<Self> {
+        let branch = choose_ref(session, settings.branch.as_deref())?;
+        refuse_forge_branch(session, &branch)?;
+        let Some(commit) = session.ref_value(branch.as_str())? else {
+            let message = format!("{branch} does not exist, so the forge gets nothing.");
+            return Err(Error::new(Code::NotFound, message));
+        };
+        Ok(Self {
+            is_decided: session.bypasses()?.iter().all(|it| it.name != branch),
+            branch,
+            commit,
+        })
+    }
+}
+
+/// Returns the values that decided rewrites have taken from a branch.
+pub(crate) fn rewritten_values(session: &Session, branch: &RefName) -> Vec<Oid> {
+    let tally = &session.loaded.tally;
+    let decisions = tally.decisions_back(&Subject::Ref(branch.clone()));
+    let changes = decisions
+        .into_iter()
+        .flatten()
+        .filter_map(|it| tally.ref_change(it.id));
+    let rewrites = changes.filter(|change| change.rewrite);
+    rewrites.filter_map(|change| change.from).collect()
+}
+
+/// Fails for a branch in pull-request mode. A push of it would be a gap, or undo a force-push.
+pub(crate) fn refuse_forge_branch(session: &Session, branch: &RefName) -> Result<()> {
+    if session.loaded.tally.period(branch).is_none() {
+        return Ok(());
+    }
+    let message = format!(
+        "The mirror does not push {branch}, because the forge merges that branch. Add \
+         [pull_requests] to the settings of the panel."
+    );
+    Err(Error::new(Code::BadConfig, message))
+}

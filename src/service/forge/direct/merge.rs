@@ -1,0 +1,230 @@
+//! Brings foreign commits in: commits that reached the forge in another way than by a decision.
+//!
+//! The member of the mirror proposes a true merge, also where a fast-forward would do. A renewal of a
+//! single commit is a cherry-pick, and the forge's branch would never become an ancestor.
+
+use super::landed::{LandedBranch, rewritten_values};
+use super::visit::{contains, restores};
+use crate::charter::MemberName;
+use crate::client::changes::draft::expected_value;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::propose::{Propose, ProposeOptions, Target, propose_with};
+use crate::client::changes::review::withdraw_because;
+use crate::client::changes::status::{Blocker, Duty, ProposalState};
+use crate::client::excerpt::{REASON, start_of};
+use crate::client::session::Session;
+use crate::client::{Context, Result, SHOWN, WriteOptions, Writer};
+use crate::id::{EntryId, Oid};
+use crate::quote;
+use crate::repo::{Ident, MergeOutcome};
+use crate::service::forge::condition::MirrorCondition;
+
+/// The member that proposes merges.
+pub(crate) struct ForgeMerger<'a> {
+    context: &'a Context,
+    member: MemberName,
+    options: WriteOptions,
+    /// The last conflict, with the commit that had landed and that of the forge.
+    conflict: Option<((Oid, Oid), MirrorCondition)>,
+}
+
+impl<'a> ForgeMerger<'a> {
+    pub fn new(context: &'a Context, member: MemberName, options: WriteOptions) -> Self {
+        Self {
+            context,
+            member,
+            options,
+            conflict: None,
+        }
+    }
+
+    /// Takes the merge of the forge's commit a step further, and returns where it stands.
+    pub fn advance(
+        &mut self,
+        session: &Session,
+        landed: &LandedBranch,
+        forge: Oid,
+    ) -> Result<MirrorCondition> {
+        if !session.repo.have_common_history(landed.commit, forge)? {
+            return Ok(MirrorCondition::Unrelated { forge });
+        }
+        if restores_removed_commits(session, landed, forge)? {
+            return Ok(MirrorCondition::RewriteDecided { forge });
+        }
+        if let Some(change) = merge_under_way(session, landed, forge)? {
+            return Ok(MirrorCondition::Merging { forge, change });
+        }
+        let own = self.unfinished(session)?;
+        if let Some(own) = &own
+            && let Some(merged) = merged_by(session, own.change_id)
+        {
+            let change = own.change_id;
+            if is_rejected(own) && merged == forge {
+                return Ok(MirrorCondition::MergeRejected { forge, change });
+            }
+            // Later commits wait for the next merge. Otherwise a busy bot would restart the reviews.
+            if goes_on(own) && contains(session.loaded.objects(), forge, merged)? {
+                return Ok(MirrorCondition::Merging { forge, change });
+            }
+        }
+        match &self.conflict {
+            Some((pair, conflict)) if *pair == (landed.commit, forge) => Ok(conflict.clone()),
+            _ => self.propose(session, landed, forge, own.map(|it| it.change_id)),
+        }
+    }
+
+    /// Withdraws a merge that has no more use.
+    pub fn withdraw(&self, session: &Session) -> Result<()> {
+        if let Some(own) = self
+            .unfinished(session)?
+            .filter(|it| !it.state.is_decided())
+        {
+            let reason = "The forge has no commits left to merge.";
+            withdraw_because(&mut self.writer(session)?, own.id, reason)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the member's last change, unless it has landed or is withdrawn.
+    fn unfinished(&self, session: &Session) -> Result<Option<ProposalView>> {
+        let tally = &session.loaded.tally;
+        let own = tally.proposals_by(&self.member, 0).filter(|it| {
+            let change = tally.ref_change(it.id);
+            change.is_some_and(|change| !change.is_renewal_or_batch())
+        });
+        let Some(last) = own.last().filter(|it| !tally.is_withdrawn(it.id)) else {
+            return Ok(None);
+        };
+        let view = session.view(session.latest_version(last.id))?;
+        Ok(Some(view).filter(|it| it.state != ProposalState::Landed))
+    }
+
+    fn propose(
+        &mut self,
+        session: &Session,
+        landed: &LandedBranch,
+        forge: Oid,
+        replaces: Option<EntryId>,
+    ) -> Result<MirrorCondition> {
+        let mut writer = self.writer(session)?;
+        // The writer has synced, and `session` may lack a proposal of the step before.
+        if let Some(change) = merge_under_way(writer.session(), landed, forge)? {
+            return Ok(MirrorCondition::Merging { forge, change });
+        }
+        let (_, expected) = expected_value(&writer, &landed.branch)?;
+        let onto = expected.unwrap_or(landed.commit);
+        let commits = session.repo.commits_between(&[onto], forge)?;
+        let title = match commits.len() {
+            // A merge has just been decided.
+            0 => return Ok(MirrorCondition::Pending),
+            1 => "Merge 1 commit from the forge".to_owned(),
+            count => format!("Merge {count} commits from the forge"),
+        };
+        let ident = Ident {
+            name: self.member.to_string(),
+            email: format!("{}@git-quorum.invalid", self.member),
+            seconds: self.context.clock.entry_time(),
+        };
+        let message = format!("{title}\n");
+        let merge = match session
+            .repo
+            .merge_except_lock_files(onto, forge, &message, &ident)?
+        {
+            MergeOutcome::Commit(merge) => merge,
+            MergeOutcome::Conflict(mut paths) => {
+                paths.truncate(SHOWN);
+                let conflict = MirrorCondition::Conflict { forge, paths };
+                self.conflict = Some(((landed.commit, forge), conflict.clone()));
+                return Ok(conflict);
+            }
+        };
+        let request = Propose {
+            onto: Some(landed.branch.to_string()),
+            target: Target::Commit(merge.to_string()),
+            replaces: replaces.map(|id| id.to_string()),
+            title: Some(title),
+            text: Some(describe(session, &commits)?),
+            because: Vec::new(),
+            ratify: false,
+            approve: false,
+        };
+        let options = ProposeOptions {
+            keep_commits: true,
+            ..ProposeOptions::default()
+        };
+        let proposed = propose_with(&mut writer, self.context, &request, &options)?;
+        let change = proposed.view.proposal.change_id;
+        Ok(MirrorCondition::Merging { forge, change })
+    }
+
+    fn writer(&self, session: &Session) -> Result<Writer> {
+        let session = Session::open(session.repo.clone(), self.context)?;
+        Writer::open(session, self.context, &self.options)
+    }
+}
+
+/// Returns whether a merge would bring commits back that a decided rewrite has removed.
+fn restores_removed_commits(session: &Session, landed: &LandedBranch, forge: Oid) -> Result<bool> {
+    for old in rewritten_values(session, &landed.branch) {
+        if session.loaded.objects().contains(old)?
+            && restores(&session.repo, forge, (old, landed.commit))?
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Returns a change of any member that brings the forge's commit, such as a merge by hand.
+fn merge_under_way(
+    session: &Session,
+    landed: &LandedBranch,
+    forge: Oid,
+) -> Result<Option<EntryId>> {
+    let objects = session.loaded.objects();
+    for view in session.open_proposals(usize::MAX)?.shown {
+        if let Some(to) = view.to
+            && view.subject.ref_name() == Some(&landed.branch)
+            && view.parts.is_empty()
+            && goes_on(&view)
+            && objects.contains(to)?
+            && objects.is_ancestor(forge, to)?
+        {
+            return Ok(Some(view.change_id));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the commit of the forge that a change merges. `None` if the merge is no longer here.
+fn merged_by(session: &Session, change: EntryId) -> Option<Oid> {
+    let merge = session.loaded.tally.ref_change(change)?.to?;
+    session.loaded.objects().parents(merge).ok()?.pop()
+}
+
+fn is_rejected(view: &ProposalView) -> bool {
+    match view.status.blocker {
+        Some(Blocker::Objection | Blocker::FailedCheck) => true,
+        Some(Blocker::Person) => !view.rejections.is_empty(),
+        _ => false,
+    }
+}
+
+/// Returns whether a change can land without its author. Before format 3, only the author renews.
+fn goes_on(view: &ProposalView) -> bool {
+    let waits_for_author = view.status.due_from(&Duty::Renew).eq([&view.proposer]);
+    view.state == ProposalState::Decided
+        || (view.state.is_open() && !is_rejected(view) && !waits_for_author)
+}
+
+/// Returns the text of the proposal, which lists the newest commits.
+fn describe(session: &Session, commits: &[Oid]) -> Result<String> {
+    let mut text = "These commits reached the forge without a decision:\n".to_owned();
+    for commit in commits.iter().take(SHOWN) {
+        let head = session.loaded.objects().commit_head(*commit)?;
+        let [author, title] =
+            [head.author, head.title].map(|it| start_of(&quote::line(&it), REASON));
+        text += &format!("\n{} {title} ({author})", commit.short());
+    }
+    Ok(text)
+}

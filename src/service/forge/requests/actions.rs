@@ -1,0 +1,153 @@
+//! Carries out the writes to the forge that the reconciler has planned.
+//!
+//! A write that fails may still have happened. So whatever it concerns is read again before the
+//! reconciler can plan it a second time.
+
+use git_quorum_forge::{CheckState, MergeMethod, MergeOutcome, NewRequest, Result, UpdateOutcome};
+
+use super::reader::{Poll, Reader};
+use super::reconciler::Action;
+use super::settings::STATUS;
+use super::sighting::{LABEL, Refusal};
+use crate::id::Oid;
+
+/// The writes of one visit.
+pub(crate) struct Writes<'a> {
+    poll: &'a Poll<'a>,
+    reader: &'a mut Reader,
+    has_merged: bool,
+}
+
+impl<'a> Writes<'a> {
+    pub fn new(poll: &'a Poll<'a>, reader: &'a mut Reader) -> Self {
+        Self {
+            poll,
+            reader,
+            has_merged: false,
+        }
+    }
+
+    /// Returns whether an action must wait for the next visit.
+    pub fn must_wait(&self, action: &Action) -> bool {
+        self.has_merged && matches!(action, Action::Merge { .. })
+    }
+
+    /// Calls the API for an action. The branch of [`Action::Open`] must be on the forge.
+    pub fn perform(&mut self, action: &Action) -> Result<()> {
+        let forge = self.poll.forge;
+        match action {
+            Action::SetStatus(commit, status) => {
+                self.reader.forget_ci(*commit);
+                forge.post_status(&commit.to_string(), status)
+            }
+            Action::ReplaceGreen(commit, status) => {
+                self.reader.forget_ci(*commit);
+                let mut shown = forge.statuses(&commit.to_string())?.into_iter();
+                if shown.any(|it| it.context == STATUS && it.state == CheckState::Success) {
+                    forge.post_status(&commit.to_string(), status)?;
+                }
+                Ok(())
+            }
+            Action::PostReview(number, review) => {
+                if let Some(sighted) = self.reader.sighting.requests.get_mut(number) {
+                    sighted.conversation = None;
+                }
+                forge.post_review(*number, review)
+            }
+            Action::RemoveLabel(number) => {
+                forge.remove_label(*number, LABEL)?;
+                self.reader.read_request(forge, *number)
+            }
+            Action::Open(_, request) => self.open(request),
+            Action::Close(number) => {
+                forge.close_request(*number)?;
+                self.reader.read_request(forge, *number)
+            }
+            Action::DeleteBranch(branch) => forge.delete_branch(branch),
+            Action::Update(number, head) => {
+                match forge.update_branch(*number, &head.to_string()) {
+                    Ok(UpdateOutcome::Accepted | UpdateOutcome::HeadMoved) => {}
+                    Ok(UpdateOutcome::Refused { message }) => self.refuse(*number, message),
+                    Err(error) if error.stops_all_calls() => return Err(error),
+                    // Otherwise this request would keep the others from being updated.
+                    Err(error) => self.refuse(*number, error.to_string()),
+                }
+                self.reader.read_request(forge, *number)
+            }
+            Action::Merge {
+                number,
+                head,
+                method,
+                ..
+            } => self.merge(*number, *head, *method),
+        }
+    }
+
+    fn open(&mut self, new: &NewRequest) -> Result<()> {
+        let request = match self.poll.forge.request_from(&new.branch)? {
+            Some(request) => request,
+            None => self.poll.forge.open_request(new)?,
+        };
+        self.reader.update(request)
+    }
+
+    fn merge(&mut self, number: u64, head: Oid, method: MergeMethod) -> Result<()> {
+        // The merge pins the head, but neither the target nor the result of CI.
+        if !self.reader.confirm(self.poll, number, head)? {
+            return Ok(());
+        }
+        // Until the forge answers, it may have merged.
+        self.has_merged = true;
+        match self.poll.forge.merge(number, &head.to_string(), method)? {
+            MergeOutcome::Merged { .. } => {
+                return self.reader.read_request(self.poll.forge, number);
+            }
+            MergeOutcome::HeadMoved => self.reader.read_request(self.poll.forge, number)?,
+            MergeOutcome::Behind => {
+                if let Some(sighted) = self.reader.sighting.requests.get_mut(&number) {
+                    sighted.refusal = Some(Refusal::Behind);
+                }
+            }
+            MergeOutcome::Refused { message } => {
+                self.refuse(number, message);
+                // Somebody may have turned the method off.
+                self.reader.sighting.merge_methods = self.poll.forge.repository()?.merge_methods;
+            }
+        }
+        self.has_merged = false;
+        Ok(())
+    }
+
+    fn refuse(&mut self, number: u64, message: String) {
+        if let Some(sighted) = self.reader.sighting.requests.get_mut(&number) {
+            let since = match sighted.refusal {
+                Some(Refusal::Because { since, .. }) => since,
+                _ => self.poll.now,
+            };
+            sighted.refusal = Some(Refusal::Because { message, since });
+        }
+    }
+}
+
+impl Action {
+    /// Returns whether the action needs a push, which the branch of a new request does.
+    pub(crate) fn pushes(&self) -> bool {
+        matches!(self, Self::Open(..))
+    }
+
+    /// Says what the action does, for an error.
+    pub(crate) fn describe(&self) -> String {
+        match self {
+            Self::SetStatus(commit, _) | Self::ReplaceGreen(commit, _) => {
+                format!("set the status of {}", commit.short())
+            }
+            Self::PostReview(number, _) => format!("post the review of #{number}"),
+            Self::RemoveLabel(number) => format!("remove the label from #{number}"),
+            Self::Open(commit, _) => format!("open a pull request for {}", commit.short()),
+            Self::Close(number) => format!("close #{number}"),
+            Self::DeleteBranch(branch) => format!("delete the branch {branch}"),
+            Self::Update(number, _) => format!("update the branch of #{number}"),
+            Self::Merge { number, .. } => format!("merge #{number}"),
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! Answers the reconciler's questions about Git objects and the walk, and remembers the answers.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use super::reconciler::{HeadFacts, History};
+use crate::audit::walk::{ReceiptCode, Walk, WalkCache};
+use crate::client::session::Session;
+use crate::client::{Error, Result};
+use crate::consensus::Period;
+use crate::id::{EntryId, Oid};
+use crate::ledger::{Receipt, RefProposal};
+use crate::repo::{ObjectKind, Objects, TreeFile};
+use crate::reviewer::lock_files::{adds_packages, is_lock_file};
+use crate::store::{
+    Trust, brings_merge_commit, check_binding, describe_head, merged_onto, receipt_for,
+};
+
+/// How many answers of one kind are remembered.
+const REMEMBERED: usize = 4096;
+
+/// What stays true from one step to the next.
+pub(super) struct Memo {
+    walks: WalkCache,
+    answers: Answers,
+}
+
+#[derive(Default)]
+struct Answers {
+    /// By head and value of the branch.
+    merge_bases: Remembered<(Oid, Oid), Option<Oid>>,
+    /// By head and merge base.
+    heads: Remembered<(Oid, Option<Oid>), HeadFacts>,
+    matches: Remembered<EntryId, bool>,
+    merges: Remembered<(EntryId, Oid), Option<Oid>>,
+    adds_packages: Remembered<EntryId, bool>,
+    /// By gap and charter.
+    concerns_owner: Remembered<(Oid, EntryId), bool>,
+}
+
+struct Remembered<K, V>(RefCell<BTreeMap<K, V>>);
+
+/// The branch at one value.
+pub(super) struct Branch<'a> {
+    session: &'a Session,
+    objects: &'a Objects,
+    value: Oid,
+    walk: &'a Walk,
+    answers: &'a Answers,
+}
+
+impl Default for Memo {
+    fn default() -> Self {
+        Self {
+            walks: WalkCache::new(Trust::Cache),
+            answers: Answers::default(),
+        }
+    }
+}
+
+impl<K, V> Default for Remembered<K, V> {
+    fn default() -> Self {
+        Self(RefCell::default())
+    }
+}
+
+impl<K: Ord, V: Clone> Remembered<K, V> {
+    fn get(&self, key: K, compute: impl FnOnce() -> Result<V>) -> Result<V> {
+        if let Some(known) = self.0.borrow().get(&key) {
+            return Ok(known.clone());
+        }
+        let value = compute()?;
+        let mut known = self.0.borrow_mut();
+        if known.len() >= REMEMBERED {
+            known.clear();
+        }
+        known.insert(key, value.clone());
+        Ok(value)
+    }
+}
+
+impl<'a> Branch<'a> {
+    pub fn walk(
+        session: &'a Session,
+        period: &Period,
+        value: Oid,
+        memo: &'a mut Memo,
+    ) -> Result<Self> {
+        let objects = session.loaded.objects();
+        let tally = &session.loaded.tally;
+        Ok(Self {
+            session,
+            objects,
+            value,
+            walk: memo.walks.walk(tally, objects, period, Some(value))?,
+            answers: &memo.answers,
+        })
+    }
+
+    fn change(&self, proposal: EntryId) -> Result<&RefProposal> {
+        let change = self.session.loaded.tally.ref_change(proposal);
+        change.ok_or_else(|| Error::internal("A forge proposal changes no ref."))
+    }
+
+    /// Returns whether a commit changes a path for which the charter requires an owner.
+    fn concerns_owner(&self, commit: Oid) -> Result<bool> {
+        let charter = self.session.charter()?.1;
+        let parent = self.objects.parents(commit)?.first().copied();
+        let Ok(paths) = self.objects.changed_paths(parent, Some(commit)) else {
+            // A tree that cannot be compared may change any path.
+            return Ok(true);
+        };
+        let touched = charter.touched(&self.walk.period().name, || Ok::<_, Error>(paths))?;
+        let mut owners = charter
+            .members()
+            .iter()
+            .filter(|it| charter.may_override(&it.name));
+        Ok(owners.any(|owner| {
+            let mut requirements = charter.rules().requirements.iter();
+            requirements.any(|it| touched.contains(&it.name) && it.by.include(owner))
+        }))
+    }
+
+    fn content(&self, file: Option<TreeFile>) -> Result<Vec<u8>> {
+        match file.filter(|it| it.is_regular()) {
+            Some(file) => Ok(self.objects.expect(file.oid, ObjectKind::Blob)?),
+            None => Ok(Vec::new()),
+        }
+    }
+}
+
+impl History for Branch<'_> {
+    fn position(&self, commit: Oid) -> Option<usize> {
+        self.walk.position(commit)
+    }
+
+    fn ends_range(&self, commit: Oid) -> bool {
+        self.walk.merge_ending_at(commit).is_some()
+    }
+
+    fn merged_at(&self, proposal: EntryId) -> Option<usize> {
+        Some(self.walk.merge_of(proposal)?.after)
+    }
+
+    fn needs_follow_up(&self, receipt: &Receipt) -> bool {
+        self.walk.receipt_code(receipt) == Some(ReceiptCode::TreeDiffers)
+            && self
+                .walk
+                .commit(receipt.after)
+                .is_some_and(|it| it.is_open_gap())
+    }
+
+    fn newest_gaps(&self, count: usize) -> Vec<Oid> {
+        self.walk.open_gaps().rev().take(count).collect()
+    }
+
+    fn pauses_merges(&self) -> Result<bool> {
+        let charter = self.session.loaded.tally.charter_in_force();
+        for gap in self.walk.open_gaps() {
+            let known = &self.answers.concerns_owner;
+            if known.get((gap, charter), || self.concerns_owner(gap))? {
+                return Ok(true);
+            }
+        }
+        Ok(self.walk.rewrite().is_some())
+    }
+
+    fn head(&self, commit: Oid) -> Result<Option<HeadFacts>> {
+        if !self.objects.contains(commit)? {
+            return Ok(None);
+        }
+        let merge_base = self.answers.merge_bases.get((commit, self.value), || {
+            match self.session.repo.merge_bases(commit, self.value)?[..] {
+                [only] => Ok(Some(only)),
+                _ => Ok(None),
+            }
+        })?;
+        let facts = self.answers.heads.get((commit, merge_base), || {
+            // Without a single merge base, nothing is proposed, and no tip needs the authors.
+            let base = merge_base.unwrap_or(commit);
+            Ok(HeadFacts {
+                head: describe_head(self.objects, commit, base)?,
+                merge_base,
+                brings_merge: brings_merge_commit(self.objects, commit, base)?,
+            })
+        })?;
+        Ok(Some(facts))
+    }
+
+    fn tree_of(&self, commit: Oid) -> Result<Oid> {
+        Ok(self.objects.tree_of(commit)?)
+    }
+
+    fn matches(&self, proposal: EntryId) -> Result<bool> {
+        self.answers.matches.get(proposal, || {
+            let change = self.change(proposal)?;
+            for commit in change.from.into_iter().chain(change.to) {
+                // A commit that has not arrived is an error, and no mismatch.
+                self.objects.expect(commit, ObjectKind::Commit)?;
+            }
+            Ok(check_binding(&self.session.loaded.tally, self.objects, proposal).is_ok())
+        })
+    }
+
+    fn merged_onto(&self, proposal: EntryId, commit: Oid) -> Result<Option<Oid>> {
+        self.answers.merges.get((proposal, commit), || {
+            Ok(merged_onto(self.objects, self.change(proposal)?, commit)?.tree())
+        })
+    }
+
+    fn before_merge(&self, proposal: EntryId, after: Oid) -> Result<Option<Oid>> {
+        let receipt = receipt_for(&self.session.loaded.tally, self.objects, proposal, after)?;
+        Ok(receipt.map(|it| it.before))
+    }
+
+    fn diverged_lock_files(&self, base: Oid, head: Oid) -> Result<Vec<String>> {
+        Ok(self.objects.diverged_lock_files([base, head, self.value])?)
+    }
+
+    fn adds_packages(&self, proposal: EntryId) -> Result<bool> {
+        self.answers.adds_packages.get(proposal, || {
+            let change = self.change(proposal)?;
+            for file in self.objects.changed_files(change.from, change.to)? {
+                if is_lock_file(&file.path)
+                    && file.new.is_some()
+                    && adds_packages(
+                        &file.path,
+                        &self.content(file.old)?,
+                        &self.content(file.new)?,
+                    )
+                {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
+        })
+    }
+}

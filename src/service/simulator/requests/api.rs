@@ -1,0 +1,262 @@
+//! The API of the forge in memory. It also asserts what a panel must never ask of it.
+
+use std::sync::{Mutex, MutexGuard};
+
+use git_quorum_forge::{
+    Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
+    MergeMethod, MergeOutcome, NewRequest, NewReview, Repository, Request, RequestState, Result,
+    Review, Rules, Run, Status, UpdateOutcome,
+};
+
+use super::site::{Site, WRITER, account};
+use crate::id::Oid;
+use crate::service::forge::requests::reconciler::reviewed_change;
+
+/// The account of the panel's token.
+const PANEL: &str = "panel";
+
+/// How many requests one call lists.
+const PAGE: usize = 100;
+
+pub struct Api<'a>(Mutex<&'a mut Site>);
+
+fn oid(text: &str) -> Oid {
+    text.parse().unwrap()
+}
+
+impl<'a> Api<'a> {
+    pub fn new(site: &'a mut Site) -> Self {
+        Self(Mutex::new(site))
+    }
+
+    pub fn site(&self) -> MutexGuard<'_, &'a mut Site> {
+        self.0.try_lock().unwrap()
+    }
+
+    fn call<T>(&self, respond: impl FnOnce(&mut Site) -> T) -> Result<T> {
+        let mut site = self.site();
+        site.pass_call();
+        site.calls += 1;
+        match &site.outage {
+            Some(error) => Err(error.clone()),
+            None => Ok(respond(&mut site)),
+        }
+    }
+
+    fn write<T>(&self, respond: impl FnOnce(&mut Site) -> T) -> Result<T> {
+        let response = self.call(respond)?;
+        let mut site = self.site();
+        site.writes += 1;
+        site.lost_response.take().map_or(Ok(response), Err)
+    }
+
+    fn list(&self, is_wanted: impl Fn(&Request) -> bool) -> Result<Vec<Request>> {
+        self.call(|site| {
+            let all = site.pulls.values().map(|it| &it.request);
+            let mut requests = Vec::from_iter(all.filter(|it| is_wanted(it)).cloned());
+            requests.sort_by(|a, b| b.updated.cmp(&a.updated));
+            site.calls += (requests.len() / PAGE) as u64;
+            requests
+        })
+    }
+}
+
+impl Forge for Api<'_> {
+    fn address(&self) -> &Address {
+        panic!("a poll needs no address");
+    }
+
+    fn calls(&self) -> u64 {
+        self.site().calls
+    }
+
+    fn account(&self) -> Result<Account> {
+        self.call(|_| account(PANEL))
+    }
+
+    fn repository(&self) -> Result<Repository> {
+        self.call(|site| Repository {
+            merge_methods: vec![site.method],
+            ..Repository::default()
+        })
+    }
+
+    fn rules(&self, _: &str) -> Result<Rules> {
+        self.call(|_| Rules::default())
+    }
+
+    fn settings_url(&self) -> String {
+        String::new()
+    }
+
+    fn may_write(&self, who: &Account) -> Result<Answer> {
+        self.call(|_| Answer::from(*who == account(WRITER)))
+    }
+
+    fn open_requests(&self) -> Result<Vec<Request>> {
+        self.list(|it| it.state == RequestState::Open)
+    }
+
+    fn request(&self, number: u64) -> Result<Request> {
+        let found = self.call(|site| site.pulls.get(&number).map(|it| it.request.clone()))?;
+        found.ok_or(Error::NotFound)
+    }
+
+    fn changed_requests(&self, cursor: &Cursor) -> Result<Changes> {
+        let requests = self.list(|it| Some(&it.updated) > cursor.since.as_ref())?;
+        let since = Some(format!("{:09}", self.site().changes));
+        let cursor = Cursor { since };
+        Ok(Changes { requests, cursor })
+    }
+
+    fn request_from(&self, branch: &str) -> Result<Option<Request>> {
+        let requests = self.list(|it| it.branch == branch && !it.is_fork)?;
+        Ok(requests.into_iter().min_by_key(|it| it.number))
+    }
+
+    fn merged_requests(&self, target: &str, limit: usize) -> Result<Vec<Request>> {
+        let mut merged =
+            self.list(|it| it.target == target && matches!(it.state, RequestState::Merged { .. }))?;
+        merged.truncate(limit);
+        Ok(merged)
+    }
+
+    fn statuses(&self, commit: &str) -> Result<Vec<Status>> {
+        self.call(|site| Vec::from_iter(site.status(oid(commit)).cloned()))
+    }
+
+    fn post_status(&self, commit: &str, status: &Status) -> Result<()> {
+        self.write(|site| {
+            let posted = site.statuses.entry(oid(commit)).or_default();
+            assert_ne!(posted.last(), Some(status), "the forge shows it already");
+            posted.push(status.clone());
+        })
+    }
+
+    fn runs(&self, head: &str) -> Result<Vec<Run>> {
+        self.call(|site| site.runs.get(&oid(head)).cloned().unwrap_or_default())
+    }
+
+    fn failure_log(&self, _: &Run, _: usize) -> Result<Option<JobLog>> {
+        let job = "build".to_owned();
+        let tail = "error: it broke".to_owned();
+        self.call(|_| Some(JobLog { job, tail }))
+    }
+
+    fn reviews(&self, number: u64) -> Result<Vec<Review>> {
+        self.call(|site| site.pulls[&number].reviews.clone())
+    }
+
+    fn post_review(&self, number: u64, review: &NewReview) -> Result<()> {
+        self.write(|site| {
+            let reviews = &mut site.edit(number).reviews;
+            let change = reviewed_change(&review.body);
+            let is_repeated = reviews.iter().any(|it| reviewed_change(&it.body) == change);
+            assert!(!is_repeated, "#{number} has a review of this change");
+            let mut body = review.body.clone();
+            body.extend(review.comments.iter().map(|it| it.body.as_str()));
+            reviews.push(Review {
+                author: account(PANEL),
+                body,
+                ..Review::default()
+            });
+        })
+    }
+
+    fn comments(&self, number: u64) -> Result<Vec<Comment>> {
+        self.call(|site| site.pulls[&number].comments.clone())
+    }
+
+    fn post_comment(&self, number: u64, body: &str) -> Result<()> {
+        self.write(|site| {
+            site.comment(number, PANEL, body);
+        })
+    }
+
+    fn labelling(&self, number: u64, _: &str) -> Result<Option<Labelling>> {
+        self.call(|site| site.pulls[&number].labelling.clone())
+    }
+
+    fn remove_label(&self, number: u64, _: &str) -> Result<()> {
+        self.write(|site| {
+            let pull = site.edit(number);
+            pull.request.labels.clear();
+            pull.labelling = None;
+        })
+    }
+
+    fn open_request(&self, new: &NewRequest) -> Result<Request> {
+        self.write(|site| {
+            let mut requests = site.pulls.values().map(|it| &it.request);
+            let is_repeated = requests.any(|it| it.branch == new.branch);
+            assert!(!is_repeated, "{} has had a request", new.branch);
+            let number = site.open_with(site.branches[&new.branch]);
+            let request = &mut site.edit(number).request;
+            request.author = account(PANEL);
+            request.branch.clone_from(&new.branch);
+            request.title.clone_from(&new.title);
+            request.body.clone_from(&new.body);
+            request.clone()
+        })
+    }
+
+    fn close_request(&self, number: u64) -> Result<()> {
+        self.write(|site| {
+            if site.is_open(number) {
+                site.set_state(number, RequestState::Closed);
+            }
+        })
+    }
+
+    fn update_branch(&self, number: u64, head: &str) -> Result<UpdateOutcome> {
+        self.write(|site| {
+            assert!(!site.request(number).is_fork, "#{number} is from a fork");
+            if site.head(number) != oid(head) {
+                UpdateOutcome::HeadMoved
+            } else if site.is_open(number)
+                && site.refuses_update_of != Some(number)
+                && site.update(number)
+            {
+                UpdateOutcome::Accepted
+            } else {
+                let message = "no update".to_owned();
+                UpdateOutcome::Refused { message }
+            }
+        })
+    }
+
+    fn merge(&self, number: u64, head: &str, _: MergeMethod) -> Result<MergeOutcome> {
+        self.write(|site| merge(site, number, oid(head)))
+    }
+
+    fn delete_branch(&self, branch: &str) -> Result<()> {
+        self.write(|site| {
+            site.branches.remove(branch);
+        })
+    }
+}
+
+fn merge(site: &mut Site, number: u64, head: Oid) -> MergeOutcome {
+    let request = site.request(number).clone();
+    assert!(!request.is_fork && !request.is_draft, "{request:?}");
+    let is_repeated = site.merged_by_panel.contains(&number);
+    assert!(!is_repeated, "the panel merges #{number} a second time");
+    if site.head(number) != head {
+        return MergeOutcome::HeadMoved;
+    }
+    if let RequestState::Merged { commit } = request.state {
+        return MergeOutcome::Merged { commit };
+    }
+    if site.requires_update && site.change_of(number).0 != site.main {
+        return MergeOutcome::Behind;
+    }
+    if site.is_open(number)
+        && let Some(after) = site.merge(number)
+    {
+        site.merged_by_panel.push(number);
+        let commit = after.to_string();
+        return MergeOutcome::Merged { commit };
+    }
+    let message = "no merge".to_owned();
+    MergeOutcome::Refused { message }
+}

@@ -1,0 +1,326 @@
+//! A forge in memory, and what people do on it.
+
+use std::collections::BTreeMap;
+
+use git_quorum_forge::{
+    Account, Answer, CheckState, Comment, Error, Labelling, MergeMethod, Request, RequestState,
+    Review, Run, Status,
+};
+
+use super::git::{Files, Git};
+use crate::id::Oid;
+use crate::service::forge::requests::sighting::LABEL;
+
+pub const BRANCH: &str = "main";
+
+/// The workflow that the panel expects.
+pub const WORKFLOW: &str = "ci.yml";
+
+/// The only account that may write, apart from the panel's.
+pub const WRITER: &str = "writer";
+
+pub fn account(login: &str) -> Account {
+    Account {
+        id: format!("id-{login}"),
+        login: login.to_owned(),
+    }
+}
+
+pub struct Pull {
+    pub request: Request,
+    /// Each head that it has had, the present one last.
+    pub heads: Vec<Oid>,
+    /// How many of them were no updates from the branch.
+    pub versions: usize,
+    pub reviews: Vec<Review>,
+    pub comments: Vec<Comment>,
+    pub labelling: Option<Labelling>,
+}
+
+/// A merge into the branch.
+#[derive(Debug, Clone, Copy)]
+pub struct Merge {
+    pub number: u64,
+    pub head: Oid,
+    pub before: Oid,
+    pub after: Oid,
+    pub was_green: bool,
+}
+
+/// Something that people do while the panel is between two calls.
+pub type Interruption = Box<dyn FnOnce(&mut Site) + Send>;
+
+pub struct Site {
+    pub git: Git,
+    pub main: Oid,
+    pub pulls: BTreeMap<u64, Pull>,
+    /// The branches that the panel has pushed.
+    pub branches: BTreeMap<String, Oid>,
+    /// The statuses that the panel has posted, the oldest first.
+    pub statuses: BTreeMap<Oid, Vec<Status>>,
+    pub runs: BTreeMap<Oid, Vec<Run>>,
+    pub merges: Vec<Merge>,
+    pub merged_by_panel: Vec<u64>,
+    /// The one method that it allows.
+    pub method: MergeMethod,
+    /// The state of the first run for a new head. `None` if CI does not start.
+    pub first_run: Option<CheckState>,
+    /// Whether the API merges only heads that contain the branch.
+    pub requires_update: bool,
+    /// The request whose branch the API does not update.
+    pub refuses_update_of: Option<u64>,
+    /// Whether a merge makes another tree than a merge by lines does, as across a rename.
+    pub merges_differently: bool,
+    /// What every call of the API fails with.
+    pub outage: Option<Error>,
+    /// What the next write reports, although it succeeds.
+    pub lost_response: Option<Error>,
+    /// What happens after so many more calls. A look at the branch counts as a call.
+    pub interruption: Option<(usize, Interruption)>,
+    pub calls: u64,
+    pub writes: u64,
+    /// Counts the changes of requests, and so stands in for the forge's clock.
+    pub changes: u64,
+}
+
+impl Site {
+    pub fn new() -> Self {
+        let mut git = Git::default();
+        let files = Files::from([("shared:0".to_owned(), "first".to_owned())]);
+        Self {
+            main: git.commit(&[], files),
+            git,
+            pulls: BTreeMap::new(),
+            branches: BTreeMap::new(),
+            statuses: BTreeMap::new(),
+            runs: BTreeMap::new(),
+            merges: Vec::new(),
+            merged_by_panel: Vec::new(),
+            method: MergeMethod::Squash,
+            first_run: Some(CheckState::Success),
+            requires_update: false,
+            refuses_update_of: None,
+            merges_differently: false,
+            outage: None,
+            lost_response: None,
+            interruption: None,
+            calls: 0,
+            writes: 0,
+            changes: 0,
+        }
+    }
+
+    pub fn request(&self, number: u64) -> &Request {
+        &self.pulls[&number].request
+    }
+
+    pub fn head(&self, number: u64) -> Oid {
+        *self.pulls[&number].heads.last().unwrap()
+    }
+
+    pub fn is_open(&self, number: u64) -> bool {
+        self.request(number).state == RequestState::Open
+    }
+
+    pub fn is_merged(&self, number: u64) -> bool {
+        matches!(self.request(number).state, RequestState::Merged { .. })
+    }
+
+    /// Returns the merge base of a request, and its head.
+    pub fn change_of(&self, number: u64) -> (Oid, Oid) {
+        let head = self.head(number);
+        (self.git.merge_base(head, self.main).unwrap(), head)
+    }
+
+    pub fn status(&self, commit: Oid) -> Option<&Status> {
+        self.statuses.get(&commit)?.last()
+    }
+
+    pub fn is_green(&self, commit: Oid) -> bool {
+        let status = self.status(commit);
+        status.is_some_and(|it| it.state == CheckState::Success)
+    }
+
+    /// Returns a request for a change that the next poll reports.
+    pub fn edit(&mut self, number: u64) -> &mut Pull {
+        self.changes += 1;
+        let pull = self.pulls.get_mut(&number).unwrap();
+        pull.request.updated = format!("{:09}", self.changes);
+        pull
+    }
+
+    /// Opens a request that sets one line on top of the branch.
+    pub fn open(&mut self, line: &str, text: &str) -> u64 {
+        let head = self.git.edit(self.main, line, text);
+        self.open_with(head)
+    }
+
+    pub fn open_with(&mut self, head: Oid) -> u64 {
+        let number = self.pulls.len() as u64 + 1;
+        let pull = Pull {
+            request: Request {
+                number,
+                url: format!("https://forge.example/pulls/{number}"),
+                title: format!("Change {number}"),
+                author: account("author"),
+                target: BRANCH.to_owned(),
+                branch: format!("topic/{number}"),
+                ..Request::default()
+            },
+            heads: Vec::new(),
+            versions: 0,
+            reviews: Vec::new(),
+            comments: Vec::new(),
+            labelling: None,
+        };
+        self.pulls.insert(number, pull);
+        self.force_push(number, head);
+        number
+    }
+
+    /// Gives a request a branch that the settings let the panel merge.
+    pub fn automate(&mut self, number: u64) {
+        self.edit(number).request.branch = format!("bot/{number}");
+    }
+
+    pub fn push(&mut self, number: u64, line: &str, text: &str) {
+        let head = self.git.edit(self.head(number), line, text);
+        self.force_push(number, head);
+    }
+
+    pub fn force_push(&mut self, number: u64, head: Oid) {
+        self.move_head(number, head);
+        self.edit(number).versions += 1;
+    }
+
+    /// Merges the branch into a request. Returns `false` if there is a conflict or nothing new.
+    pub fn update(&mut self, number: u64) -> bool {
+        let (base, head) = self.change_of(number);
+        match self.git.merge((base, head), self.main) {
+            Some(files) if base != self.main => {
+                let updated = self.git.commit(&[head, self.main], files);
+                self.move_head(number, updated);
+                true
+            }
+            _ => false,
+        }
+    }
+
+    fn move_head(&mut self, number: u64, head: Oid) {
+        let pull = self.edit(number);
+        pull.heads.push(head);
+        pull.request.head = head.to_string();
+        if let Some(labelling) = &mut pull.labelling {
+            labelling.is_pushed_since = Answer::Yes;
+        }
+        if let Some(state) = self.first_run
+            && !self.runs.contains_key(&head)
+        {
+            self.run(head, WORKFLOW, state);
+        }
+    }
+
+    /// Sets the state of the expected workflow for the head of a request.
+    pub fn run_ci(&mut self, number: u64, state: CheckState) {
+        self.run(self.head(number), WORKFLOW, state);
+    }
+
+    pub fn run(&mut self, commit: Oid, workflow: &str, state: CheckState) {
+        let runs = self.runs.entry(commit).or_default();
+        runs.push(Run {
+            id: runs.len() as u64,
+            attempt: 1,
+            workflow: workflow.to_owned(),
+            event: "pull_request".to_owned(),
+            state,
+            url: format!("https://forge.example/runs/{}", runs.len()),
+        });
+    }
+
+    pub fn label(&mut self, number: u64, by: &str) {
+        let pull = self.edit(number);
+        pull.request.labels = vec![LABEL.to_owned()];
+        pull.labelling = Some(Labelling {
+            account: account(by),
+            is_pushed_since: Answer::No,
+            ..Labelling::default()
+        });
+    }
+
+    pub fn comment(&mut self, number: u64, by: &str, body: &str) -> &mut Comment {
+        let comments = &mut self.edit(number).comments;
+        comments.push(Comment {
+            id: comments.len() as u64,
+            author: account(by),
+            body: body.to_owned(),
+            is_edited: false,
+        });
+        comments.last_mut().unwrap()
+    }
+
+    pub fn set_state(&mut self, number: u64, state: RequestState) {
+        self.edit(number).request.state = state;
+    }
+
+    pub fn retarget(&mut self, number: u64, target: &str) {
+        self.edit(number).request.target = target.to_owned();
+    }
+
+    /// Pushes to the branch itself.
+    pub fn push_directly(&mut self, line: &str, text: &str) -> Oid {
+        self.main = self.git.edit(self.main, line, text);
+        self.main
+    }
+
+    /// Merges a request whatever its status is. Returns `None` if there is a conflict.
+    pub fn merge(&mut self, number: u64) -> Option<Oid> {
+        assert!(self.is_open(number), "#{number} is not open");
+        let (base, head) = self.change_of(number);
+        let before = self.main;
+        let mut files = self.git.merge((base, head), before)?;
+        if self.merges_differently {
+            files.insert(format!("renamed:{number}"), "moved".to_owned());
+        }
+        let after = match self.method {
+            MergeMethod::Squash => self.git.commit(&[before], files),
+            MergeMethod::Rebase => self.rebase(head)?,
+            MergeMethod::FastForward => head,
+            MergeMethod::Merge | MergeMethod::RebaseMerge => {
+                self.git.commit(&[before, head], files)
+            }
+        };
+        let commit = after.to_string();
+        self.set_state(number, RequestState::Merged { commit });
+        if self.request(number).target == BRANCH {
+            self.main = after;
+            self.merges.push(Merge {
+                number,
+                head,
+                before,
+                after,
+                was_green: self.is_green(head),
+            });
+        }
+        Some(after)
+    }
+
+    fn rebase(&mut self, head: Oid) -> Option<Oid> {
+        let mut value = self.main;
+        for id in self.git.between(self.main, head) {
+            if let [parent] = self.git.commits[&id].parents[..] {
+                let files = self.git.merge((parent, id), value)?;
+                value = self.git.copy(id, value, files);
+            }
+        }
+        Some(value)
+    }
+
+    /// Lets the interruption happen if its call has come.
+    pub fn pass_call(&mut self) {
+        match self.interruption.take() {
+            Some((0, interruption)) => interruption(self),
+            Some((calls, interruption)) => self.interruption = Some((calls - 1, interruption)),
+            None => {}
+        }
+    }
+}

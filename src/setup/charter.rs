@@ -1,0 +1,280 @@
+//! The charter of one person and her panel, and the edits that bring a charter up to date.
+
+use super::document::{Document, PULL_REQUESTS, TESTER};
+use super::names::{AUTHOR, OWNER};
+use super::owners::{self, give_role, owners_of};
+use super::request::usage;
+use crate::charter::{
+    Charter, Condition, History, Holders, Member, MemberKind, MemberName, PathPattern, Policy,
+    PublicKey, RefPattern, Version, Workflow,
+};
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::file::{RulesInput, assemble_in, broken_rule};
+use crate::client::charter::workflow::parse_paths;
+use crate::client::file::{directory_of, remove_if_present};
+use crate::client::session::service::FORGE_MEMBER;
+use crate::client::{Result, parse_name, public_key};
+use crate::id::Oid;
+use crate::project::links::cover_targets;
+use crate::repo::Repo;
+use crate::reviewer::export::OBEYED;
+use crate::service::forge::requests::CI_CHECK;
+use crate::service::state::PanelHome;
+
+/// The role of the check's holders.
+const ROLE: &str = "tester";
+
+/// The role of those who report the forge's CI: the member `forge`, and the owner, who can waive it.
+const CI_ROLE: &str = "forge-ci";
+
+/// The owner's paths, beside the files that agents obey. A change of `.gitattributes` can hide files
+/// from reviewers.
+const OWNER_PATHS: [&str; 22] = [
+    "/.quorum/",
+    "REVIEW.md",
+    ".gitattributes",
+    "/.buildkite/",
+    "/.circleci/",
+    "/.forgejo/",
+    "/.gitea/",
+    "/.github/",
+    "/.gitlab-ci.yml",
+    "/.gitlab/",
+    "/.travis.yml",
+    "/.woodpecker*",
+    "/azure-pipelines.yml",
+    "/bitbucket-pipelines.yml",
+    "Jenkinsfile",
+    ".agents/",
+    ".claude/",
+    ".codex/",
+    ".cursor/",
+    ".cursorrules",
+    ".gemini/",
+    ".mcp.json",
+];
+
+/// What a charter should have.
+pub(super) struct Wishes<'a> {
+    pub panel: &'a PanelHome,
+    pub document: &'a Document,
+    pub authors: Vec<(MemberName, PublicKey)>,
+    /// The owners beside the first one.
+    pub owners: &'a [(MemberName, PublicKey)],
+    /// `None` leaves the check as it is.
+    pub check: Option<&'a str>,
+    /// Whether the check for the forge's CI follows the settings. Otherwise it stays as it is.
+    pub updates_ci: bool,
+    /// The commit whose links the owner's paths follow. `None` leaves them as they are.
+    pub commit: Option<(&'a Repo, Oid)>,
+}
+
+/// Returns the public key of a key file, which is created without a passphrase if it is missing.
+pub(super) fn key_in(file: &std::path::Path) -> Result<PublicKey> {
+    if !file.exists() {
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        // A lost private key may have left its public key behind.
+        remove_if_present(&file.with_file_name(format!("{name}.pub")))?;
+        crate::signer::keygen(directory_of(file), &name, None)?;
+    }
+    public_key(file)
+}
+
+/// Returns the command of the check that `start` manages.
+pub(super) fn check_of(charter: &Charter) -> Option<&str> {
+    let mut steps = charter.workflow().steps.iter();
+    steps.find(|it| it.name.as_str() == TESTER)?.run.as_deref()
+}
+
+fn member(name: &MemberName, key: PublicKey, kind: MemberKind, vote: bool) -> Member {
+    Member {
+        domain: name.clone(),
+        key,
+        kind,
+        name: name.clone(),
+        roles: Vec::new(),
+        vote,
+    }
+}
+
+fn owner_paths() -> Result<Vec<PathPattern>> {
+    let texts = OWNER_PATHS.iter().chain(&OBEYED);
+    let mut paths = parse_paths(&Vec::from_iter(texts.map(ToString::to_string)))?;
+    paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+    Ok(paths)
+}
+
+fn condition(name: &str, by: Holders) -> Result<Condition> {
+    Ok(Condition {
+        by,
+        charter: false,
+        count: 1,
+        name: parse_name(name)?,
+        not_author: false,
+        paths: Vec::new(),
+        refs: Vec::new(),
+    })
+}
+
+impl Wishes<'_> {
+    /// Returns the first charter of a ledger.
+    pub fn first_charter(&self, branch: RefPattern, owner_key: PublicKey) -> Result<Charter> {
+        let owner = parse_name(OWNER)?;
+        let by = Holders::Member(owner.clone());
+        let mut members = self.reviewers()?;
+        members.push(Member {
+            // `not_author` needs a second holder of the check. It also lets her waive the check.
+            roles: vec![parse_name(ROLE)?],
+            ..member(&owner, owner_key, MemberKind::Human, false)
+        });
+        let on_charter = Condition {
+            charter: true,
+            ..condition("charter", by.clone())?
+        };
+        let on_paths = Condition {
+            paths: owner_paths()?,
+            ..condition(OWNER, by.clone())?
+        };
+        let rules = RulesInput {
+            requirements: vec![on_charter, on_paths],
+            ..RulesInput::default()
+        };
+        let mut policy = Policy::default();
+        (policy.history, policy.objections) = (History::Linear, true);
+        policy.overriders = Some(by);
+        let parts = (members, vec![branch], Vec::new());
+        let base = assemble_in(Version::THREE, parts, (rules, Workflow::default(), policy))
+            .map_err(|error| broken_rule(&error))?;
+        CharterEdit::Several(self.edits(&base)?).apply(&base, None, |_| Vec::new())
+    }
+
+    /// Returns the edits that a charter lacks. What the owner has changed by other commands stays.
+    pub fn edits(&self, charter: &Charter) -> Result<Vec<CharterEdit>> {
+        let mut wanted = self.reviewers()?;
+        for old in charter.voters() {
+            // A removed name can never return. Without its vote, a reviewer can.
+            if self.panel.key(&old.name).exists() && wanted.iter().all(|it| it.name != old.name) {
+                wanted.push(member(&old.name, old.key, old.kind, false));
+            }
+        }
+        for (name, key) in &self.authors {
+            wanted.push(member(name, *key, MemberKind::Agent, false));
+        }
+        if self.document.mirror().is_some() {
+            wanted.push(self.of_panel(&parse_name(FORGE_MEMBER)?, MemberKind::Ci, false)?);
+        }
+        if self.check.is_some() {
+            wanted.push(Member {
+                roles: vec![parse_name(ROLE)?],
+                ..self.of_panel(&parse_name(TESTER)?, MemberKind::Ci, false)?
+            });
+        }
+        let mut edits = Vec::new();
+        for new in wanted {
+            match charter.member(&new.name) {
+                None => edits.push(CharterEdit::AddMember(new)),
+                Some(old) if old.key != new.key => return Err(other_key(&new.name)),
+                Some(old) if old.vote != new.vote => {
+                    let changed = Member {
+                        vote: new.vote,
+                        ..old.clone()
+                    };
+                    edits.push(CharterEdit::RemoveMember(new.name));
+                    edits.push(CharterEdit::AddMember(changed));
+                }
+                Some(_) => {}
+            }
+        }
+        edits.extend(self.check_edits(charter)?);
+        if self.updates_ci {
+            self.add_ci_edits(charter, &mut edits)?;
+        }
+        edits.extend(self.link_edit(charter)?);
+        owners::add_edits(charter, self.owners, &mut edits)?;
+        Ok(edits)
+    }
+
+    /// Makes the charter ask for the forge's CI exactly if the settings expect some.
+    fn add_ci_edits(&self, charter: &Charter, edits: &mut Vec<CharterEdit>) -> Result<()> {
+        let role = parse_name(CI_ROLE)?;
+        let check = condition(CI_CHECK, Holders::Role(role.clone()))?;
+        let is_wanted = !self.document.list(PULL_REQUESTS, "expect").is_empty();
+        let mut conditions = charter.rules().conditions();
+        match conditions.find(|it| it.name == check.name) {
+            Some(old) if old.by == check.by && !is_wanted => {
+                edits.push(CharterEdit::Drop(check.name));
+            }
+            Some(old) if old.by != check.by && is_wanted => {
+                let message = format!(
+                    "The charter already has a step {CI_CHECK}. The forge's CI needs that name."
+                );
+                let next = format!("remove it first: git quorum charter unrequire {CI_CHECK}");
+                return Err(usage(message, &next));
+            }
+            None if is_wanted => {
+                for owner in owners_of(charter) {
+                    give_role(charter, &owner.name, &role, edits);
+                }
+                give_role(charter, &parse_name(FORGE_MEMBER)?, &role, edits);
+                edits.push(CharterEdit::Check(check));
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Extends the owner's paths to what their links lead to.
+    fn link_edit(&self, charter: &Charter) -> Result<Option<CharterEdit>> {
+        let mut requirements = charter.rules().requirements.iter();
+        let hers = requirements.find(|it| it.name.as_str() == OWNER);
+        let (Some(old), Some((repo, commit))) = (hers, self.commit) else {
+            return Ok(None);
+        };
+        let mut new = old.clone();
+        cover_targets(&repo.objects()?, commit, &mut new.paths)?;
+        new.paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+        Ok((new.paths.len() > old.paths.len()).then_some(CharterEdit::Require(new)))
+    }
+
+    fn check_edits(&self, charter: &Charter) -> Result<Vec<CharterEdit>> {
+        let Some(command) = self.check.filter(|it| check_of(charter) != Some(it)) else {
+            return Ok(Vec::new());
+        };
+        let run = CharterEdit::Run(parse_name(TESTER)?, command.to_owned());
+        if check_of(charter).is_some() {
+            return Ok(vec![run]);
+        }
+        let check = Condition {
+            not_author: true,
+            ..condition(TESTER, Holders::Role(parse_name(ROLE)?))?
+        };
+        Ok(vec![
+            CharterEdit::Check(check),
+            run,
+            CharterEdit::Lines(parse_paths(&["**".to_owned()])?),
+            CharterEdit::LinesExcept(owner_paths()?),
+        ])
+    }
+
+    fn reviewers(&self) -> Result<Vec<Member>> {
+        let mut members = Vec::new();
+        for name in self.document.reviewers()? {
+            if [OWNER, AUTHOR, TESTER, FORGE_MEMBER].contains(&name.as_str()) {
+                let message = format!("The name {name} belongs to another member of the panel.");
+                return Err(usage(message, "give the reviewer another name"));
+            }
+            members.push(self.of_panel(&name, MemberKind::Agent, true)?);
+        }
+        Ok(members)
+    }
+
+    fn of_panel(&self, name: &MemberName, kind: MemberKind, vote: bool) -> Result<Member> {
+        Ok(member(name, key_in(&self.panel.key(name))?, kind, vote))
+    }
+}
+
+fn other_key(name: &MemberName) -> crate::client::Error {
+    let message = format!("The charter lists {name} with a key that is not here.");
+    let next = "choose another name; after a lost key, run: git quorum start --again";
+    usage(message, next)
+}

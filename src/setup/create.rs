@@ -1,0 +1,482 @@
+//! Creates a ledger with its repository and its panel, or a successor of one.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::sync::Arc;
+
+use super::announce::announce;
+use super::attach::{authors, check_remote_is_free};
+use super::charter::{Wishes, check_of};
+use super::detect::{self, forge_remote};
+use super::document::{Document, changed_names};
+use super::forge::connection::Connection;
+use super::forge::request_mode::RequestMode;
+use super::forge::{ledger_copy, request_table};
+use super::instructions::{self, Guidance, Instructed};
+use super::locate::DRAFT_KEY;
+use super::lost_entries::{recover, recover_from_rival};
+use super::names::OWNER;
+use super::owner::{Owner, require_key_or_word};
+use super::owners::further_owners;
+use super::request::{Site, Start, require_yes, usage};
+use super::running::{rule_text, save_settings};
+use super::update::protected_branch;
+use super::{comparison, own_clone};
+use crate::charter::{RefName, RefPattern};
+use crate::client::charter::file::parse_pattern;
+use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
+use crate::client::error::path_setting;
+use crate::client::file::{create_private_directory, directory_of};
+use crate::client::runtime::events::EventKind;
+use crate::client::session::configured_member;
+use crate::client::session::project::LEDGER_FILE;
+use crate::client::session::service::{PANEL_KEY, has_service};
+use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
+use crate::client::setup::settings::remember;
+use crate::client::setup::switch_ledger::{Succeed, found_successor, succeed};
+use crate::client::{Context, Error, Note, Result, SystemClock, parse_name};
+use crate::id::{EntryId, Oid};
+use crate::ledger::{LaneRef, LedgerRefs};
+use crate::quote;
+use crate::repo::{Repo, remove_all};
+use crate::service::forge::MirrorState;
+use crate::service::restore::Gap;
+use crate::service::state::{PanelHome, SignedSettings, StateFile, for_repair};
+use crate::service::takeover::{notice, successor_text};
+use crate::signer::new_nonce;
+use crate::store::find_ledgers;
+use crate::wording::charter_changes;
+
+/// What is about to be created.
+struct Plan<'a> {
+    request: Start,
+    /// `None` in direct mode.
+    forge: Option<&'a Connection>,
+    draft: PanelHome,
+    document: Document,
+    branch: RefPattern,
+    /// The warning that the mirror publishes commits of hers.
+    unpushed: Option<String>,
+}
+
+/// Creates the first ledger of a repository. Also returns where the line for agents went.
+pub(super) fn first(
+    site: &Site<'_>,
+    (request, forge): (&Start, Option<&Connection>),
+) -> Result<(EntryId, Instructed)> {
+    check_remote_is_free(site.repo)?;
+    if let Some(remote) = forge_remote(site.repo)? {
+        refuse_second_ledger(site.repo, &remote)
+            .map_err(|error| ledger_copy::with_ways_on(error, request.again))?;
+    }
+    let (branch, commit) = match forge {
+        Some(forge) => (parse_pattern(forge.remote.branch.as_str())?, forge.tip),
+        None => detect::branch(site.repo, request.protect.as_deref())?,
+    };
+    let mut plan = Plan::agree(site, (request.clone(), forge), branch, commit)?;
+    site.require_owner("create the ledger")?;
+    ledger_copy::offer(site, &mut plan.document, request.publish_ledger)?;
+    let (owner, init) = plan.charter(site, (site.repo, commit), commit)?;
+    let bare = plan.repository(site.repo, commit, Vec::new())?;
+    let clone = plan.own_clone(site)?;
+    StateFile::UNTRIED.write(&plan.draft.0, &"No trial has passed yet.")?;
+    let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
+    // The commit names the ledger, so it comes after the genesis.
+    let (first, instructed) = plan.first_commit(site, ledger, commit)?;
+    site.repo
+        .copy_into(&bare, &[format!("+{first}:{}", plan.branch)])?;
+    bare.remember_state_root(first, &[&clone, site.repo])?;
+    if let Some(forge) = forge {
+        forge.give_token_to(&plan.draft)?;
+    }
+    plan.finish(site, ledger, &owner)?;
+    Ok((ledger, instructed))
+}
+
+/// Gives an untried panel the branch as it is now. The owner may have fixed the tests meanwhile.
+pub(super) fn again_from_clone(site: &Site<'_>, panel: &PanelHome) -> Result<Instructed> {
+    let session = site.session_of(panel)?;
+    let branch = protected_branch(session.charter()?.1, &Start::default())?;
+    let (_, commit) = detect::branch(site.repo, Some(&branch))?;
+    let guidance = Guidance {
+        branch: &branch,
+        ledger: session.ledger(),
+        has_requests: false,
+    };
+    let (first, instructed) = instructions::commit(site, guidance, commit)?;
+    let bare = site.open(&panel.repository())?;
+    site.repo
+        .copy_into(&bare, &[format!("+{first}:{branch}")])?;
+    Ok(instructed)
+}
+
+/// Creates a successor with new keys. The ledger comes from its panel, or else from this clone.
+pub(super) fn successor(
+    site: &Site<'_>,
+    (request, forge): (&Start, Option<&Connection>),
+    old: EntryId,
+) -> Result<EntryId> {
+    let panel = site.home.panel(old);
+    if panel.repository().exists() && panel.clone_directory().exists() {
+        // This clone follows only a successor that has all the decisions which it knows.
+        recover(site, &panel, Gap::Behind)?;
+        recover_from_rival(site, &panel)?;
+    }
+    let session = site.home_session(old)?;
+    let source = session.repo.clone();
+    let (_, charter) = session.charter()?;
+    let protected = charter.protected().iter().find_map(RefPattern::exact);
+    if let Some(name) = &protected
+        && !panel.repository().exists()
+    {
+        detect::require_old_branch(&source, name)?;
+    }
+    let (branch, commit) = detect::branch(&source, protected.as_ref().map(|it| it.as_str()))?;
+    let decided = session.loaded.tally.last_decisions();
+    let last = decided
+        .iter()
+        .find(|it| it.name.as_str() == branch.as_str());
+    let commit = match forge {
+        // Without the panel's copy, only the forge knows a branch that it merges.
+        Some(forge) if !panel.repository().exists() => forge.tip,
+        _ => last.and_then(|last| last.value).unwrap_or(commit),
+    };
+    ledger_copy::require_commit(&source, commit)?;
+
+    let period = branch
+        .exact()
+        .and_then(|it| session.loaded.tally.period(&it));
+    if request.pull_requests == Some(period.is_none()) {
+        let message = "A new ledger continues in the mode of the old one.";
+        let next = "run `git quorum start --again` first, and change the mode afterwards";
+        return Err(usage(message, next));
+    }
+
+    let mut request = request.clone();
+    let mut kept = further_owners(charter);
+    kept.retain(|(name, _)| request.owners.iter().all(|(given, _)| given != name));
+    request.owners.extend(kept);
+    request.check = request.check.or(check_of(charter).map(str::to_owned));
+    let signed = for_repair(SignedSettings::read(&panel.settings()))?;
+    if signed.is_none() && request.reviewers.is_empty() {
+        detect::add_reviewers(site, &mut request)?;
+        if !has_ci(forge) {
+            detect::add_tests(site, (&source, commit), &mut request)?;
+        }
+    }
+    let plan = Plan::make(
+        site,
+        (request, forge),
+        branch,
+        signed.as_ref().map(SignedSettings::text),
+    )?;
+    let mut lines = vec!["A new ledger with new keys continues the old one.".to_owned()];
+    let may_run_elsewhere = !panel.repository().exists();
+    if may_run_elsewhere || StateFile::RIVAL.path(&panel.0).exists() {
+        lines.push(format!(
+            "Go on only if no other machine runs the panel of ledger {old}, because two panels \
+             would compete."
+        ));
+    }
+    lines.extend(plan.lines()?);
+    let is_new_clone =
+        may_run_elsewhere && !has_service(site.repo) && configured_member(site.repo)?.is_none();
+    // In a new clone the owner's key is lost with the rest, and no protection can be taken over.
+    if !(is_new_clone && site.owner_key.is_some()) {
+        require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;
+    }
+
+    // The same `start` keeps the gaps of the old ledger.
+    let start = period.map_or(commit, |it| it.start);
+    let (owner, init) = plan.charter(site, (&source, commit), start)?;
+    let mut changes = charter_changes(charter, &init.charter);
+    let old_settings = signed.as_ref().map_or("", SignedSettings::text);
+    changes.extend(changed_names(old_settings, &plan.document.text()));
+    let why = successor_text(changes, notice(&session, site.context)?);
+    announce(site, &session, EventKind::Replacing, why.clone())?;
+
+    let bare = plan.repository(&source, commit, ledger_refspecs(&source)?)?;
+    let clone = plan.own_clone(site)?;
+    remember(&bare, old, None)?;
+    site.join(&clone, old)?;
+    // `GIT_QUORUM_TIME` must not backdate the genesis, because the notice ends a week after it.
+    let context = Context {
+        clock: Arc::new(SystemClock::default()),
+        ..site.context.clone()
+    };
+    let ledger = found_successor(&clone, &context, &init, &why)?.view.ledger;
+    let switch = Succeed {
+        ledger: ledger.to_string(),
+        accept: true,
+        remote: None,
+        local: true,
+    };
+    for repo in [&bare, &clone] {
+        succeed(repo, site.context, &switch)?;
+    }
+    MirrorState::pass_on(&panel.0, &plan.draft.0)?;
+    panel.retire()?;
+    plan.finish(site, ledger, &owner)?;
+    create_private_directory(&panel.0)?;
+    StateFile::SUCCESSOR.write(&panel.0, &ledger)?;
+    for kept in ["homes", "forge"] {
+        // Logins must move, because a copy of one would end the other. A missing one is made again.
+        let (from, to) = (panel.0.join(kept), site.home.panel(ledger).0.join(kept));
+        if from.exists() {
+            fs::rename(&from, to).map_err(|error| Error::file(&from, error))?;
+        }
+    }
+    if let Some(forge) = forge {
+        forge.give_token_to(&site.home.panel(ledger))?;
+    }
+    Ok(ledger)
+}
+
+/// Returns whether the forge's CI tests the changes, so that a panel needs no tests of its own.
+fn has_ci(forge: Option<&Connection>) -> bool {
+    forge.is_some_and(|it| !it.expected.names().is_empty())
+}
+
+/// Returns the refspecs that bring a server all ledgers of a repository.
+fn ledger_refspecs(repo: &Repo) -> Result<Vec<String>> {
+    let objects = repo.objects()?;
+    let mut sources = BTreeMap::new();
+    for refs in find_ledgers(repo)?.into_iter().map(LedgerRefs::of) {
+        let mut lanes: BTreeMap<String, Oid> = BTreeMap::new();
+        for (name, value) in repo.list(&[refs.prefix()])? {
+            match refs.read(&name) {
+                // A clone has the lanes of its former home and of the forge under these names.
+                Some(LaneRef::Remote(_, member)) => {
+                    let lane = refs.admitted_from(&name, &member);
+                    if let Some(other) = lanes.get(&lane)
+                        && objects.is_ancestor(value, *other)?
+                    {
+                        continue;
+                    }
+                    lanes.insert(lane.clone(), value);
+                    sources.insert(lane, name);
+                }
+                None | Some(LaneRef::Fork(..)) => {}
+                Some(_) => {
+                    sources.entry(name.clone()).or_insert(name);
+                }
+            }
+        }
+    }
+    Ok(Vec::from_iter(
+        sources.iter().map(|(to, from)| format!("{from}:{to}")),
+    ))
+}
+
+impl<'a> Plan<'a> {
+    /// Finds what a request leaves open. The person sees that, and may edit the tests.
+    fn agree(
+        site: &Site<'_>,
+        (mut request, forge): (Start, Option<&'a Connection>),
+        branch: RefPattern,
+        commit: Oid,
+    ) -> Result<Self> {
+        if request.reviewers.is_empty() {
+            detect::add_reviewers(site, &mut request)?;
+        } else if request.check.is_some() || site.person.is_none() {
+            let plan = Self::make(site, (request, forge), branch, None)?;
+            plan.lines()?.iter().for_each(|line| site.tell(line));
+            for line in plan.left_out(site, commit)? {
+                site.tell(&line);
+            }
+            return Ok(plan);
+        }
+        if !has_ci(forge) {
+            detect::add_tests(site, (site.repo, commit), &mut request)?;
+        }
+        let Some(person) = site.person else {
+            return Self::make(site, (request, forge), branch, None);
+        };
+        if request.check.is_none() && !has_ci(forge) {
+            if forge.is_some() {
+                person.tell("The panel expects no CI on the forge. --expect NAME names it.");
+            }
+            detect::ask_for_tests(person, &mut request)?;
+        }
+        loop {
+            let plan = Self::make(site, (request.clone(), forge), branch.clone(), None)?;
+            let mut lines = plan.lines()?;
+            let way = forge.map_or("commit", |_| "pull request");
+            lines.push(format!(
+                "One {way} adds a line for agents to AGENTS.md, and {LEDGER_FILE}."
+            ));
+            lines.extend(plan.left_out(site, commit)?);
+            let typed = person.ask(&lines, "Go on? e edits the tests. [y/N] ")?;
+            if typed != "e" {
+                return require_yes(&typed).map(|()| plan);
+            }
+            detect::ask_for_tests(person, &mut request)?;
+        }
+    }
+
+    /// Completes a request, and fails if its panel could not start. `old` are earlier settings.
+    fn make(
+        site: &Site<'_>,
+        (mut request, forge): (Start, Option<&'a Connection>),
+        branch: RefPattern,
+        old: Option<&str>,
+    ) -> Result<Self> {
+        let known = site.repo.config(DRAFT_KEY)?.and_then(|it| it.parse().ok());
+        let name = known.map_or_else(new_nonce, Ok)?.to_string();
+        let draft = site.home.draft(&name);
+        if old.is_none() && forge_remote(site.repo)?.is_some() {
+            request.mirror.get_or_insert(true);
+        }
+        request.protect = Some(RefName::shorten(branch.as_str()).to_owned());
+        let mut document = Document::parse(old, &draft)?;
+        let has_check = request.check.is_some();
+        request_table::apply(&mut document, site, (&request, forge), has_check)?;
+        document.record_environment(site)?;
+        document.check(site, &draft)?;
+        site.repo.set_config(DRAFT_KEY, &name)?;
+        Ok(Self {
+            request,
+            forge,
+            draft,
+            document,
+            unpushed: detect::unpushed(site.repo, branch.as_str())?,
+            branch,
+        })
+    }
+
+    fn lines(&self) -> Result<Vec<String>> {
+        let (request, branch) = (&self.request, RefName::shorten(self.branch.as_str()));
+        let reviewers = self.document.reviewers()?;
+        let mode = RequestMode::of(&self.document, self.forge);
+        let mut lines = vec![match &mode {
+            Some(mode) => mode.rule(branch, "will be", &reviewers),
+            None => {
+                let rule = rule_text(&reviewers, request.check.is_some());
+                format!("{branch} will be protected. {rule}")
+            }
+        }];
+        lines.push(match (&request.setup, &request.check) {
+            (Some(setup), Some(check)) => format!("The tests are: {setup}, then {check}"),
+            (None, Some(check)) => format!("The tests are: {check}"),
+            (_, None) if has_ci(self.forge) => {
+                "No tests will run on this machine. --check COMMAND adds some.".to_owned()
+            }
+            (_, None) => "No tests will run. --check COMMAND names them.".to_owned(),
+        });
+        if let (Some(mode), Some(forge)) = (&mode, self.forge) {
+            let page = forge.api.address().web_url();
+            let login = forge.access.account.as_ref().map_or("", |it| &it.login);
+            lines.push(format!("Findings are posted on {page}, as {login}."));
+            lines.extend(mode.effects());
+        } else if let Some(forge) = self.document.mirror() {
+            lines.push(format!(
+                "{branch} is pushed to {forge} after the trial, and after each landing."
+            ));
+            lines.extend(self.unpushed.clone());
+        }
+        for (name, key) in &request.owners {
+            lines.push(format!("{name} is an owner too, with the key {key}."));
+        }
+        lines.push(
+            "A service of your user runs the reviewers. Each review uses your quota.".to_owned(),
+        );
+        Ok(lines.iter().map(|line| quote::line(line)).collect())
+    }
+
+    /// Tells a person what the tests leave out. In pull-request mode, the forge runs all of CI.
+    fn left_out(&self, site: &Site<'_>, commit: Oid) -> Result<Vec<String>> {
+        if self.forge.is_some() || site.person.is_none() {
+            return Ok(Vec::new());
+        }
+        let check = self.request.check.as_deref();
+        let coverage = comparison::of_settings(site, (site.repo, commit), check, &self.document)?;
+        let mut lines = Vec::new();
+        for message in coverage.warnings() {
+            lines.extend(quote::continued(&message).lines().map(str::to_owned));
+        }
+        Ok(lines)
+    }
+
+    /// Returns the commit at which the ledger begins. In direct mode, it adds the line for agents
+    /// and the ledger's name.
+    fn first_commit(
+        &self,
+        site: &Site<'_>,
+        ledger: EntryId,
+        parent: Oid,
+    ) -> Result<(Oid, Instructed)> {
+        if self.forge.is_some() {
+            return Ok((parent, Instructed::default()));
+        }
+        let guidance = Guidance {
+            branch: self.branch.as_str(),
+            ledger,
+            has_requests: false,
+        };
+        let (first, mut instructed) = instructions::commit(site, guidance, parent)?;
+        if site.person.is_none() && self.document.mirror().is_some() {
+            let warning = self.unpushed.clone().map(Note::Install);
+            instructed.notes.extend(warning);
+        }
+        Ok((first, instructed))
+    }
+
+    /// Creates the keys and the first charter. In pull-request mode, verification begins after
+    /// `start`.
+    fn charter(&self, site: &Site<'_>, commit: (&Repo, Oid), start: Oid) -> Result<(Owner, Init)> {
+        let (owner, key) = Owner::create(site, &self.draft)?;
+        let mut owners = self.request.owners.clone();
+        // A further owner who creates the ledger with her key becomes its first owner.
+        owners.retain(|(_, other)| *other != key);
+        let wishes = Wishes {
+            owners: &owners,
+            panel: &self.draft,
+            document: &self.document,
+            authors: authors(site.repo, None, &self.request.authors)?,
+            check: self.request.check.as_deref(),
+            updates_ci: true,
+            commit: Some(commit),
+        };
+        let listed = Vec::from_iter(self.forge.map(|forge| ForgeEdit::ListBranch {
+            name: forge.remote.branch.clone(),
+            start,
+        }));
+        let init = Init {
+            charter: with_forge_edits(wishes.first_charter(self.branch.clone(), key)?, &listed)?,
+            founder: parse_name(OWNER)?,
+            key: owner.file.clone(),
+            agent: false,
+            remote: None,
+            local: false,
+            nonce: new_nonce()?,
+        };
+        Ok((owner, init))
+    }
+
+    /// Creates the bare repository with the branch and these refspecs of `source`.
+    ///
+    /// Nobody has seen what an interrupted run left here, so that is thrown away.
+    fn repository(&self, source: &Repo, commit: Oid, mut refspecs: Vec<String>) -> Result<Repo> {
+        let (path, clone) = (self.draft.repository(), self.draft.clone_directory());
+        for old in [&path, &clone].into_iter().filter(|it| it.exists()) {
+            remove_all(old).map_err(|error| Error::file(old, error))?;
+        }
+        refspecs.push(format!("{commit}:{}", self.branch));
+        Ok(source.copy_to_bare(&path, self.branch.as_str(), &refspecs)?)
+    }
+
+    fn own_clone(&self, site: &Site<'_>) -> Result<Repo> {
+        let remote = path_setting(&self.draft.repository())?;
+        own_clone::create(site, &self.draft, &remote, &self.draft.clone_directory())
+    }
+
+    /// Signs the settings, and makes the draft a panel.
+    fn finish(&self, site: &Site<'_>, ledger: EntryId, owner: &Owner) -> Result<()> {
+        save_settings(site, (ledger, &self.draft), &self.document, &owner.signer)?;
+        let panel = site.home.panel(ledger);
+        create_private_directory(directory_of(&panel.0))?;
+        // First, so that no panel exists which the next run could not find.
+        site.repo.set_config(PANEL_KEY, &ledger.to_string())?;
+        fs::rename(&self.draft.0, &panel.0).map_err(|error| Error::file(&panel.0, error))
+    }
+}

@@ -1,0 +1,255 @@
+//! Tries each read of the forge's API that a panel needs, for `start` and `doctor`.
+
+use git_quorum_forge::{self as api, Account, Cursor, Forge, Kind, Repository, Rules};
+
+use crate::client::{Code, Error, NextStep};
+use crate::id::Oid;
+use crate::project::patterns::matches;
+use crate::quote;
+use crate::service::forge::requests::{LABEL, STATUS};
+
+/// One thing that a panel reads, and the permission that a token needs for it.
+#[derive(Debug, Clone, Copy)]
+struct Need {
+    what: &'static str,
+    on_github: &'static str,
+    on_gitea: &'static str,
+}
+
+const fn need(what: &'static str, on_github: &'static str, on_gitea: &'static str) -> Need {
+    Need {
+        what,
+        on_github,
+        on_gitea,
+    }
+}
+
+const ACCOUNT: Need = need("the token's account", "Metadata", "read:user");
+const REPOSITORY: Need = need("the repository", "Metadata", "write:repository");
+const RULES: Need = need("the rules of the branch", "Contents", "write:repository");
+const REQUESTS: Need = need("pull requests", "Pull requests", "write:repository");
+const STATUSES: Need = need("commit statuses", "Commit statuses", "write:repository");
+const RUNS: Need = need("workflow runs", "Actions", "write:repository");
+const REVIEWS: Need = need("reviews", "Pull requests", "write:repository");
+const COMMENTS: Need = need("comments", "Pull requests", "write:issue");
+const LABELS: Need = need("the history of labels", "Pull requests", "write:issue");
+const WRITERS: Need = need("who may write", "Metadata", "write:repository");
+
+/// The result of one read.
+#[derive(Debug, Clone)]
+pub(crate) struct Read {
+    /// What was read, such as `commit statuses`.
+    pub what: &'static str,
+    /// The forge's name for the permission.
+    pub permission: &'static str,
+    /// `None` if the read works.
+    pub error: Option<api::Error>,
+}
+
+/// What a token can read of one repository. A value is `None` if its read has failed.
+#[derive(Debug, Clone)]
+pub(crate) struct Access {
+    pub kind: Kind,
+    /// The reads that gave a result. A repository without requests has no reviews to read.
+    pub reads: Vec<Read>,
+    /// The permissions to write that the token lacks.
+    pub unwritable: Vec<&'static str>,
+    pub account: Option<Account>,
+    pub repository: Option<Repository>,
+    pub rules: Option<Rules>,
+    /// The page on which an administrator requires a status.
+    pub rules_url: String,
+}
+
+impl Access {
+    /// Tries each read once, and changes nothing. `branch` is a short name, and `commit` is any
+    /// commit that the forge has.
+    pub(crate) fn try_reads(forge: &dyn Forge, branch: &str, commit: Option<Oid>) -> Self {
+        let mut access = Self {
+            kind: forge.address().kind,
+            reads: Vec::new(),
+            unwritable: Vec::new(),
+            account: None,
+            repository: None,
+            rules: None,
+            rules_url: forge.settings_url(),
+        };
+        access.account = access.read(ACCOUNT, || forge.account());
+        access.repository = access.read(REPOSITORY, || forge.repository());
+        if access.repository.is_none() {
+            return access;
+        }
+        access.rules = access.read(RULES, || forge.rules(branch));
+        if let Some(commit) = commit.map(|it| it.to_string()) {
+            access.read(STATUSES, || forge.statuses(&commit));
+            access.read(RUNS, || forge.runs(&commit));
+        }
+        if let Some(account) = access.account.clone() {
+            access.read(WRITERS, || forge.may_write(&account));
+        }
+        let changes = access.read(REQUESTS, || forge.changed_requests(&Cursor::default()));
+        let newest = changes.and_then(|it| it.requests.into_iter().next());
+        access.read_request(forge, newest.map(|request| request.number));
+        if access.outage().is_none() {
+            access.unwritable = forge.missing_write_permissions();
+        }
+        access
+    }
+
+    /// A forge checks a permission before it looks for a request. So these reads also show a
+    /// missing permission in a repository without requests.
+    fn read_request(&mut self, forge: &dyn Forge, newest: Option<u64>) {
+        let first = self.reads.len();
+        let number = newest.unwrap_or(1);
+        self.read(REVIEWS, || forge.reviews(number));
+        self.read(COMMENTS, || forge.comments(number));
+        self.read(LABELS, || forge.labelling(number, LABEL));
+        if newest.is_none() {
+            let mut results = self.reads.split_off(first);
+            results.retain(|read| read.error.as_ref().is_some_and(is_about_token));
+            self.reads.extend(results);
+        }
+    }
+
+    fn read<T>(&mut self, need: Need, call: impl FnOnce() -> api::Result<T>) -> Option<T> {
+        if self.failures().any(|(_, error)| error.stops_all_calls()) {
+            return None;
+        }
+        let result = call();
+        self.reads.push(Read {
+            what: need.what,
+            permission: match self.kind {
+                Kind::GitHub => need.on_github,
+                Kind::Gitea => need.on_gitea,
+            },
+            error: result.as_ref().err().cloned(),
+        });
+        result.ok()
+    }
+
+    fn failures(&self) -> impl Iterator<Item = (&Read, &api::Error)> {
+        let reads = self.reads.iter();
+        reads.filter_map(|read| Some((read, read.error.as_ref()?)))
+    }
+
+    /// Returns a line for each read that has failed, and for each write that would.
+    pub fn problems(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (read, error) in self.failures() {
+            let mut line = format!("cannot read {}: {error}", read.what);
+            if matches!(error, api::Error::Forbidden { .. } | api::Error::NotFound) {
+                line += &format!(" (it needs the permission {})", read.permission);
+            }
+            lines.push(quote::line(&line));
+        }
+        if self.repository.as_ref().is_some_and(|it| !it.may_push) {
+            lines.push("the token's account has no write access to the repository".to_owned());
+        } else {
+            for permission in &self.unwritable {
+                lines.push(format!(
+                    "cannot post (it needs the permission {permission}, to write)"
+                ));
+            }
+        }
+        lines
+    }
+
+    /// Returns the first failure that another token would not fix.
+    pub fn outage(&self) -> Option<&api::Error> {
+        let mut errors = self.failures().map(|(_, error)| error);
+        errors.find(|error| !is_about_token(error) && **error != api::Error::NotFound)
+    }
+
+    /// Returns whether a merge needs our status. `None` if the token cannot tell.
+    pub fn requires_status(&self) -> Option<bool> {
+        let required = self.rules.as_ref()?.required_statuses.as_ref()?;
+        let is_ours = |name: &String| match self.kind {
+            Kind::GitHub => name == STATUS,
+            Kind::Gitea => matches(name, STATUS),
+        };
+        Some(required.iter().any(is_ours))
+    }
+
+    pub fn has_merge_queue(&self) -> bool {
+        let rules = self.rules.as_ref();
+        rules.is_some_and(|it| it.has_merge_queue == api::Answer::Yes)
+    }
+
+    pub fn allows_fast_forward(&self) -> bool {
+        let repository = self.repository.as_ref();
+        repository.is_some_and(|it| it.allows_fast_forward)
+    }
+}
+
+fn is_about_token(error: &api::Error) -> bool {
+    matches!(
+        error,
+        api::Error::Unauthorized | api::Error::Forbidden { .. }
+    )
+}
+
+/// Says which token a panel needs, and how it gets that token.
+pub(crate) fn token_advice(kind: Kind) -> String {
+    let permissions = match kind {
+        Kind::GitHub => {
+            "write access to Contents, Pull requests, Commit statuses and Workflows, and read \
+             access to Actions"
+        }
+        Kind::Gitea => "the scopes write:repository, write:issue and read:user",
+    };
+    format!(
+        "create a token with {permissions}, for an account that may push; then run: \
+         git quorum start --pull-requests --token-file FILE"
+    )
+}
+
+/// Turns the failure of a call into an error. `what` completes "Could not".
+pub(crate) fn forge_error(what: &str, error: &api::Error) -> Error {
+    let code = match error {
+        api::Error::Unauthorized | api::Error::Forbidden { .. } => Code::AccessDenied,
+        api::Error::NotFound => Code::NoRemoteRepository,
+        api::Error::RateLimited { .. } => Code::RateLimited,
+        api::Error::Unreachable { .. } => Code::Unreachable,
+        api::Error::Invalid { .. } => Code::Usage,
+        _ => Code::Transport,
+    };
+    let next = match code {
+        Code::Usage => "correct that, and run the command again",
+        Code::AccessDenied | Code::NoRemoteRepository => "see what is missing: git quorum doctor",
+        _ => "run the command again when the forge responds",
+    };
+    let message = quote::line(&format!("Could not {what}: {error}."));
+    Error::new(code, message).next(NextStep::Do(next.to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn requiring(kind: Kind, statuses: Option<&[&str]>) -> Option<bool> {
+        let names = statuses.map(|names| names.iter().map(ToString::to_string).collect());
+        let access = Access {
+            kind,
+            reads: Vec::new(),
+            unwritable: Vec::new(),
+            account: None,
+            repository: None,
+            rules: Some(Rules {
+                required_statuses: names,
+                ..Rules::default()
+            }),
+            rules_url: String::new(),
+        };
+        access.requires_status()
+    }
+
+    #[test]
+    fn only_gitea_requires_a_status_by_a_pattern() {
+        let exact = ["ci", "git-quorum"];
+        assert_eq!(requiring(Kind::GitHub, Some(&exact)), Some(true));
+        assert_eq!(requiring(Kind::GitHub, Some(&["git-*"])), Some(false));
+        assert_eq!(requiring(Kind::Gitea, Some(&["git-*"])), Some(true));
+        assert_eq!(requiring(Kind::Gitea, Some(&["ci"])), Some(false));
+        assert_eq!(requiring(Kind::Gitea, None), None);
+    }
+}

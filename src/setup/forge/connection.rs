@@ -1,0 +1,323 @@
+//! The connection to the forge for one run of `start` in pull-request mode.
+//!
+//! Only a run that needs the forge opens one. So the service also starts while the forge is away.
+
+use std::path::PathBuf;
+
+use git_quorum_forge::{self as api, Address, Forge};
+use tempfile::TempDir;
+
+use super::access::{Access, forge_error, token_advice};
+use super::address::{forge_address, is_http};
+use super::expected_ci::ExpectedCi;
+use super::token::{Credential, TOKEN_FILE};
+use crate::charter::RefName;
+use crate::client::charter::file::parse_pattern;
+use crate::client::{Code, Error, NextStep, Note, Result};
+use crate::id::{EntryId, Oid};
+use crate::quote;
+use crate::repo::{Expect, Login, RefPush, Repo};
+use crate::service::panel::settings::Settings;
+use crate::service::state::{PanelHome, SignedSettings, for_repair};
+use crate::setup::detect;
+use crate::setup::document::Document;
+use crate::setup::locate::Situation;
+use crate::setup::request::{Site, Start, usage};
+
+/// A forge on which every read has worked.
+pub(crate) struct Connection {
+    pub api: Box<dyn Forge>,
+    pub access: Access,
+    pub remote: ForgeGit,
+    /// The value of the branch when the connection was opened. The user's clone has the commit.
+    pub tip: Oid,
+    pub expected: ExpectedCi,
+    credential: Credential,
+}
+
+/// The protected branch on the forge, as Git reaches it.
+pub(crate) struct ForgeGit {
+    /// The user's clone, which logs in to the forge.
+    repo: Repo,
+    /// The address, without a secret.
+    pub url: String,
+    pub branch: RefName,
+    /// Holds the token for Git, because no panel may exist yet.
+    _directory: TempDir,
+}
+
+impl Connection {
+    /// Opens a connection if the run needs one.
+    pub fn if_needed(
+        site: &Site<'_>,
+        request: &Start,
+        situation: Situation,
+    ) -> Result<Option<Self>> {
+        let ledger = match situation {
+            Situation::Team(_) => return Ok(None),
+            Situation::Lost(_) if !request.again => return Ok(None),
+            Situation::Own(ledger) | Situation::Lost(ledger) => Some(ledger),
+            Situation::New => None,
+        };
+        // `--again` throws an untried panel away.
+        let ledger = ledger.filter(|it| !(request.again && site.home.panel(*it).is_untried()));
+        let is_needed = match ledger {
+            Some(ledger) => is_needed_for(site, request, ledger)?,
+            None => request.pull_requests == Some(true),
+        };
+        if !is_needed {
+            return Ok(None);
+        }
+        let mut settings = None;
+        if let Some(ledger) = ledger {
+            settings =
+                site.signed_settings(&site.home.panel(ledger), &site.home_session(ledger)?)?;
+        }
+        Self::open(site, request, settings.as_ref()).map(Some)
+    }
+
+    fn open(site: &Site<'_>, request: &Start, settings: Option<&Settings>) -> Result<Self> {
+        let mirror = settings.and_then(|it| it.mirror.as_ref());
+        let asked = request.protect.as_deref();
+        let branch = find_branch(site, asked.or(mirror.and_then(|it| it.branch.as_deref())))?;
+        let url = match mirror {
+            Some(mirror) if request.mirror != Some(true) => mirror.url.clone(),
+            _ => forge_address(site.repo, Some(branch.as_str()))?,
+        };
+        // A token that the panel has must never go to another forge.
+        let known = match mirror {
+            Some(mirror) if mirror.url == url => settings,
+            _ => None,
+        };
+        let address = match known.and_then(|it| it.pull_requests.as_ref()) {
+            Some(requests) => requests.forge.clone(),
+            None => find_api(&url)?,
+        };
+        let credential = match request.token_file.as_ref().or(known.and_then(token_file)) {
+            Some(file) => Credential::read(file)?,
+            None => Credential::ask(site, &url, address.kind)?,
+        };
+        let api = api::connect(&address, credential.token()?);
+        let api = api.map_err(|error| forge_error("use the forge's address", &error))?;
+        let remote = ForgeGit::new(site, url, branch, &credential)?;
+
+        // The API explains a bad token better than Git does, so its errors come first.
+        let fetched = remote.fetch();
+        let short = remote.branch.short();
+        let access = Access::try_reads(&*api, short, fetched.as_ref().ok().copied());
+        check_access(&address, &access)?;
+        let tip = fetched?;
+        remote.check_push(tip, &address)?;
+        let expected = expected_ci(&*api, request, settings, (short, tip))?;
+        Ok(Self {
+            api,
+            access,
+            remote,
+            tip,
+            expected,
+            credential,
+        })
+    }
+
+    /// Returns whether a panel has the token of this connection.
+    pub fn is_token_in(&self, panel: &PanelHome) -> bool {
+        self.credential.is_in(&panel.0.join(TOKEN_FILE))
+    }
+
+    pub fn give_token_to(&self, panel: &PanelHome) -> Result<()> {
+        self.credential.write(&panel.0.join(TOKEN_FILE))
+    }
+
+    /// Warns if the user's own branch has commits that the forge lacks. No mirror pushes them.
+    pub fn note_on_own_commits(&self, site: &Site<'_>) -> Result<Option<Note>> {
+        let Some(own) = site.repo.read(self.remote.branch.as_str())? else {
+            return Ok(None);
+        };
+        if site.repo.objects()?.is_ancestor(own, self.tip)? {
+            return Ok(None);
+        }
+        let branch = self.remote.branch.short();
+        Ok(Some(Note::Install(format!(
+            "Your {branch} has commits that the forge lacks, and only a pull request can bring \
+             them there. Keep those that you need on another branch, and reset {branch} to {}.",
+            self.tip.short()
+        ))))
+    }
+
+    /// Returns what the owner should know about the forge's CI and its ways to merge.
+    pub fn warnings(&self) -> Vec<Note> {
+        let branch = self.remote.branch.short();
+        let mut lines = Vec::from_iter(self.expected.warning(branch));
+        if self.access.has_merge_queue() {
+            lines.push(format!(
+                "{branch} has a merge queue, which is not supported: its commits get no status \
+                 from the panel. Turn the queue off: {}",
+                self.access.rules_url
+            ));
+        }
+        if self.access.allows_fast_forward() {
+            lines.push(format!(
+                "The forge allows fast-forward merges. Use none for a request that contains a merge \
+                 commit, because {branch} would then count as rewritten."
+            ));
+        }
+        lines.into_iter().map(Note::Install).collect()
+    }
+}
+
+impl ForgeGit {
+    fn new(site: &Site<'_>, url: String, branch: RefName, credential: &Credential) -> Result<Self> {
+        let scratch = &site.host.options.scratch;
+        let directory = tempfile::tempdir_in(scratch).map_err(|it| Error::file(scratch, it))?;
+        let mut repo = site.repo.clone();
+        if is_http(&url) {
+            let file = directory.path().join(TOKEN_FILE);
+            credential.write(&file)?;
+            repo = repo.unattended(&url, Login::Token(&file))?;
+        }
+        Ok(Self {
+            repo,
+            url,
+            branch,
+            _directory: directory,
+        })
+    }
+
+    /// Returns the present value of the branch, and fetches its commits. No ref moves.
+    pub fn fetch(&self) -> Result<Oid> {
+        let name = self.branch.as_str();
+        let Some(&tip) = self.repo.ls_remote(&self.url, &[name])?.get(name) else {
+            let short = self.branch.short();
+            let message = format!("The forge has no branch {short}.");
+            return Err(usage(message, &format!("push {short} there first")));
+        };
+        self.repo.fetch(&self.url, &[name.to_owned()])?;
+        Ok(tip)
+    }
+
+    /// Sets another branch of the forge to a commit. `name` is a short name.
+    pub fn force_push(&self, name: &str, commit: Oid) -> Result<()> {
+        let pushed = RefPush {
+            name: format!("refs/heads/{name}"),
+            old: Expect::Any,
+            new: Some(commit),
+            rewrite: true,
+        };
+        if self.repo.push(&self.url, &[pushed], false)?.is_ok() {
+            return Ok(());
+        }
+        let message = format!("The forge has refused the branch {name}.");
+        Err(Error::new(Code::Refused, message))
+    }
+
+    /// Fails if the token may only read. No read of the API shows that.
+    fn check_push(&self, tip: Oid, address: &Address) -> Result<()> {
+        // Over SSH the panel may get a key of its own, which the service tries.
+        if !is_http(&self.url) {
+            return Ok(());
+        }
+        let unchanged = RefPush {
+            name: self.branch.to_string(),
+            old: Expect::Any,
+            new: Some(tip),
+            rewrite: false,
+        };
+        match self.repo.rehearse_push(&self.url, &unchanged) {
+            Ok(_) => Ok(()),
+            Err(error) => match Error::from(error) {
+                error if error.code == Code::AccessDenied => {
+                    Err(lacking(address, &["Git may not push with it".to_owned()]))
+                }
+                error => Err(error),
+            },
+        }
+    }
+}
+
+/// Returns whether a run for an existing ledger needs the forge.
+fn is_needed_for(site: &Site<'_>, request: &Start, ledger: EntryId) -> Result<bool> {
+    if request.pull_requests == Some(true) {
+        return Ok(true);
+    }
+    if request.again || request.pull_requests == Some(false) {
+        let session = site.home_session(ledger)?;
+        return Ok(!session.loaded.tally.periods().is_empty());
+    }
+    let panel = site.home.panel(ledger);
+    let concerns_forge = panel.is_untried()
+        || request.token_file.is_some()
+        || request.mirror == Some(true)
+        || request.protect.is_some();
+    if !concerns_forge {
+        return Ok(false);
+    }
+    let Some(signed) = for_repair(SignedSettings::read(&panel.settings()))? else {
+        return Ok(false);
+    };
+    Ok(Document::parse(Some(signed.text()), &panel)?.has_pull_requests())
+}
+
+fn find_branch(site: &Site<'_>, asked: Option<&str>) -> Result<RefName> {
+    let pattern = match asked {
+        Some(name) => parse_pattern(name)?,
+        None => detect::branch(site.repo, None)?.0,
+    };
+    let next = "name one: git quorum start --pull-requests --protect main";
+    let name = pattern.exact();
+    name.ok_or_else(|| usage(format!("{pattern} is not one branch."), next))
+}
+
+fn find_api(url: &str) -> Result<Address> {
+    api::detect(url).map_err(|error| forge_error("find the API of the remote's forge", &error))
+}
+
+/// Returns the file with the token that a panel has for its forge.
+fn token_file(settings: &Settings) -> Option<&PathBuf> {
+    let file = match &settings.pull_requests {
+        Some(requests) => &requests.token_file,
+        None => settings.mirror.as_ref()?.token_file.as_ref()?,
+    };
+    Some(file).filter(|it| it.exists())
+}
+
+fn check_access(address: &Address, access: &Access) -> Result<()> {
+    if let Some(error) = access.outage() {
+        return Err(forge_error(&format!("read {}", address.web_url()), error));
+    }
+    match access.problems().as_slice() {
+        [] => Ok(()),
+        problems => Err(lacking(address, problems)),
+    }
+}
+
+fn lacking(address: &Address, problems: &[String]) -> Error {
+    let message = format!(
+        "The token does not suffice for {}, so nothing was changed:{}",
+        quote::line(&address.web_url()),
+        quote::indented(&problems.join("\n"))
+    );
+    Error::new(Code::AccessDenied, message).next(NextStep::Do(token_advice(address.kind)))
+}
+
+/// Takes the names of the options, or else of the settings. Searches only if the owner asks for
+/// this mode, so that a new token changes nothing else.
+fn expected_ci(
+    api: &dyn Forge,
+    request: &Start,
+    settings: Option<&Settings>,
+    (branch, tip): (&str, Oid),
+) -> Result<ExpectedCi> {
+    let options = &request.requests;
+    if let Some(names) = &options.expect {
+        return Ok(ExpectedCi::Named(names.clone()));
+    }
+    let signed = settings.and_then(|it| it.pull_requests.as_ref());
+    if let Some(signed) = signed
+        && (!signed.expect.is_empty() || request.pull_requests != Some(true))
+    {
+        return Ok(ExpectedCi::Named(signed.expect.clone()));
+    }
+    let ignored = options.ignore.as_ref().or(signed.map(|it| &it.ignore));
+    let found = ExpectedCi::find(api, branch, tip, ignored.map_or(&[], Vec::as_slice));
+    found.map_err(|error| forge_error("look for the forge's CI", &error))
+}

@@ -1,0 +1,59 @@
+//! Creates keys and ledgers, and joins a ledger from a clone.
+
+// The private modules are `start` and `stop`: a panel, a gate and a service for one person
+// (ADR 0017). `create.rs` builds a new ledger in a draft directory, which one rename makes a panel.
+// Every later step compares what is wanted with what exists. So an interrupted run can be repeated.
+
+mod amend;
+mod announce;
+mod attach;
+mod cause;
+mod charter;
+mod command;
+mod comparison;
+mod copies;
+mod create;
+mod detect;
+mod document;
+mod environment;
+mod forge;
+mod instructions;
+mod locate;
+mod lost_entries;
+mod moving;
+mod names;
+mod naming;
+mod own_clone;
+mod owner;
+mod owners;
+mod request;
+mod running;
+mod stop;
+mod team;
+mod trial_log;
+mod update;
+
+pub(crate) use command::{Started, start};
+pub(crate) use comparison::show_ci;
+pub(crate) use detect::{forge_remote, installed_presets, preset_and_model};
+pub(crate) use forge::access::{Access, token_advice};
+pub(crate) use forge::address::note_on_mirror;
+pub(crate) use forge::doctor::examine_forge;
+pub(crate) use forge::request_mode::RequestMode;
+pub(crate) use locate::dashboard_of;
+pub(crate) use moving::departure::finish_moves;
+pub(crate) use moving::export::export;
+pub(crate) use request::{Person, RequestOptions, Site, Start};
+pub(crate) use running::rule_text;
+pub(crate) use stop::{Stopped, remove, stop};
+
+#[doc(inline)]
+pub use crate::{
+    charter::{Member, MemberKind, MemberName, RefPattern},
+    client::charter::file::{RulesInput, assemble, parse_pattern},
+    client::setup::init::{Founded, Init, init},
+    client::setup::join::{Join, Joined, join},
+    client::setup::keygen::keygen,
+    client::{parse_name, public_key},
+    signer::new_nonce,
+};

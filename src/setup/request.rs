@@ -1,0 +1,218 @@
+//! What `start` is asked to do, and where it runs.
+
+use std::path::{Path, PathBuf};
+
+use zeroize::Zeroizing;
+
+use super::names::OWNER;
+use crate::charter::{MemberName, PublicKey};
+use crate::client::session::Session;
+use crate::client::session::participant::Participant;
+use crate::client::setup::join::{Join, join};
+use crate::client::{Code, Context, Error, NextStep, Result, WriteOptions, parse_name};
+use crate::id::EntryId;
+use crate::repo::Repo;
+use crate::reviewer::isolation::Host;
+use crate::service::daemon::Service;
+use crate::service::panel::context_of_panel;
+use crate::service::panel::settings::Settings;
+use crate::service::state::{Home, PanelHome, SignedSettings, for_repair};
+
+/// The options of `start`. What they leave out stays as it is. Paths are absolute.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Start {
+    /// Each is a preset, `NAME=PRESET:MODEL`, or `NAME=COMMAND`.
+    pub reviewers: Vec<String>,
+    pub removed_reviewers: Vec<MemberName>,
+    pub check: Option<String>,
+    pub setup: Option<String>,
+    pub check_files: Vec<PathBuf>,
+    /// More paths that the confined tests may read.
+    pub readable: Vec<PathBuf>,
+    /// Each is `NAME` or `NAME=VALUE`. The values may be secrets.
+    pub env: Vec<String>,
+    pub authors: Vec<MemberName>,
+    /// Further owners, with their public keys.
+    pub owners: Vec<(MemberName, PublicKey)>,
+    pub protect: Option<String>,
+    pub notify: Option<String>,
+    pub mirror: Option<bool>,
+    pub publish_ledger: Option<bool>,
+    pub deploy_key: bool,
+    pub token_file: Option<PathBuf>,
+    pub pull_requests: Option<bool>,
+    pub requests: RequestOptions,
+    pub unconfined: bool,
+    pub logins: Vec<MemberName>,
+    pub again: bool,
+    /// The file of a panel that moves to this machine.
+    pub import: Option<PathBuf>,
+    pub cancel_export: bool,
+    pub port: Option<u16>,
+    /// Where relative paths in commands start.
+    pub directory: PathBuf,
+}
+
+/// The options for pull-request mode. A list replaces that of the settings, and may be empty.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct RequestOptions {
+    pub auto_merge: Option<Vec<String>>,
+    pub expect: Option<Vec<String>>,
+    pub ignore: Option<Vec<String>>,
+    pub mention: Option<String>,
+}
+
+/// The person at the terminal.
+pub(crate) trait Person {
+    /// Shows some lines and a question, and returns the line that she types.
+    fn ask(&self, lines: &[String], question: &str) -> Result<String>;
+
+    /// Lets her choose the passphrase of a new key. The context then unlocks that key.
+    fn new_passphrase(&self) -> Result<Zeroizing<String>>;
+
+    /// Says what takes time.
+    fn tell(&self, line: &str);
+
+    /// Shows a line until the next one replaces it.
+    fn show_progress(&self, line: &str);
+}
+
+/// The clone, the machine and the person of one run.
+pub(crate) struct Site<'a> {
+    pub repo: &'a Repo,
+    pub context: &'a Context,
+    pub home: &'a Home,
+    pub host: &'a Host,
+    /// `None` without a terminal, and with `owner_key`.
+    pub person: Option<&'a dyn Person>,
+    /// The value of `--owner-key`.
+    pub owner_key: Option<&'a Path>,
+    /// The command that runs, for the person to repeat.
+    pub command_line: String,
+}
+
+impl Site<'_> {
+    pub(super) fn service(&self) -> Service<'_> {
+        Service {
+            home: self.home,
+            host: self.host,
+        }
+    }
+
+    /// Returns the directory that contains `.git`. `None` if the git directory has another name.
+    pub(super) fn beside_git_dir(&self) -> Option<&Path> {
+        let git_dir = self.repo.git_dir();
+        if !git_dir.ends_with(".git") {
+            return None;
+        }
+        git_dir.parent()
+    }
+
+    /// Returns the main working tree.
+    pub(super) fn top(&self) -> &Path {
+        self.beside_git_dir().unwrap_or(self.repo.work_dir())
+    }
+
+    /// Returns what people call the repository.
+    pub(super) fn name(&self) -> String {
+        let name = self.top().file_name().unwrap_or_default();
+        name.to_string_lossy().into_owned()
+    }
+
+    /// Opens the ledger in the clone of a panel, after a fetch.
+    pub(super) fn session_of(&self, panel: &PanelHome) -> Result<Session> {
+        let clone = self.open(&panel.clone_directory())?;
+        let session = Session::open(clone, &context_of_panel(self.context, &panel.0))?;
+        Ok(Participant::observe(session, &WriteOptions::default())?.into_session())
+    }
+
+    /// Opens a ledger in the repository of its panel, or in this clone if the panel is gone.
+    pub(super) fn home_session(&self, ledger: EntryId) -> Result<Session> {
+        let repo = match self.home.panel(ledger).repository() {
+            bare if bare.exists() => self.open(&bare)?,
+            _ => self.repo.clone(),
+        };
+        Session::open(repo, self.context)
+    }
+
+    /// Returns the settings of a panel. `None` unless the owner has signed them for this ledger.
+    pub(super) fn signed_settings(
+        &self,
+        panel: &PanelHome,
+        session: &Session,
+    ) -> Result<Option<Settings>> {
+        let file = panel.settings();
+        let has_owner = session.charter()?.1.may_override(&parse_name(OWNER)?);
+        match for_repair(SignedSettings::read(&file))? {
+            Some(signed) if signed.check(session, has_owner).is_ok() => {
+                Settings::parse(signed.text(), &file, self.host).map(Some)
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// Opens another repository, without the variables and settings of this command.
+    pub(super) fn open(&self, directory: &Path) -> Result<Repo> {
+        let git = crate::repo::Environment::scrubbed(self.host.environment.clone());
+        // With `safe.bareRepository`, Git opens a bare repository only by its name.
+        if directory.join("HEAD").is_file() {
+            return Ok(Repo::open_with(directory, git)?);
+        }
+        Ok(Repo::discover_with(directory, git)?)
+    }
+
+    /// Pins a ledger in a repository.
+    pub(super) fn join(&self, repo: &Repo, ledger: EntryId) -> Result<()> {
+        let request = Join {
+            genesis: Some(ledger.to_string()),
+            ..Join::default()
+        };
+        join(repo, self.context, &request).map(drop)
+    }
+
+    /// Shows a plan, and fails if the person declines it. With `--owner-key` nobody is asked.
+    pub(super) fn confirm(&self, plan: &[String]) -> Result<()> {
+        let Some(person) = self.person else {
+            return Ok(());
+        };
+        require_yes(&person.ask(plan, "Go on? [y/N] ")?)
+    }
+
+    /// Returns whether a person or her key is present.
+    pub(super) fn has_owner(&self) -> bool {
+        self.person.is_some() || self.owner_key.is_some()
+    }
+
+    /// Fails unless a person or her key is present. `what` says what needs her.
+    pub(super) fn require_owner(&self, what: &str) -> Result<()> {
+        if self.has_owner() {
+            return Ok(());
+        }
+        let message = format!("Only the owner may {what}, and there is no terminal to ask her.");
+        let next = format!("ask her to run this on her terminal: {}", self.command_line);
+        Err(Error::new(Code::NotConfirmed, message).next(NextStep::Do(next)))
+    }
+
+    pub(super) fn tell(&self, line: &str) {
+        if let Some(person) = self.person {
+            person.tell(line);
+        }
+    }
+}
+
+pub(super) fn require_yes(typed: &str) -> Result<()> {
+    match typed.to_lowercase().as_str() {
+        "y" | "yes" => Ok(()),
+        _ => Err(declined()),
+    }
+}
+
+pub(super) fn declined() -> Error {
+    let next = NextStep::Do("see the options: git quorum start -h".to_owned());
+    Error::new(Code::NotConfirmed, "Nothing was changed.").next(next)
+}
+
+/// Returns an error about the options, with what to do instead.
+pub(super) fn usage(message: impl Into<String>, next: &str) -> Error {
+    Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned()))
+}

@@ -1,0 +1,154 @@
+//! `stop`: ends the service, or takes one repository out of it.
+
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::announce::announce;
+use super::attach::detach;
+use super::instructions;
+use super::locate::Situation;
+use super::moving::departure::move_of_clone;
+use super::owner::require_key_or_word;
+use super::request::{Site, Start, usage};
+use super::update::protected_branch;
+use crate::charter::RefName;
+use crate::client::runtime::events::EventKind;
+use crate::client::session::service::{PANEL_KEY, has_service};
+use crate::client::session::{Session, configured_member};
+use crate::client::{Answer, Note, Result};
+use crate::service::daemon::Service;
+use crate::service::forge::MirrorState;
+use crate::service::forge::requests::STATUS;
+use crate::service::state::{SignedSettings, checks_directory};
+use crate::store::find_ledgers;
+
+/// What has ended.
+#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
+pub(crate) struct Stopped {
+    /// Whether this run has ended the service.
+    pub ended: bool,
+    /// The repositories that still have a panel.
+    pub panels: Vec<String>,
+    /// The directory of the removed panel, with its ledger, keys and logins.
+    pub kept: Option<PathBuf>,
+    /// The files from which the line for agents or the ledger's id was removed. That is not committed.
+    pub edited: Vec<String>,
+    /// The file that holds the exported panel. Absent without `--export`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exported: Option<PathBuf>,
+}
+
+/// Ends the service of this user. Nothing lands until the next `start`.
+pub(crate) fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {
+    let ended = service.stop()?;
+    for panel in service.home.panels()? {
+        checks_directory::remove(&panel.home.0)?;
+    }
+    Ok(Answer::yes(Stopped {
+        ended,
+        panels: names(service)?,
+        ..Stopped::default()
+    }))
+}
+
+pub(super) fn names(service: &Service<'_>) -> Result<Vec<String>> {
+    Ok(service.home.panels()?.iter().map(|it| it.name()).collect())
+}
+
+/// Undoes `start` in a clone. The ledger stays, in the clone and in the panel's directory.
+pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
+    let (mut view, mut note) = (Stopped::default(), None);
+    let situation = Situation::of(site)?;
+    if works_through_forge(site, situation)? {
+        let message =
+            "The panel of this clone does not run on this machine, so nothing was removed.";
+        let next = "run the command on the panel's machine; after an export that nobody has \
+                    imported, first run here: git quorum start --cancel-export";
+        return Err(usage(message, next));
+    }
+    let ledger = match situation {
+        Situation::Own(ledger) if site.home.panel(ledger).is_untried() => {
+            site.require_owner("remove the panel")?;
+            site.repo.unset_config(PANEL_KEY)?;
+            ledger
+        }
+        Situation::Own(ledger) | Situation::Lost(ledger) => {
+            note = release_clone(site, ledger)?;
+            view.edited = instructions::remove(site.repo.work_dir())?;
+            ledger
+        }
+        Situation::Team(ledger) if SignedSettings::exists(&site.home.panel(ledger).settings()) => {
+            site.require_owner("remove the panel")?;
+            let plan = ["The reviewers stop. They stay in the team's charter.".to_owned()];
+            site.confirm(&plan)?;
+            let session = Session::open(site.repo.clone(), site.context)?;
+            announce(site, &session, EventKind::Removing, plan.concat())?;
+            ledger
+        }
+        _ => {
+            return Err(usage(
+                "This clone has no panel.",
+                "to end the service: git quorum stop",
+            ));
+        }
+    };
+    let (panel, service) = (site.home.panel(ledger), site.service());
+    panel.retire()?;
+    view.panels = names(&service)?;
+    view.ended = view.panels.is_empty() && service.stop()?;
+    if let Err(error) = checks_directory::remove(&panel.0) {
+        // A job may still be ending there. The system cleans its temporary directories.
+        tracing::warn!(%error, "the directory of the checks stays");
+    }
+    view.kept = Some(panel.0).filter(|directory| directory.exists());
+    Ok(Answer::yes(view).notes(note))
+}
+
+/// Returns whether the panel has moved away, or this is the clone of an owner on another machine.
+fn works_through_forge(site: &Site<'_>, situation: Situation) -> Result<bool> {
+    if let Some((_, record)) = move_of_clone(site)? {
+        return Ok(!record.may_sign());
+    }
+    Ok(matches!(situation, Situation::Lost(_))
+        && !has_service(site.repo)
+        && configured_member(site.repo)?.is_some())
+}
+
+/// Ends the protection of a clone. Says what remains to do on the forge.
+fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Option<Note>> {
+    let panel = site.home.panel(ledger);
+    let has_home = panel.repository().exists();
+    let session = site.home_session(ledger)?;
+    let (_, charter) = session.charter()?;
+    let branch = protected_branch(charter, &Start::default())?;
+    let short = RefName::shorten(&branch);
+    let plan = [format!(
+        "{short} will no longer be protected. The ledger stays."
+    )];
+    require_key_or_word(site, (&panel, charter), "remove the panel", &plan)?;
+    announce(site, &session, EventKind::Removing, plan.concat())?;
+    if has_home && find_ledgers(site.repo)?.contains(&ledger) {
+        // By its path, because the service may be down.
+        let path = crate::client::error::path_setting(&panel.repository())?;
+        Session::open(site.repo.clone(), site.context)?.fetch(&path)?;
+        site.repo.fetch(&path, std::slice::from_ref(&branch))?;
+    }
+    detach(site.repo, &branch)?;
+    let landed = session.repo.read(&branch)?;
+    if has_home && let Some(commit) = landed {
+        // If her work is in the way, the branch stays where it is.
+        let _ = site.repo.fast_forward(&branch, commit)?;
+    }
+    if !charter.forge().branches.is_empty() {
+        return Ok(Some(Note::Install(format!(
+            "If the forge requires the status \"{STATUS}\", remove that rule, or no request can be \
+             merged. Also revoke the panel's token there."
+        ))));
+    }
+    // A file that cannot be read must not stop the removal.
+    let is_behind = matches!(MirrorState::read(&panel.0), Ok(Some(it)) if it.mirrored != landed);
+    let warning = format!("The forge may lack the last landing. Push {short} there yourself.");
+    Ok(is_behind.then_some(Note::Install(warning)))
+}

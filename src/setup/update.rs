@@ -1,0 +1,299 @@
+//! Changes what differs between a request and a panel whose ledger exists.
+
+use super::amend::{amend, edited, upgrade};
+use super::attach::{Link, attach, authors};
+use super::charter::{Wishes, check_of};
+use super::copies::{relocate, restore_modes};
+use super::document::{Document, difference};
+use super::forge::connection::Connection;
+use super::forge::mode::{ModeChange, check_same_mode};
+use super::forge::rename::Rename;
+use super::forge::request_table;
+use super::forge::token::TOKEN_FILE;
+use super::lost_entries::recover;
+use super::moving::settings::lacks_owner_key;
+use super::own_clone;
+use super::owner::{self, Owner};
+use super::owners::further_owners;
+use super::request::{Site, Start, usage};
+use super::running::{renew_after_failure, save_settings};
+use crate::charter::{Charter, RefName, RefPattern};
+use crate::client::charter::file::parse_pattern;
+use crate::client::charter::propose::plan_charter;
+use crate::client::error::path_setting;
+use crate::client::file::remove_if_present;
+use crate::client::session::Session;
+use crate::client::setup::install::{Install, install};
+use crate::client::{Code, Error, Note, Result};
+use crate::id::EntryId;
+use crate::quote;
+use crate::reader::read_text;
+use crate::service::restore::Gap;
+use crate::service::state::{Address, Label, Move, PanelHome, SignedSettings, for_repair};
+
+/// A panel after an update.
+pub(super) struct Updated {
+    pub document: Document,
+    pub charter: Charter,
+    /// What has changed, a line each.
+    pub changes: Vec<String>,
+    pub notes: Vec<Note>,
+    /// Whether the branch has entered or left pull-request mode.
+    pub changes_mode: bool,
+}
+
+/// Reads the settings file of a panel. If it is gone, its signed copy takes its place.
+pub(super) fn read_document(panel: &PanelHome, signed: Option<&str>) -> Result<Document> {
+    match read_text(&panel.settings(), 1 << 20) {
+        Ok(text) => Document::parse(Some(&text), panel),
+        Err(error) if error.is_missing() => Document::parse(signed, panel),
+        Err(error) => Err(Error::input(error, Code::BadConfig)),
+    }
+}
+
+/// Brings settings, charter, gate, service and clone up to date. `is_new` says that the owner has
+/// just created the ledger, or that the panel has just arrived on this machine.
+pub(super) fn update(
+    site: &Site<'_>,
+    (request, forge): (&Start, Option<&Connection>),
+    ledger: EntryId,
+    is_new: bool,
+) -> Result<Updated> {
+    let panel = site.home.panel(ledger);
+    own_clone::ensure(site, (ledger, &panel), &path_setting(&panel.repository())?)?;
+    recover(site, &panel, Gap::Forked)?;
+    let session = site.session_of(&panel)?;
+    let charter = session.charter()?.1.clone();
+    let (branch, rename) = choose_branch(site, (&panel, &session), request)?;
+    let stored = for_repair(SignedSettings::read(&panel.settings()))?;
+    let signed = stored
+        .as_ref()
+        .filter(|it| it.check(&session, true).is_ok());
+    if let Some(signed) = signed {
+        restore_modes(site, &panel, signed).map_err(|error| Error::file(&panel.0, error))?;
+    }
+    let signed = signed.map(SignedSettings::text);
+    // An agent may start the service again. Edits that it cannot sign must not keep it from that.
+    let mut document = match signed {
+        Some(text) if !site.has_owner() => Document::parse(Some(text), &panel)?,
+        _ => read_document(&panel, signed)?,
+    };
+    if let Some(stored) = &stored
+        && signed.is_none()
+    {
+        document = Document::parse(Some(&relocate(site, &document.text(), stored)?), &panel)?;
+    }
+    let check = request.check.as_deref().or(check_of(&charter));
+    request_table::apply(&mut document, site, (request, forge), check.is_some())?;
+    if rename.is_some() {
+        document.set_mirror_branch(RefName::shorten(&branch))?;
+    }
+    let lacks_owner_key = lacks_owner_key(site, &panel)?;
+    let is_edited = Some(&*document.text()) != signed;
+    if is_edited {
+        site.require_owner("change the panel")?;
+        document.record_environment(site)?;
+        document.check(site, &panel)?;
+    } else if site.has_owner() && !lacks_owner_key {
+        renew_after_failure(site, &panel, &mut document)?;
+    }
+    let old_branch = rename.as_ref().map_or(&*branch, |it| it.old.as_str());
+    let mut mode = None;
+    let mut notes = Vec::new();
+    match forge {
+        Some(forge) => {
+            let branches = (old_branch, branch.as_str());
+            mode = ModeChange::plan(site, (&panel, &session), branches, (&document, forge))?;
+        }
+        None => notes.extend(check_same_mode(&charter, &document, is_edited)?),
+    }
+    // Links may have changed since her last run. Nobody else can sign that.
+    let landed = if site.has_owner() && !is_new && !lacks_owner_key {
+        session.ref_value(&branch)?
+    } else {
+        None
+    };
+    // Nobody proposes in the clone on a server, so it needs no author, which the owner would sign.
+    let new_authors = if lacks_owner_key && request.authors.is_empty() {
+        Vec::new()
+    } else {
+        authors(site.repo, Some(&charter), &request.authors)?
+    };
+    let wishes = Wishes {
+        panel: &panel,
+        document: &document,
+        authors: new_authors,
+        owners: &request.owners,
+        check,
+        updates_ci: is_edited || forge.is_some(),
+        commit: landed.map(|commit| (&session.repo, commit)),
+    };
+    let mut edits = wishes.edits(&charter)?;
+    edits.extend(rename.iter().flat_map(|it| it.edits(&charter)));
+    let text = document.text();
+    let mut changes = difference(signed.unwrap_or_default(), &text);
+    if !edits.is_empty() {
+        changes.extend(plan_charter(&session, &edited(edits.clone()))?.view.changes);
+    }
+    changes.extend(mode.iter().flat_map(|it| it.lines(&charter)));
+    if forge.is_some_and(|it| !it.is_token_in(&panel)) && text.contains(TOKEN_FILE) {
+        changes.push("The panel gets a new token for the forge.".to_owned());
+    }
+    if Document::parse(signed, &panel)?.publishes_ledger()
+        && !document.publishes_ledger()
+        && (Move::read(&panel)?.is_some() || !further_owners(&charter).is_empty())
+    {
+        changes.push(
+            "Members who work through the forge are CUT OFF, because they reach the panel only \
+             through its published ledger."
+                .to_owned(),
+        );
+    }
+    if !panel.is_in_use() && !is_new {
+        changes.push("The service runs this panel.".to_owned());
+    }
+    let is_only_renewal = !is_edited && edits.is_empty() && forge.is_none() && panel.is_in_use();
+    if !changes.is_empty() || is_edited {
+        site.require_owner("change the panel")?;
+        match site.confirm(&changes) {
+            // The panel goes on without her passphrase.
+            Err(declined) if is_only_renewal && declined.code == Code::NotConfirmed => {
+                (document, changes) = (Document::parse(signed, &panel)?, Vec::new());
+            }
+            confirmed => {
+                confirmed?;
+                let owner = Owner::unlock(site, &panel, &charter)?;
+                if let Some(mode) = &mode {
+                    if mode.begins_period() {
+                        // The gate runs the service's program, which must know the new format.
+                        site.service().start(request.port, &mut notes)?;
+                        upgrade(site, &panel, &owner)?;
+                    }
+                    mode.prepare(site, &panel)?;
+                }
+                if let Some(rename) = &rename {
+                    rename.copy_branch(site, &panel, &charter)?;
+                }
+                let forge_edits = Vec::from_iter(mode.as_ref().and_then(ModeChange::edit));
+                amend(site, (&panel, &owner), edits, &forge_edits)?;
+                if let Some(mode) = &mode {
+                    mode.follow_forge(site, &panel)?;
+                }
+                save_token(&panel, &document, forge)?;
+                save_settings(site, (ledger, &panel), &document, &owner.signer)?;
+            }
+        }
+    } else if site.owner_key.is_some() {
+        // The clone will remember the path.
+        Owner::unlock(site, &panel, &charter)?;
+    }
+
+    notes.extend(rename.map(|Rename { old, new }| {
+        Note::Install(format!(
+            "{new} has taken the place of {old}. Propose open changes again, and correct AGENTS.md."
+        ))
+    }));
+    let address = site.service().start(request.port, &mut notes)?;
+    let charter = site.session_of(&panel)?.charter()?.1.clone();
+    if panel.is_untried() {
+        put_in_use(site, &panel, &branch)?;
+    } else {
+        let rules = (&charter, &document);
+        notes.extend(connect(site, ledger, &address, &branch, rules)?);
+    }
+    if !read_document(&panel, signed).is_ok_and(|it| it.text() == document.text()) {
+        let file = quote::path(panel.settings());
+        notes.push(Note::Install(format!(
+            "{file} has edits that the owner has not signed, so they are not used."
+        )));
+    }
+    Ok(Updated {
+        charter,
+        document,
+        changes,
+        notes,
+        changes_mode: mode.is_some(),
+    })
+}
+
+/// Gives a panel the token of this run. Removes a token that its settings do not use.
+fn save_token(panel: &PanelHome, document: &Document, forge: Option<&Connection>) -> Result<()> {
+    if !document.text().contains(TOKEN_FILE) {
+        return remove_if_present(&panel.0.join(TOKEN_FILE));
+    }
+    forge.map_or(Ok(()), |forge| forge.give_token_to(panel))
+}
+
+/// Returns the full name of the branch that a panel will guard. Without `--protect` it stays.
+fn choose_branch(
+    site: &Site<'_>,
+    (panel, session): (&PanelHome, &Session),
+    request: &Start,
+) -> Result<(String, Option<Rename>)> {
+    let (_, charter) = session.charter()?;
+    if let Some(Label { branch, .. }) = for_repair(panel.label())? {
+        if let Some(rename) = Rename::of(site, session, &branch, request)? {
+            return Ok((rename.new.to_string(), Some(rename)));
+        }
+        if request.protect.is_none() && session.covers(&branch)? {
+            return Ok((branch, None));
+        }
+    }
+    let branch = protected_branch(charter, request)?;
+    if site.open(&panel.repository())?.read(&branch)?.is_none() {
+        let next = format!("propose its first commit: git quorum propose --wait --onto {branch}");
+        return Err(usage(format!("The panel has no {branch} yet."), &next));
+    }
+    Ok((branch, None))
+}
+
+/// Returns the full name of the branch that a panel guards.
+pub(super) fn protected_branch(charter: &Charter, request: &Start) -> Result<String> {
+    let asked = request.protect.as_deref().map(parse_pattern).transpose()?;
+    let mut branches = charter.protected().iter().filter(|it| it.exact().is_some());
+    let is_meant = |it: &&RefPattern| asked.as_ref().is_none_or(|asked| asked == *it);
+    let next = "if the forge has renamed it, run `git fetch --prune origin` and repeat this; \
+                otherwise propose it, and approve that as the owner: git quorum charter protect BRANCH";
+    match branches.find(is_meant) {
+        Some(branch) => Ok(branch.to_string()),
+        None => Err(usage("The charter does not protect that branch.", next)),
+    }
+}
+
+/// Installs the gate, and attaches the clone. Only behind its gate does the repository get a token.
+pub(super) fn connect(
+    site: &Site<'_>,
+    ledger: EntryId,
+    address: &Address,
+    branch: &str,
+    (charter, document): (&Charter, &Document),
+) -> Result<Vec<Note>> {
+    let panel = site.home.panel(ledger);
+    let gate = Install::Server {
+        program: site.home.program(),
+        ledger: Some(ledger),
+        auto_land: true,
+    };
+    install(&site.open(&panel.repository())?, &gate)?;
+    panel.ensure_token()?;
+    put_in_use(site, &panel, branch)?;
+    let owner = owner::name_in(site, &panel, charter)?;
+    let authors = authors(site.repo, Some(charter), &[])?;
+    let author = authors.first().map(|(name, _)| name);
+    let link = Link {
+        owner: &owner,
+        ledger,
+        address,
+        author: author.filter(|name| charter.member(name).is_some()),
+        branch,
+        has_mirror: document.mirror().is_some(),
+    };
+    attach(site, &link)
+}
+
+pub(super) fn put_in_use(site: &Site<'_>, panel: &PanelHome, branch: &str) -> Result<()> {
+    panel.put_in_use(&Label {
+        name: site.name(),
+        branch: branch.to_owned(),
+    })
+}
