@@ -24,7 +24,7 @@ use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glan
 use crate::client::runtime::tick::{Tick, Ticker};
 use crate::client::{Code, Context, Error, Result, Session, WriteOptions};
 use crate::id::{EntryId, Oid};
-use crate::service::forge::requests::{LiveProposal, Orders, Requests, Step};
+use crate::service::forge::requests::{LiveProposal, Requests, SigningPlan, Step};
 use crate::service::forge::{Mirror, PushPace, Relay};
 use crate::service::state::directory::Directory;
 use crate::service::state::memory::Memory;
@@ -339,7 +339,8 @@ impl<'a> Panel<'a> {
             return Ok(true);
         };
         let Some(period) = requests.period(session)? else {
-            self.members.order(Orders::default(), &session.loaded.tally);
+            self.members
+                .assign(SigningPlan::default(), &session.loaded.tally);
             return Ok(true);
         };
         let mut reviews = self.jobs.descriptions();
@@ -350,11 +351,11 @@ impl<'a> Panel<'a> {
             alarm: link.queue.waker.alarm(),
             now: self.context.clock.now(),
         };
-        let orders = requests.step(step, &period).unwrap_or_else(|error| {
+        let signing = requests.step(step, &period).unwrap_or_else(|error| {
             errors.push(error);
-            Orders::default()
+            SigningPlan::default()
         });
-        self.members.order(orders, &session.loaded.tally);
+        self.members.assign(signing, &session.loaded.tally);
         let failures = requests.failures();
         errors.extend(failures.map(|why| Error::new(Code::Unreachable, why)));
         Ok(false)

@@ -7,7 +7,7 @@ use crate::client::{Error, Remote, Result, Retry, Workspace, Writer};
 use crate::consensus::{State, Tally};
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Content, Statement, limits};
-use crate::service::forge::requests::Orders;
+use crate::service::forge::requests::SigningPlan;
 use crate::store::charter_in_force;
 
 /// The most statements in one entry. The rest of it is left to votes.
@@ -16,13 +16,13 @@ const STATEMENTS: usize = limits::STATEMENTS / 2;
 /// The most bytes of statements in one entry, as a rough measure of JSON.
 const BYTES: usize = limits::ENTRY_BYTES / 4;
 
-/// A member's part of the [`Orders`].
+/// A member's part of the [`SigningPlan`].
 #[derive(Default)]
 pub(super) struct ForgeDuties {
     proposals: Vec<Vec<Statement>>,
     statements: Vec<Statement>,
     ready: BTreeSet<EntryId>,
-    /// The last entries of the member and of the owners when the orders were planned.
+    /// The last entries of the member and of the owners when the plan was made.
     basis: BTreeSet<EntryId>,
     /// The proposals that were ready at the member's last tick.
     known_ready: BTreeSet<EntryId>,
@@ -31,14 +31,14 @@ pub(super) struct ForgeDuties {
 }
 
 impl ForgeDuties {
-    /// Replaces the duties by those in new orders.
-    pub fn take_from(&mut self, orders: &mut Orders, tally: &Tally, member: &MemberName) {
+    /// Replaces the duties by those in a new plan.
+    pub fn take_from(&mut self, signing: &mut SigningPlan, tally: &Tally, member: &MemberName) {
         let refused = &self.refused;
-        self.proposals = orders.proposals.remove(member).unwrap_or_default();
+        self.proposals = signing.proposals.remove(member).unwrap_or_default();
         self.proposals.retain(|it| !refused.contains(&digest(it)));
-        self.statements = orders.statements.remove(member).unwrap_or_default();
+        self.statements = signing.statements.remove(member).unwrap_or_default();
         self.statements.retain(|it| !refused.contains(&digest(it)));
-        self.ready = orders.ready.clone();
+        self.ready = signing.ready.clone();
         self.basis = basis(tally, member);
     }
 
@@ -52,7 +52,7 @@ impl ForgeDuties {
 
     /// Signs the statements, and lets the writer vote. Returns why statements were refused.
     ///
-    /// Signs nothing if the member or an owner has signed since the orders were planned. The
+    /// Signs nothing if the member or an owner has signed since the plan was made. The
     /// statements could then be in the ledger already, or answer a veto that came after the fetch.
     pub fn sign<W: Workspace, R: Remote<W>>(
         &mut self,

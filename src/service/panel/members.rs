@@ -15,7 +15,7 @@ use crate::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
 use crate::consensus::{State, Tally};
 use crate::id::Digest;
 use crate::ledger::Statement;
-use crate::service::forge::requests::Orders;
+use crate::service::forge::requests::SigningPlan;
 use crate::store::charter_in_force;
 
 /// After how long a voter looks at news even if no vote seems due. Rare duties rely on that, such as
@@ -90,9 +90,9 @@ impl Members {
     }
 
     /// Sets what the members sign about pull requests at their next ticks.
-    pub fn order(&mut self, mut orders: Orders, tally: &Tally) {
+    pub fn assign(&mut self, mut signing: SigningPlan, tally: &Tally) {
         for (name, state) in &mut self.0 {
-            state.forge.take_from(&mut orders, tally, name);
+            state.forge.take_from(&mut signing, tally, name);
         }
     }
 

@@ -23,7 +23,7 @@ pub(crate) enum ForgeMemory {
 
 /// What the forge shows.
 #[derive(Debug, Clone)]
-pub(crate) enum Sighting {
+pub(crate) enum BranchView {
     /// The forge could not be read, for this reason.
     Away(MirrorCondition),
     NoBranch,
@@ -54,16 +54,16 @@ pub(crate) enum Course {
 }
 
 /// Returns what the mirror may do, and what it remembers from now on.
-pub(crate) fn course(memory: ForgeMemory, sighting: Sighting) -> (Course, ForgeMemory) {
+pub(crate) fn course(memory: ForgeMemory, view: BranchView) -> (Course, ForgeMemory) {
     let wait = |condition| (Course::Wait(condition), memory);
-    let tip = match (sighting, memory) {
-        (Sighting::Branch(tip), _) => tip,
-        (Sighting::Away(why), _) => return wait(why),
-        (Sighting::NoBranch, ForgeMemory::Held(_)) => return wait(MirrorCondition::Deleted),
-        (Sighting::NoBranch, ForgeMemory::Lost) => {
+    let tip = match (view, memory) {
+        (BranchView::Branch(tip), _) => tip,
+        (BranchView::Away(why), _) => return wait(why),
+        (BranchView::NoBranch, ForgeMemory::Held(_)) => return wait(MirrorCondition::Deleted),
+        (BranchView::NoBranch, ForgeMemory::Lost) => {
             return wait(MirrorCondition::Forgotten { forge: None });
         }
-        (Sighting::NoBranch, _) => return (Course::Push, memory),
+        (BranchView::NoBranch, _) => return (Course::Push, memory),
     };
     let forge = tip.commit;
     let is_in_doubt = memory == ForgeMemory::Lost && tip.is_behind;
@@ -104,7 +104,7 @@ mod tests {
         let words = String::new();
         let why = MirrorCondition::Unreachable { words };
         for memory in [Empty, Held(commit(2)), HeldElsewhere(commit(2)), Lost] {
-            let found = course(memory, Sighting::Away(why.clone()));
+            let found = course(memory, BranchView::Away(why.clone()));
             assert_eq!(found, (Course::Wait(why.clone()), memory));
         }
     }
@@ -112,7 +112,7 @@ mod tests {
     #[test]
     fn a_forge_that_only_lags_gets_a_push() {
         for memory in [Empty, Held(commit(1)), HeldElsewhere(commit(1))] {
-            let found = course(memory, Sighting::Branch(behind()));
+            let found = course(memory, BranchView::Branch(behind()));
             assert_eq!(found, (Course::Push, Held(commit(1))));
         }
     }
@@ -133,7 +133,7 @@ mod tests {
                     has_shrunk: true,
                     ..behind()
                 };
-                let found = course(memory, Sighting::Branch(tip));
+                let found = course(memory, BranchView::Branch(tip));
                 assert_eq!(found, (wait.clone(), memory));
             }
         }
@@ -141,7 +141,7 @@ mod tests {
 
     #[test]
     fn only_a_new_forge_gets_a_branch_that_it_lacks() {
-        let of = |memory| course(memory, Sighting::NoBranch).0;
+        let of = |memory| course(memory, BranchView::NoBranch).0;
         assert_eq!(of(Empty), Course::Push);
         assert_eq!(of(HeldElsewhere(commit(1))), Course::Push);
         assert_eq!(of(Held(commit(1))), Course::Wait(MirrorCondition::Deleted));
@@ -157,7 +157,7 @@ mod tests {
                 is_behind,
                 ..behind()
             };
-            course(Lost, Sighting::Branch(tip))
+            course(Lost, BranchView::Branch(tip))
         };
         let (forge, merge) = (Some(commit(1)), Course::Merge(commit(1)));
         let wait = Course::Wait(MirrorCondition::Forgotten { forge });

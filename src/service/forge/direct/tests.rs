@@ -6,7 +6,7 @@ use std::time::Duration;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use super::removal::{Course, ForgeMemory, ForgeTip, Sighting, course};
+use super::removal::{BranchView, Course, ForgeMemory, ForgeTip, course};
 use crate::id::Oid;
 use crate::service::forge::condition::MirrorCondition;
 use crate::service::forge::schedule::Schedule;
@@ -88,12 +88,12 @@ impl Story {
         }
     }
 
-    fn sighting(&self) -> Sighting {
+    fn view(&self) -> BranchView {
         if self.is_away {
             let words = String::new();
-            return Sighting::Away(MirrorCondition::Unreachable { words });
+            return BranchView::Away(MirrorCondition::Unreachable { words });
         }
-        Sighting::Branch(ForgeTip {
+        BranchView::Branch(ForgeTip {
             commit: commit(self.forge),
             is_ahead: false,
             is_behind: self.forge < self.maybe_pushed,
@@ -102,7 +102,7 @@ impl Story {
     }
 
     fn visit(&mut self) {
-        let (chosen, memory) = course(self.memory, self.sighting());
+        let (chosen, memory) = course(self.memory, self.view());
         (self.memory, self.visited) = (memory, Some(self.landed));
         self.asks_owner = !self.is_away && chosen != Course::Push;
         if chosen == Course::Push {

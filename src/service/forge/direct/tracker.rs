@@ -8,7 +8,7 @@ use super::landed::{LandedBranch, refuse_forge_branch};
 use super::merge::ForgeMerger;
 use super::removal::ForgeMemory;
 use super::state::{MirrorState, RecentMerge};
-use super::visit::{ForgeStanding, Visit, VisitReport, contains};
+use super::visit::{SyncResult, Visit, VisitReport, contains};
 use crate::backoff::time_between;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::runtime::jobs::Alarm;
@@ -273,28 +273,28 @@ impl<'a> Tracker<'a> {
         if report.has_pushed {
             self.schedule.last_push = Some(now);
             self.was_refused = matches!(
-                report.standing,
-                ForgeStanding::Stuck(MirrorCondition::Refused { .. })
+                report.result,
+                SyncResult::Stuck(MirrorCondition::Refused { .. })
             );
         }
-        match report.standing {
-            ForgeStanding::Current => {
+        match report.result {
+            SyncResult::Current => {
                 self.schedule.look(now);
                 self.merger.withdraw(session)?;
                 self.schedule.forget_refusals();
                 self.was_refused = false;
                 self.state.condition = MirrorCondition::Current;
             }
-            ForgeStanding::Behind => self.schedule.look(now),
-            ForgeStanding::Foreign(forge) => {
+            SyncResult::Behind => self.schedule.look(now),
+            SyncResult::Foreign(forge) => {
                 self.schedule.look(now);
                 self.foreign = Some(forge);
             }
-            ForgeStanding::AcceptsAgain | ForgeStanding::Stuck(MirrorCondition::Pending) => {
+            SyncResult::AcceptsAgain | SyncResult::Stuck(MirrorCondition::Pending) => {
                 self.schedule.succeed(now);
                 (self.state.condition, self.visited) = (MirrorCondition::Pending, None);
             }
-            ForgeStanding::Stuck(condition) => {
+            SyncResult::Stuck(condition) => {
                 match condition {
                     MirrorCondition::Refused { .. } => self.schedule.refuse(now),
                     _ if condition.words().is_some() => self.schedule.fail(now),

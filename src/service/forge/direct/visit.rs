@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, channel};
 
 use super::landed::LandedBranch;
-use super::removal::{Course, ForgeMemory, ForgeTip, Sighting, course};
+use super::removal::{BranchView, Course, ForgeMemory, ForgeTip, course};
 use crate::client::runtime::jobs::Alarm;
 use crate::id::Oid;
 use crate::repo::{Objects, Repo, RepoError};
@@ -40,11 +40,11 @@ pub(crate) struct VisitReport {
     /// What the mirror remembers after the visit.
     pub memory: ForgeMemory,
     pub has_pushed: bool,
-    pub standing: ForgeStanding,
+    pub result: SyncResult,
 }
 
 /// Where the forge stands after a visit.
-pub(crate) enum ForgeStanding {
+pub(crate) enum SyncResult {
     /// It has everything.
     Current,
     /// It lacks something that this visit was not to push.
@@ -74,9 +74,9 @@ impl Visit {
                 mirrored: None,
                 memory: self.memory,
                 has_pushed: false,
-                standing: ForgeStanding::Current,
+                result: SyncResult::Current,
             };
-            report.standing = self.run(&mut report).unwrap_or_else(ForgeStanding::Stuck);
+            report.result = self.run(&mut report).unwrap_or_else(SyncResult::Stuck);
             // Only a panel that has ended no longer listens.
             let _ = sender.send(report);
             alarm();
@@ -86,35 +86,35 @@ impl Visit {
 
     /// Looks before it pushes. A push alone would undo a deletion or a reset, with which somebody may
     /// have removed a secret.
-    fn run(&self, report: &mut VisitReport) -> ForgeResult<ForgeStanding> {
+    fn run(&self, report: &mut VisitReport) -> ForgeResult<SyncResult> {
         let LandedBranch { branch, commit, .. } = &self.landed;
-        let (listed, sighting) = match self.forge.list(branch) {
+        let (listed, view) = match self.forge.list(branch) {
             Ok(listed) => {
-                let sighting = self.compare(listed.get(branch.as_str()), &mut report.memory)?;
-                (listed, sighting)
+                let view = self.compare(listed.get(branch.as_str()), &mut report.memory)?;
+                (listed, view)
             }
-            Err(why) => (BTreeMap::new(), Sighting::Away(why)),
+            Err(why) => (BTreeMap::new(), BranchView::Away(why)),
         };
-        let (course, memory) = course(report.memory, sighting);
+        let (course, memory) = course(report.memory, view);
         report.memory = memory;
         match course {
             Course::Push => report.mirrored = listed.get(branch.as_str()).copied(),
-            Course::Merge(forge) => return Ok(ForgeStanding::Foreign(forge)),
+            Course::Merge(forge) => return Ok(SyncResult::Foreign(forge)),
             Course::Wait(why) => return Err(why),
         }
         let mut due = self.publication.updates(&self.forge, &listed)?;
         let lacks_branch = report.mirrored != Some(*commit);
         if due.is_empty() && !lacks_branch {
-            return Ok(ForgeStanding::Current);
+            return Ok(SyncResult::Current);
         }
         if !self.may_push {
-            return Ok(ForgeStanding::Behind);
+            return Ok(SyncResult::Behind);
         }
-        let mut standing = ForgeStanding::Current;
+        let mut result = SyncResult::Current;
         if lacks_branch {
             if self.was_refused && !due.is_empty() {
                 due.clear();
-                standing = ForgeStanding::AcceptsAgain;
+                result = SyncResult::AcceptsAgain;
             }
             due.push(forward(branch.as_str(), *commit));
         }
@@ -127,7 +127,7 @@ impl Visit {
             report.mirrored = Some(*commit);
             report.memory = ForgeMemory::Held(*commit);
         }
-        pushed.map(|()| standing)
+        pushed.map(|()| result)
     }
 
     /// Returns `false` also if the forge cannot be read. The next visit asks again.
@@ -139,10 +139,10 @@ impl Visit {
 
     /// Compares the commit of the forge with what has landed, and fetches it if it has not landed.
     /// A memory is lost if this clone no longer has its commit.
-    fn compare(&self, forge: Option<&Oid>, memory: &mut ForgeMemory) -> ForgeResult<Sighting> {
+    fn compare(&self, forge: Option<&Oid>, memory: &mut ForgeMemory) -> ForgeResult<BranchView> {
         let (repo, landed) = (&self.forge.repo, self.landed.commit);
         let Some(&commit) = forge else {
-            return Ok(Sighting::NoBranch);
+            return Ok(BranchView::NoBranch);
         };
         let before = repo.objects()?;
         let is_ahead = !contains(&before, landed, commit)?;
@@ -159,7 +159,7 @@ impl Visit {
                 has_shrunk = restores(repo, landed, (held, commit))?;
             }
         }
-        Ok(Sighting::Branch(ForgeTip {
+        Ok(BranchView::Branch(ForgeTip {
             commit,
             is_ahead,
             is_behind: !objects.is_ancestor(landed, commit)?

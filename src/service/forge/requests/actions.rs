@@ -8,7 +8,7 @@ use git_quorum_forge::{CheckState, MergeMethod, MergeOutcome, NewRequest, Result
 use super::reader::{Poll, Reader};
 use super::reconciler::Action;
 use super::settings::STATUS;
-use super::sighting::{LABEL, Refusal};
+use super::view::{LABEL, Refusal};
 use crate::id::Oid;
 
 /// The writes of one visit.
@@ -49,8 +49,8 @@ impl<'a> Writes<'a> {
                 Ok(())
             }
             Action::PostReview(number, review) => {
-                if let Some(sighted) = self.reader.sighting.requests.get_mut(number) {
-                    sighted.conversation = None;
+                if let Some(seen) = self.reader.view.requests.get_mut(number) {
+                    seen.conversation = None;
                 }
                 forge.post_review(*number, review)
             }
@@ -104,14 +104,14 @@ impl<'a> Writes<'a> {
             }
             MergeOutcome::HeadMoved => self.reader.read_request(self.poll.forge, number)?,
             MergeOutcome::Behind => {
-                if let Some(sighted) = self.reader.sighting.requests.get_mut(&number) {
-                    sighted.refusal = Some(Refusal::Behind);
+                if let Some(seen) = self.reader.view.requests.get_mut(&number) {
+                    seen.refusal = Some(Refusal::Behind);
                 }
             }
             MergeOutcome::Refused { message } => {
                 self.refuse(number, message);
                 // Somebody may have turned the method off.
-                self.reader.sighting.merge_methods = self.poll.forge.repository()?.merge_methods;
+                self.reader.view.merge_methods = self.poll.forge.repository()?.merge_methods;
             }
         }
         self.has_merged = false;
@@ -119,12 +119,12 @@ impl<'a> Writes<'a> {
     }
 
     fn refuse(&mut self, number: u64, message: String) {
-        if let Some(sighted) = self.reader.sighting.requests.get_mut(&number) {
-            let since = match sighted.refusal {
+        if let Some(seen) = self.reader.view.requests.get_mut(&number) {
+            let since = match seen.refusal {
                 Some(Refusal::Because { since, .. }) => since,
                 _ => self.poll.now,
             };
-            sighted.refusal = Some(Refusal::Because { message, since });
+            seen.refusal = Some(Refusal::Because { message, since });
         }
     }
 }

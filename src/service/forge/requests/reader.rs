@@ -1,4 +1,4 @@
-//! Keeps a [`Sighting`] up to date with as few calls of the forge's API as possible.
+//! Keeps a [`ForgeView`] up to date with as few calls of the forge's API as possible.
 //!
 //! One call shows which requests have changed. A new result of CI changes no request, so the commits
 //! that matter are read again: at each poll while they wait for a result, and then less and less often.
@@ -13,7 +13,7 @@ use git_quorum_forge::{
 
 use super::reconciler::reviewed_change;
 use super::settings::{RequestSettings, STATUS};
-use super::sighting::{Conversation, DISPUTE, LABEL, SightedCi, SightedRequest, Sighting};
+use super::view::{Conversation, DISPUTE, ForgeView, LABEL, SeenCi, SeenRequest};
 use crate::backoff::time_between;
 use crate::id::Oid;
 use crate::quote;
@@ -43,7 +43,7 @@ const POLLS_PER_SWEEP: u32 = 3;
 /// What a panel has read, and what it remembers between two polls.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Reader {
-    pub sighting: Sighting,
+    pub view: ForgeView,
     /// The id of the token's account, and where the next poll continues. `None` before the first.
     session: Option<(String, Cursor)>,
     /// When the CI of each commit was last read, in milliseconds since 1970.
@@ -82,7 +82,7 @@ impl Reader {
 
     /// Forgets the requests that are over, unless they are `wanted`.
     pub fn forget_closed(&mut self, wanted: &BTreeSet<u64>) {
-        let requests = &mut self.sighting.requests;
+        let requests = &mut self.view.requests;
         requests.retain(|number, it| it.is_open() || wanted.contains(number));
     }
 
@@ -96,10 +96,10 @@ impl Reader {
         self.read_requests(poll)?;
         let mut heads = BTreeSet::new();
         let mut unread = Vec::new();
-        for (number, sighted) in &self.sighting.requests {
-            if sighted.is_open() && sighted.request.target == poll.branch {
-                heads.insert(sighted.head);
-                unread.extend(sighted.conversation.is_none().then_some(*number));
+        for (number, seen) in &self.view.requests {
+            if seen.is_open() && seen.request.target == poll.branch {
+                heads.insert(seen.head);
+                unread.extend(seen.conversation.is_none().then_some(*number));
             }
         }
         for number in unread {
@@ -107,7 +107,7 @@ impl Reader {
             tolerate(read, &format!("pull request #{number}"), errors)?;
         }
         heads.extend(poll.commits);
-        self.sighting.ci.retain(|commit, _| heads.contains(commit));
+        self.view.ci.retain(|commit, _| heads.contains(commit));
         self.read_at.retain(|commit, _| heads.contains(commit));
         let (mut known, mut due): (Vec<_>, Vec<_>) = heads
             .into_iter()
@@ -136,7 +136,7 @@ impl Reader {
             self.update_all(changes.requests)?;
         } else {
             let account = forge.account()?;
-            self.sighting.merge_methods = forge.repository()?.merge_methods;
+            self.view.merge_methods = forge.repository()?.merge_methods;
             let cursor = forge.changed_requests(&Cursor::default())?.cursor;
             self.update_all(forge.merged_requests(poll.branch, RECENT_MERGES)?)?;
             self.update_all(forge.open_requests()?)?;
@@ -148,7 +148,7 @@ impl Reader {
             self.listed_at = poll.now;
         }
         for number in poll.requests {
-            if !self.sighting.requests.contains_key(number) {
+            if !self.view.requests.contains_key(number) {
                 self.read_request(forge, *number)?;
             }
         }
@@ -157,8 +157,8 @@ impl Reader {
 
     /// Takes up what the polls have missed. No forge says how late its list of changes can be.
     fn list_again(&mut self, forge: &dyn Forge) -> Result<()> {
-        let known = self.sighting.requests.iter();
-        let open = known.filter(|(_, sighted)| sighted.is_open());
+        let known = self.view.requests.iter();
+        let open = known.filter(|(_, seen)| seen.is_open());
         let mut unlisted = BTreeSet::from_iter(open.map(|(number, _)| *number));
         for request in forge.open_requests()? {
             if !(unlisted.remove(&request.number) && self.knows(&request)) {
@@ -170,10 +170,10 @@ impl Reader {
             .try_for_each(|number| self.read_request(forge, number))
     }
 
-    /// Returns whether the sighting has a request as it is now.
+    /// Returns whether the view has a request as it is now.
     fn knows(&self, now: &Request) -> bool {
-        let known = self.sighting.requests.get(&now.number);
-        known.is_some_and(|SightedRequest { request, .. }| {
+        let known = self.view.requests.get(&now.number);
+        known.is_some_and(|SeenRequest { request, .. }| {
             request.state == now.state
                 && request.head == now.head
                 && request.target == now.target
@@ -188,7 +188,7 @@ impl Reader {
             self.update(request)?;
             return Ok(false);
         }
-        let verdict = |reader: &Self| reader.sighting.ci.get(&head).map(|it| it.verdict.clone());
+        let verdict = |reader: &Self| reader.view.ci.get(&head).map(|it| it.verdict.clone());
         let before = verdict(self);
         self.read_ci(poll, head)?;
         Ok(verdict(self) == before)
@@ -216,8 +216,8 @@ impl Reader {
         let head: Oid = request.head.parse().map_err(|_| Error::Malformed {
             reason: format!("pull request #{} has no head", request.number),
         })?;
-        let earlier = self.sighting.requests.remove(&request.number);
-        let mut sighted = SightedRequest {
+        let earlier = self.view.requests.remove(&request.number);
+        let mut seen = SeenRequest {
             request,
             head,
             conversation: None,
@@ -226,13 +226,11 @@ impl Reader {
                 .filter(|it| it.head == head)
                 .and_then(|it| it.refusal),
         };
-        if !sighted.has_label() {
-            sighted.head_before_label = Some(head);
+        if !seen.has_label() {
+            seen.head_before_label = Some(head);
         }
         self.forget_ci(head);
-        self.sighting
-            .requests
-            .insert(sighted.request.number, sighted);
+        self.view.requests.insert(seen.request.number, seen);
         Ok(())
     }
 
@@ -242,8 +240,7 @@ impl Reader {
         number: u64,
         errors: &mut Vec<String>,
     ) -> Result<()> {
-        let (Some((own, _)), Some(sighted)) =
-            (&self.session, self.sighting.requests.get_mut(&number))
+        let (Some((own, _)), Some(seen)) = (&self.session, self.view.requests.get_mut(&number))
         else {
             return Ok(());
         };
@@ -270,19 +267,19 @@ impl Reader {
                 )),
             }
         }
-        if sighted.has_label()
+        if seen.has_label()
             && let Some(labelling) = poll.forge.labelling(number, LABEL)?
             && may_label(poll, &labelling.account)?
         {
             conversation.labelling = Some(labelling);
         }
-        sighted.conversation = Some(conversation);
+        seen.conversation = Some(conversation);
         Ok(())
     }
 
     /// Returns whether it is time to read the CI of a commit again.
     fn is_due(&self, poll: &Poll<'_>, commit: Oid) -> bool {
-        let (Some(ci), Some(read_at)) = (self.sighting.ci.get(&commit), self.read_at.get(&commit))
+        let (Some(ci), Some(read_at)) = (self.view.ci.get(&commit), self.read_at.get(&commit))
         else {
             return true;
         };
@@ -307,11 +304,7 @@ impl Reader {
         }
         self.swept_at = poll.now;
         poll.commits.iter().copied().min_by_key(|commit| {
-            let has_passed = self
-                .sighting
-                .ci
-                .get(commit)
-                .is_some_and(SightedCi::has_passed);
+            let has_passed = self.view.ci.get(commit).is_some_and(SeenCi::has_passed);
             let delay = if has_passed { PASSED_LATER } else { 0 };
             self.read_at.get(commit).map(|read_at| read_at + delay)
         })
@@ -320,7 +313,7 @@ impl Reader {
     fn read_ci(&mut self, poll: &Poll<'_>, commit: Oid) -> Result<()> {
         // No post may rest on a status that could not be read again.
         self.forget_ci(commit);
-        let earlier = self.sighting.ci.remove(&commit);
+        let earlier = self.view.ci.remove(&commit);
         let reports = Reports {
             runs: poll.forge.runs(&commit.to_string())?,
             statuses: poll.forge.statuses(&commit.to_string())?,
@@ -330,7 +323,7 @@ impl Reader {
             ignored: &poll.settings.ignore,
             own_status: STATUS,
         };
-        let mut ci = SightedCi {
+        let mut ci = SeenCi {
             verdict: ci::judge(&policy, &reports),
             log: None,
             status: reports.statuses.into_iter().find(|it| it.context == STATUS),
@@ -349,7 +342,7 @@ impl Reader {
         if is_awaited {
             self.active_at = Some(poll.now);
         }
-        self.sighting.ci.insert(commit, ci);
+        self.view.ci.insert(commit, ci);
         self.read_at.insert(commit, poll.now);
         Ok(())
     }

@@ -11,10 +11,10 @@ use git_quorum_forge::{Error as ForgeError, Forge};
 
 use super::attempts::Attempts;
 use super::history::{Branch, Memo};
-use super::orders::Orders;
 use super::reader::Reader;
-use super::reconciler::{Action, LiveProposal, Plan, Scene, reconcile};
+use super::reconciler::{Action, Input, LiveProposal, Plan, reconcile};
 use super::settings::RequestSettings;
+use super::signing::SigningPlan;
 use super::visit::{Visit, VisitReport};
 use crate::backoff::{Backoff, time_between};
 use crate::charter::MemberName;
@@ -118,10 +118,10 @@ impl Requests {
     }
 
     /// Reconciles, and starts a visit if one is due. Returns what the members sign now.
-    pub fn step(&mut self, step: Step<'_>, period: &Period) -> Result<Orders> {
+    pub fn step(&mut self, step: Step<'_>, period: &Period) -> Result<SigningPlan> {
         let session = step.session;
         self.take_report(step.now)?;
-        if let (Some(copy), Some(value)) = (&self.settings.copy, self.reader.sighting.value)
+        if let (Some(copy), Some(value)) = (&self.settings.copy, self.reader.view.value)
             && session.ref_value(period.name.as_str())? != Some(value)
         {
             follow_forge(&session.repo, copy, &period.name, value)?;
@@ -140,7 +140,7 @@ impl Requests {
             self.start_visit(session, period, step.alarm, step.now)?;
         }
         reconciled?;
-        Ok(Orders::of(
+        Ok(SigningPlan::of(
             &mut self.plan,
             session,
             (period, &self.mirror.member),
@@ -236,7 +236,7 @@ impl Requests {
         reading: &BTreeSet<EntryId>,
         now: i64,
     ) -> Result<()> {
-        let sighting = &self.reader.sighting;
+        let view = &self.reader.view;
         // A review that runs is not cancelled only because the forge is silent.
         self.plan = Plan {
             live: std::mem::take(&mut self.plan.live),
@@ -244,30 +244,30 @@ impl Requests {
             commits: std::mem::take(&mut self.plan.commits),
             ..Plan::default()
         };
-        let Some(value) = sighting.value else {
+        let Some(value) = view.value else {
             return Ok(());
         };
         let charter = session.charter()?.1;
         let mut voters = self.members.clone();
         voters.retain(|name| charter.votes(name));
-        let mut plan = reconcile(&Scene {
+        let mut plan = reconcile(&Input {
             tally: &session.loaded.tally,
             charter,
             period,
             settings: &self.settings,
             proposer: &self.mirror.member,
             voters: &voters,
-            sighting,
+            view,
             value,
             history: &Branch::walk(session, period, value, &mut self.memo)?,
             reading,
             now,
         });
-        if sighting.is_current {
+        if view.is_current {
             self.attempts.keep(&plan.actions);
         } else {
             plan.live = std::mem::take(&mut self.plan.live);
-            plan.requests.extend(sighting.requests.keys());
+            plan.requests.extend(view.requests.keys());
             plan.commits = std::mem::take(&mut self.plan.commits);
         }
         self.plan = plan;
@@ -293,7 +293,7 @@ impl Requests {
         };
         let reader = self.reader.clone();
         // This visit may post a green status, which must be red again before a revocation.
-        self.reader.sighting.prepared.clear();
+        self.reader.view.prepared.clear();
         let stop = self.stop.clone();
         let (sender, receiver) = channel();
         std::thread::spawn(move || {
@@ -316,9 +316,9 @@ impl Requests {
         let actions = self.due_actions(now);
         let publication = self.take_publication(&actions, now);
         let mut requests = self.plan.requests.clone();
-        if self.basis.is_none() || self.reader.sighting.value.is_none() {
+        if self.basis.is_none() || self.reader.view.value.is_none() {
             // The reconciler has not seen them.
-            requests.extend(self.reader.sighting.requests.keys());
+            requests.extend(self.reader.view.requests.keys());
         }
         Ok(Visit {
             forge,
@@ -355,7 +355,7 @@ impl Requests {
         if report.has_pushed {
             self.pushed_at = now;
         }
-        if report.outage.is_some() || self.reader.sighting.value.is_none() {
+        if report.outage.is_some() || self.reader.view.value.is_none() {
             self.outage.fail(now, first_pause, LONGEST_PAUSE);
         } else {
             self.outage = Backoff::default();

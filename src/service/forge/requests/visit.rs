@@ -13,7 +13,7 @@ use super::actions::Writes;
 use super::reader::{Poll, Reader};
 use super::reconciler::Action;
 use super::settings::RequestSettings;
-use super::sighting::{Intent, OWN_BRANCH};
+use super::view::{Intent, OWN_BRANCH};
 use crate::charter::RefName;
 use crate::id::Oid;
 use crate::service::forge::{ForgeRemote, ForgeResult, MirrorCondition, Publication};
@@ -67,14 +67,14 @@ impl Visit {
         };
         self.write(&mut report, stop);
         let listed = self.read(&mut report);
-        let sighting = &mut report.reader.sighting;
-        sighting.is_current = report.outage.is_none();
-        sighting.prepared = self.intents.clone();
+        let view = &mut report.reader.view;
+        view.is_current = report.outage.is_none();
+        view.prepared = self.intents.clone();
         match listed {
             Ok(listed) if !stop.load(Ordering::Relaxed) => self.publish(&listed, &mut report),
             Ok(_) => {}
             Err(condition) => {
-                sighting.value = None;
+                view.value = None;
                 report
                     .errors
                     .push(git_failure("fetch from the forge", &condition));
@@ -148,7 +148,7 @@ impl Visit {
                 .remote
                 .list_with(&self.branch, &[&format!("{own_branches}*")])?;
             let value = listed.get(self.branch.as_str()).copied();
-            let before = std::mem::replace(&mut report.reader.sighting.value, value);
+            let before = std::mem::replace(&mut report.reader.view.value, value);
             if before == value {
                 break;
             }
@@ -156,15 +156,15 @@ impl Visit {
         let names = listed
             .keys()
             .filter_map(|name| name.strip_prefix(&own_branches));
-        report.reader.sighting.own_branches = names.filter_map(|id| id.parse().ok()).collect();
+        report.reader.view.own_branches = names.filter_map(|id| id.parse().ok()).collect();
         self.fetch(report)?;
         Ok(listed)
     }
 
     /// Fetches the branch and the heads that are not here. No ref gets them.
     fn fetch(&self, report: &mut VisitReport) -> ForgeResult<()> {
-        let sighting = &report.reader.sighting;
-        let Some(value) = sighting.value else {
+        let view = &report.reader.view;
+        let Some(value) = view.value else {
             let words = format!("it has no branch {}", self.branch.short());
             return Err(MirrorCondition::Failed { words });
         };
@@ -173,14 +173,14 @@ impl Visit {
             self.remote.fetch(&self.branch)?;
         }
         let mut missing = Vec::new();
-        for (number, sighted) in &sighting.requests {
+        for (number, seen) in &view.requests {
             // Anybody can open a request from a fork, and make it as large as she likes.
             let is_wanted =
-                !sighted.request.is_fork || sighted.has_label() || self.requests.contains(number);
-            if sighted.is_open()
-                && sighted.request.target == self.branch.short()
+                !seen.request.is_fork || seen.has_label() || self.requests.contains(number);
+            if seen.is_open()
+                && seen.request.target == self.branch.short()
                 && is_wanted
-                && !objects.contains(sighted.head)?
+                && !objects.contains(seen.head)?
             {
                 missing.push(self.forge.head_ref(*number));
             }

@@ -10,7 +10,7 @@ use crate::client::runtime::events::EventKind;
 use crate::client::{Error, Result, Retry, Timers};
 use crate::consensus::Tally;
 use crate::ledger::Statement;
-use crate::service::forge::requests::Orders;
+use crate::service::forge::requests::SigningPlan;
 use crate::service::panel::members::{Keys, Members};
 
 pub struct Signers {
@@ -42,10 +42,10 @@ impl Signers {
     pub fn tick(
         &mut self,
         ledger: &mut Ledger,
-        (orders, statements): (Orders, BTreeMap<MemberName, Vec<Statement>>),
+        (orders, statements): (SigningPlan, BTreeMap<MemberName, Vec<Statement>>),
         now: i64,
     ) -> Vec<String> {
-        self.members.order(orders, &ledger.tally);
+        self.members.assign(orders, &ledger.tally);
         let mut keys = Keyring {
             ledger,
             timers: &mut self.timers,

@@ -11,10 +11,10 @@ use super::world::{PROPOSER, VOTERS, World};
 use crate::backoff::{Backoff, time_between};
 use crate::id::EntryId;
 use crate::ledger::{Statement, Withdraw};
-use crate::service::forge::requests::Orders;
+use crate::service::forge::requests::SigningPlan;
 use crate::service::forge::requests::attempts::Attempts;
 use crate::service::forge::requests::reader::Reader;
-use crate::service::forge::requests::reconciler::{Plan, Scene, reconcile};
+use crate::service::forge::requests::reconciler::{Input, Plan, reconcile};
 use crate::service::simulator::panel::{Signers, TESTS, millis, name};
 
 /// How many milliseconds a visit takes. All its calls happen at its end.
@@ -112,28 +112,28 @@ impl Process {
     }
 
     fn reconcile(&mut self, world: &World, reading: &BTreeSet<EntryId>) {
-        let sighting = &self.reader.sighting;
-        let Some(value) = sighting.value else {
+        let view = &self.reader.view;
+        let Some(value) = view.value else {
             return;
         };
-        let mut plan = reconcile(&Scene {
+        let mut plan = reconcile(&Input {
             tally: world.tally(),
             charter: world.ledger.charter(),
             period: &world.period,
             settings: &world.settings,
             proposer: &name(PROPOSER),
             voters: &world.voters,
-            sighting,
+            view,
             value,
             history: &Branch::walk(world, value),
             reading,
             now: world.now,
         });
-        if sighting.is_current {
+        if view.is_current {
             self.attempts.keep(&plan.actions);
         } else {
             plan.live = std::mem::take(&mut self.plan.live);
-            plan.requests.extend(sighting.requests.keys());
+            plan.requests.extend(view.requests.keys());
             plan.commits = std::mem::take(&mut self.plan.commits);
         }
         self.plan = plan;
@@ -143,9 +143,9 @@ impl Process {
         let now = world.now;
         let mut actions = self.plan.actions.clone();
         actions.retain(|action| self.attempts.pause_before(action, now).is_zero());
-        promises::check_actions(world, &self.reader.sighting, &actions);
+        promises::check_actions(world, &self.reader.view, &actions);
         self.visited_at = Some(now);
-        self.reader.sighting.prepared.clear();
+        self.reader.view.prepared.clear();
         self.visit = Some(Visit {
             actions,
             intents: self.plan.intents.clone(),
@@ -171,7 +171,7 @@ impl Process {
         }
     }
 
-    fn orders(&self, world: &mut World) -> Orders {
+    fn orders(&self, world: &mut World) -> SigningPlan {
         let mut entries = Vec::new();
         for new in &self.plan.proposals {
             let proposal = world.proposal((new.from, new.tree), &new.title);
@@ -180,7 +180,7 @@ impl Process {
             entry.extend(new.replaces.map(|proposal| Withdraw { proposal }.into()));
             entries.push(entry);
         }
-        Orders {
+        SigningPlan {
             proposals: BTreeMap::from([(name(PROPOSER), entries)]),
             statements: self.plan.statements.clone(),
             ready: self.plan.ready.clone(),

@@ -13,7 +13,7 @@ use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{ForgeStatement, Receipt};
 use crate::service::forge::requests::reconciler::{Action, History as _};
-use crate::service::forge::requests::sighting::Sighting;
+use crate::service::forge::requests::view::ForgeView;
 use crate::service::simulator::panel::{minutes, name};
 
 /// Returns the heads for which a quorum has signed tips for a proposal.
@@ -49,15 +49,15 @@ fn may_be_green(world: &World, number: u64, head: Oid, value: Oid) -> bool {
 }
 
 /// A visit posts a green status, or merges, only for a cleared head.
-pub fn check_actions(world: &World, sighting: &Sighting, actions: &[Action]) {
+pub fn check_actions(world: &World, view: &ForgeView, actions: &[Action]) {
     for action in actions {
         let head = match action {
             Action::SetStatus(head, status) if status.state == CheckState::Success => *head,
             Action::Merge { head, .. } => *head,
             _ => continue,
         };
-        let value = sighting.value.unwrap();
-        let is_cleared = sighting.requests.iter().any(|(number, it)| {
+        let value = view.value.unwrap();
+        let is_cleared = view.requests.iter().any(|(number, it)| {
             it.is_open()
                 && it.head == head
                 && it.request.target == BRANCH

@@ -9,7 +9,7 @@ use git_quorum_forge::{
 
 use super::git::{Files, Git};
 use crate::id::Oid;
-use crate::service::forge::requests::sighting::LABEL;
+use crate::service::forge::requests::view::LABEL;
 
 pub const BRANCH: &str = "main";
 

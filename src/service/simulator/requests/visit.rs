@@ -11,7 +11,7 @@ use crate::id::Oid;
 use crate::service::forge::requests::actions::Writes;
 use crate::service::forge::requests::reader::{Poll, Reader};
 use crate::service::forge::requests::reconciler::Action;
-use crate::service::forge::requests::sighting::{Intent, OWN_BRANCH};
+use crate::service::forge::requests::view::{Intent, OWN_BRANCH};
 
 /// How often a visit reads the requests again because the branch has moved meanwhile.
 const REREADS: usize = 3;
@@ -53,23 +53,23 @@ impl Visit {
             }
             let mut site = api.site();
             site.pass_call();
-            if reader.sighting.value.replace(site.main) == Some(site.main) {
+            if reader.view.value.replace(site.main) == Some(site.main) {
                 break;
             }
         }
-        let sighting = &mut reader.sighting;
+        let view = &mut reader.view;
         let branches = world.site.branches.keys();
         let ids = branches.filter_map(|it| it.strip_prefix(OWN_BRANCH)?.parse().ok());
-        sighting.own_branches = ids.collect();
-        for (number, sighted) in &sighting.requests {
+        view.own_branches = ids.collect();
+        for (number, seen) in &view.requests {
             let is_wanted =
-                !sighted.request.is_fork || sighted.has_label() || self.requests.contains(number);
-            if sighted.is_open() && is_wanted {
+                !seen.request.is_fork || seen.has_label() || self.requests.contains(number);
+            if seen.is_open() && is_wanted {
                 world.fetched.insert(world.site.head(*number));
             }
         }
-        sighting.is_current = report.outage.is_none();
-        sighting.prepared = self.intents;
+        view.is_current = report.outage.is_none();
+        view.prepared = self.intents;
         report
     }
 

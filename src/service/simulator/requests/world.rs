@@ -20,7 +20,7 @@ use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{
     Acknowledge, CharterProposal, CheckReport, Override, RefProposal, Revoke, Statement, Verdict,
 };
-use crate::service::forge::requests::sighting::OWN_BRANCH;
+use crate::service::forge::requests::view::OWN_BRANCH;
 use crate::service::forge::requests::{CI_CHECK, RequestSettings};
 use crate::service::simulator::panel::{
     EPOCH, Ledger, MAIN, OWNER, Power, TESTS, condition, member, millis, minutes, name, review,

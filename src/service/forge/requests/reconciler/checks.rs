@@ -3,15 +3,15 @@
 use git_quorum_forge::CheckState;
 use git_quorum_forge::ci::Verdict;
 
+use super::input::Input;
 use super::plan::Planning;
-use super::scene::Scene;
 use super::untrusted;
 use crate::backoff::time_between;
 use crate::consensus::{ConditionKind, ConditionReport, ProposalReport, head_evidence};
 use crate::id::Oid;
 use crate::ledger::{CheckReport, limits};
 use crate::service::forge::requests::settings::CI_CHECK;
-use crate::service::forge::requests::sighting::{SightedCi, SightedRequest};
+use crate::service::forge::requests::view::{SeenCi, SeenRequest};
 
 /// Where the forge's CI stands for a proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,23 +35,23 @@ impl Ci {
 /// Plans the report on the CI of a request's head, and returns where that CI stands.
 pub(super) fn advance(
     planning: &mut Planning<'_>,
-    sighted: &SightedRequest,
+    seen: &SeenRequest,
     report: &ProposalReport,
 ) -> Ci {
-    refer_checks_of_fork(planning, sighted, report);
-    advance_ci(planning, report, &[sighted.head], Some(sighted.head))
+    refer_checks_of_fork(planning, seen, report);
+    advance_ci(planning, report, &[seen.head], Some(seen.head))
 }
 
 /// Plans the reports for a follow-up. CI must have passed on the merged head, and must not have
 /// failed on the commit of the merge.
 pub(super) fn advance_follow_up(
     planning: &mut Planning<'_>,
-    sighted: &SightedRequest,
+    seen: &SeenRequest,
     report: &ProposalReport,
     after: Oid,
 ) {
-    refer_checks_of_fork(planning, sighted, report);
-    advance_ci(planning, report, &[sighted.head, after], None);
+    refer_checks_of_fork(planning, seen, report);
+    advance_ci(planning, report, &[seen.head, after], None);
 }
 
 /// Reports the verdict on the first of `commits`, unless CI has failed on another one. The report
@@ -62,16 +62,16 @@ fn advance_ci(
     commits: &[Oid],
     head: Option<Oid>,
 ) -> Ci {
-    let scene = planning.scene;
+    let input = planning.input;
     let Some(check) = checks_of(report).find(|it| is_ci(it)) else {
         return Ci::Passed;
     };
-    if check.by.iter().any(|it| scene.charter.may_override(it)) {
+    if check.by.iter().any(|it| input.charter.may_override(it)) {
         return Ci::Passed;
     }
     planning.plan.commits.extend(commits);
-    let known = commits.iter().map(|it| scene.sighting.ci.get(it));
-    let known: Vec<&SightedCi> = known.collect::<Option<_>>().unwrap_or_default();
+    let known = commits.iter().map(|it| input.view.ci.get(it));
+    let known: Vec<&SeenCi> = known.collect::<Option<_>>().unwrap_or_default();
     let failed = known
         .iter()
         .find(|it| matches!(it.verdict, Verdict::Failed { .. }));
@@ -106,8 +106,8 @@ fn advance_ci(
             needs_person,
         } => {
             let names = [&missing[..], running, needs_person].concat().join(", ");
-            let is_late = time_between(ci.since, scene.now) >= scene.settings.ci_timeout();
-            if scene.tally.is_reviewed(report.id) && (is_late || !needs_person.is_empty()) {
+            let is_late = time_between(ci.since, input.now) >= input.settings.ci_timeout();
+            if input.tally.is_reviewed(report.id) && (is_late || !needs_person.is_empty()) {
                 let why = if needs_person.is_empty() {
                     format!("the forge's CI has had no result for too long ({names})")
                 } else {
@@ -127,7 +127,7 @@ fn sign_report(
     (passed, text): (bool, String),
     links: &[String],
 ) {
-    let proposer = planning.scene.proposer;
+    let proposer = planning.input.proposer;
     let Some(name) = check.name.clone() else {
         return;
     };
@@ -153,7 +153,7 @@ fn sign_report(
     planning.sign(proposer, report);
 }
 
-fn failure_text(name: &str, state: CheckState, ci: &SightedCi) -> String {
+fn failure_text(name: &str, state: CheckState, ci: &SeenCi) -> String {
     let ending = match state {
         CheckState::Cancelled => "was cancelled",
         CheckState::Skipped => "was skipped, although it is expected",
@@ -171,13 +171,9 @@ fn failure_text(name: &str, state: CheckState, ci: &SightedCi) -> String {
 }
 
 /// No job runs the code of a fork, so only the owner can waive a check with a command.
-fn refer_checks_of_fork(
-    planning: &mut Planning<'_>,
-    sighted: &SightedRequest,
-    report: &ProposalReport,
-) {
-    let tally = planning.scene.tally;
-    if sighted.request.is_fork
+fn refer_checks_of_fork(planning: &mut Planning<'_>, seen: &SeenRequest, report: &ProposalReport) {
+    let tally = planning.input.tally;
+    if seen.request.is_fork
         && tally.is_reviewed(report.id)
         && let Some(due) = tally.due_checks(report).iter().find(|it| it.has_command)
     {
@@ -188,12 +184,12 @@ fn refer_checks_of_fork(
 
 /// Returns whether each check that a head lacks can still pass. A failure of the forge's CI is final,
 /// because nobody else runs it.
-pub(super) fn can_pass(scene: &Scene<'_>, report: &ProposalReport) -> bool {
-    let due = scene.tally.due_checks(report);
+pub(super) fn can_pass(input: &Input<'_>, report: &ProposalReport) -> bool {
+    let due = input.tally.due_checks(report);
     checks_of(report).filter(|it| !it.satisfied).all(|check| {
         let mut failures = Vec::from_iter(&report.checks);
         failures.retain(|it| !it.passed && check.name.as_ref() == Some(&it.check));
-        let is_final = is_ci(check) && failures.iter().any(|it| it.member == *scene.proposer);
+        let is_final = is_ci(check) && failures.iter().any(|it| it.member == *input.proposer);
         let is_due = due.iter().any(|it| check.name.as_ref() == Some(&it.name));
         failures.is_empty() || (is_due && !is_final)
     })
@@ -201,12 +197,12 @@ pub(super) fn can_pass(scene: &Scene<'_>, report: &ProposalReport) -> bool {
 
 /// Returns whether the panel has retracted its pass of the forge's CI twice. No later pass counts
 /// then, so only a new proposal can clear the request.
-pub(super) fn is_ci_over(scene: &Scene<'_>, report: &ProposalReport) -> bool {
+pub(super) fn is_ci_over(input: &Input<'_>, report: &ProposalReport) -> bool {
     checks_of(report).any(|check| {
         is_ci(check)
             && !check.satisfied
-            && check.taken_back.contains(scene.proposer)
-            && !check.missing.contains(scene.proposer)
+            && check.taken_back.contains(input.proposer)
+            && !check.missing.contains(input.proposer)
     })
 }
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::cause::Cause;
-use super::scene::{HeadFacts, Scene};
+use super::input::{HeadFacts, Input};
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::consensus::{ProposalReport, State};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
-use crate::service::forge::requests::sighting::SightedRequest;
+use crate::service::forge::requests::view::SeenRequest;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Liveness {
@@ -23,41 +23,41 @@ pub(super) enum Liveness {
 /// Returns whether a proposal of an open request is live. `proposals` are all that belong to the
 /// request.
 pub(super) fn liveness(
-    scene: &Scene<'_>,
-    (sighted, proposals): (&SightedRequest, &[EntryId]),
+    input: &Input<'_>,
+    (seen, proposals): (&SeenRequest, &[EntryId]),
     facts: &HeadFacts,
     id: EntryId,
 ) -> Result<Liveness> {
-    if let Some(cause) = cause_by_claims(scene, (sighted, proposals), id) {
+    if let Some(cause) = cause_by_claims(input, (seen, proposals), id) {
         return Ok(Liveness::Ended(cause));
     }
-    fit(scene, facts, id)
+    fit(input, facts, id)
 }
 
 /// Checks conditions 1 to 3, which read no objects.
 pub(super) fn cause_by_claims(
-    scene: &Scene<'_>,
-    (sighted, proposals): (&SightedRequest, &[EntryId]),
+    input: &Input<'_>,
+    (seen, proposals): (&SeenRequest, &[EntryId]),
     id: EntryId,
 ) -> Option<Cause> {
-    let named = scene.tally.named_request(id);
-    if named.is_some_and(|it| it.account.as_str() != sighted.request.author.id) {
+    let named = input.tally.named_request(id);
+    if named.is_some_and(|it| it.account.as_str() != seen.request.author.id) {
         return Some(Cause::Untrue);
     }
-    let proposer = scene.proposer_of(id);
+    let proposer = input.proposer_of(id);
     if proposals
         .iter()
-        .rfind(|it| scene.proposer_of(**it) == proposer)
+        .rfind(|it| input.proposer_of(**it) == proposer)
         != Some(&id)
     {
         return Some(Cause::Revised);
     }
-    cause_in_ledger(scene, id)
+    cause_in_ledger(input, id)
 }
 
 /// Checks condition 3, which reads only the ledger.
-pub(super) fn cause_in_ledger(scene: &Scene<'_>, id: EntryId) -> Option<Cause> {
-    let tally = scene.tally;
+pub(super) fn cause_in_ledger(input: &Input<'_>, id: EntryId) -> Option<Cause> {
+    let tally = input.tally;
     if tally.is_withdrawn(id) {
         Some(Cause::Withdrawn)
     } else if tally.proposal(id)?.charter != tally.charter_in_force() {
@@ -70,22 +70,22 @@ pub(super) fn cause_in_ledger(scene: &Scene<'_>, id: EntryId) -> Option<Cause> {
 }
 
 /// Checks conditions 4 to 6: the head is the proposed change on a known value of the branch.
-pub(super) fn fit(scene: &Scene<'_>, facts: &HeadFacts, id: EntryId) -> Result<Liveness> {
-    if scene.tally.is_follow_up(id) || !scene.history.matches(id)? {
+pub(super) fn fit(input: &Input<'_>, facts: &HeadFacts, id: EntryId) -> Result<Liveness> {
+    if input.tally.is_follow_up(id) || !input.history.matches(id)? {
         return Ok(Liveness::Ended(Cause::Untrue));
     }
     let Some(base) = facts.merge_base else {
         return Ok(Liveness::Ended(Cause::Revised));
     };
-    if scene.history.merged_onto(id, base)? != Some(facts.head.tree) {
+    if input.history.merged_onto(id, base)? != Some(facts.head.tree) {
         return Ok(Liveness::Ended(Cause::Revised));
     }
-    let Some(from) = start_of(scene, id) else {
+    let Some(from) = start_of(input, id) else {
         return Ok(Liveness::Ended(Cause::Outdated));
     };
-    if scene.history.position(base).is_none_or(|it| it < from) {
+    if input.history.position(base).is_none_or(|it| it < from) {
         Ok(Liveness::Ended(Cause::Revised))
-    } else if scene.known_position(base).is_none() {
+    } else if input.known_position(base).is_none() {
         Ok(Liveness::Waiting)
     } else {
         Ok(Liveness::Live(base))
@@ -94,54 +94,54 @@ pub(super) fn fit(scene: &Scene<'_>, facts: &HeadFacts, id: EntryId) -> Result<L
 
 /// Returns the position of a proposal's `from`. Returns `None` if the branch is not known to have
 /// had that value, or if the same change was merged since.
-pub(super) fn start_of(scene: &Scene<'_>, id: EntryId) -> Option<usize> {
-    let from = scene.known_position(scene.tally.ref_change(id)?.from?)?;
-    let same = scene.tally.forge_proposals_of_same_change(id);
+pub(super) fn start_of(input: &Input<'_>, id: EntryId) -> Option<usize> {
+    let from = input.known_position(input.tally.ref_change(id)?.from?)?;
+    let same = input.tally.forge_proposals_of_same_change(id);
     let mut clearances = same.into_iter().chain([id]);
-    let was_merged = clearances.any(|it| merged_at(scene, it).is_some_and(|at| at > from));
+    let was_merged = clearances.any(|it| merged_at(input, it).is_some_and(|at| at > from));
     (!was_merged).then_some(from)
 }
 
 /// Returns the position at which a clearance was merged, by the walk or else by the forge.
-fn merged_at(scene: &Scene<'_>, id: EntryId) -> Option<usize> {
-    let tally = scene.tally;
+fn merged_at(input: &Input<'_>, id: EntryId) -> Option<usize> {
+    let tally = input.tally;
     if !tally.is_decided(id) {
         return None;
     }
-    if let Some(position) = scene.history.merged_at(id) {
+    if let Some(position) = input.history.merged_at(id) {
         return Some(position);
     }
-    // A sighting forgets a merged request. An honest voter's receipt records what the forge said.
+    // A view forgets a merged request. An honest voter's receipt records what the forge said.
     let receipts = tally.receipts_for(id);
     let recorded = receipts.iter().map(|it| it.statement.after).find(|after| {
         let equal = receipts.iter().filter(|it| it.statement.after == *after);
         tally.are_from_more_than_f(equal.copied())
     });
     let commit = recorded.or_else(|| {
-        let number = scene.needed_request(id)?;
-        scene.sighting.requests.get(&number)?.merge_commit()
+        let number = input.needed_request(id)?;
+        input.view.requests.get(&number)?.merge_commit()
     })?;
-    scene.history.position(commit)
+    input.history.position(commit)
 }
 
 /// Returns whether an owner has rejected this request or change, and none has reviewed it since.
-pub(super) fn awaits_owners_answer(scene: &Scene<'_>, id: EntryId) -> bool {
-    let objections = scene.tally.owners_objections(id);
+pub(super) fn awaits_owners_answer(input: &Input<'_>, id: EntryId) -> bool {
+    let objections = input.tally.owners_objections(id);
     objections
         .iter()
-        .any(|objection| scene.tally.owners_answers(id, *objection).is_empty())
+        .any(|objection| input.tally.owners_answers(id, *objection).is_empty())
 }
 
 /// Returns the owners whose rejection of this very change stands.
-pub(super) fn rejecting_owners(scene: &Scene<'_>, id: EntryId) -> BTreeSet<MemberName> {
+pub(super) fn rejecting_owners(input: &Input<'_>, id: EntryId) -> BTreeSet<MemberName> {
     let mut owners = BTreeSet::new();
-    if !awaits_owners_answer(scene, id) {
+    if !awaits_owners_answer(input, id) {
         return owners;
     }
-    let same = scene.tally.forge_proposals_of_same_change(id);
+    let same = input.tally.forge_proposals_of_same_change(id);
     for proposal in same.into_iter().chain([id]) {
-        for opinion in scene.tally.opinions(proposal) {
-            if opinion.verdict == Verdict::Reject && scene.charter.may_override(&opinion.member) {
+        for opinion in input.tally.opinions(proposal) {
+            if opinion.verdict == Verdict::Reject && input.charter.may_override(&opinion.member) {
                 owners.insert(opinion.member);
             }
         }
@@ -150,6 +150,6 @@ pub(super) fn rejecting_owners(scene: &Scene<'_>, id: EntryId) -> BTreeSet<Membe
 }
 
 /// Returns whether a live proposal has everything that the ledger must show for its head.
-pub(super) fn is_ready(scene: &Scene<'_>, report: &ProposalReport) -> bool {
-    report.state == State::Approved && !awaits_owners_answer(scene, report.id)
+pub(super) fn is_ready(input: &Input<'_>, report: &ProposalReport) -> bool {
+    report.state == State::Approved && !awaits_owners_answer(input, report.id)
 }

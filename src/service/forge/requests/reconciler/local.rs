@@ -3,56 +3,56 @@
 use git_quorum_forge::{NewRequest, text};
 
 use super::cause::Cause;
+use super::input::HeadFacts;
 use super::live::{self, Liveness};
 use super::plan::{Action, CheckedHead, LiveProposal, Planning};
-use super::scene::HeadFacts;
 use super::{checks, untrusted};
 use crate::client::Result;
 use crate::id::EntryId;
 use crate::ledger::limits;
-use crate::service::forge::requests::sighting::{OWN_BRANCH, SightedRequest};
+use crate::service::forge::requests::view::{OWN_BRANCH, SeenRequest};
 
 /// Takes the local changes without an open request a step further, and deletes their old branches.
 pub(super) fn advance_all(planning: &mut Planning<'_>) {
-    let scene = planning.scene;
-    for id in scene.unfinished().filter(|id| scene.is_local_change(*id)) {
-        if scene.request_of_local_change(id).is_none() {
+    let input = planning.input;
+    for id in input.unfinished().filter(|id| input.is_local_change(*id)) {
+        if input.request_of_local_change(id).is_none() {
             if let Err(error) = advance_without_request(planning, id) {
                 planning.plan.errors.push(error);
             }
         } else if matches!(
             planning.ended.get(&id),
             Some(Cause::Closed | Cause::Retargeted)
-        ) && live::cause_in_ledger(scene, id).is_none()
+        ) && live::cause_in_ledger(input, id).is_none()
         {
             planning.leave_to_owner(id, "somebody has closed or retargeted its pull request");
         }
     }
-    for id in scene.sighting.own_branches.iter().copied() {
+    for id in input.view.own_branches.iter().copied() {
         let branch = format!("{OWN_BRANCH}{id}");
         // A forge closes the requests from and for a branch that is deleted.
-        let mut open = scene.sighting.requests.values().filter(|it| it.is_open());
+        let mut open = input.view.requests.values().filter(|it| it.is_open());
         let is_used = open.any(|it| it.request.branch == branch || it.request.target == branch);
-        if scene.is_local_change(id) && !scene.tally.is_unfinished(id) && !is_used {
+        if input.is_local_change(id) && !input.tally.is_unfinished(id) && !is_used {
             planning.plan.actions.push(Action::DeleteBranch(branch));
         }
     }
 }
 
 fn advance_without_request(planning: &mut Planning<'_>, id: EntryId) -> Result<()> {
-    let scene = planning.scene;
-    let Some(change) = scene.tally.ref_change(id) else {
+    let input = planning.input;
+    let Some(change) = input.tally.ref_change(id) else {
         return Ok(());
     };
     let (Some(base), Some(head)) = (change.from, change.to) else {
         return Ok(());
     };
-    if live::cause_in_ledger(scene, id).is_some() || !scene.history.matches(id)? {
+    if live::cause_in_ledger(input, id).is_some() || !input.history.matches(id)? {
         return Ok(());
     }
-    if live::start_of(scene, id).is_none() {
-        if base != scene.value {
-            let branch = scene.period.name.short();
+    if live::start_of(input, id).is_none() {
+        if base != input.value {
+            let branch = input.period.name.short();
             planning.leave_to_owner(id, &format!("its author must update it from {branch}"));
         }
         return Ok(());
@@ -63,8 +63,8 @@ fn advance_without_request(planning: &mut Planning<'_>, id: EntryId) -> Result<(
     };
     planning.plan.live.insert(id, live);
     // A pushed branch runs with the repository's secrets, so the approvals come first.
-    let report = scene.tally.report_on_head(id, head);
-    if scene.tally.is_reviewed(id) && report.is_some_and(|it| checks::have_others_passed(&it)) {
+    let report = input.tally.report_on_head(id, head);
+    if input.tally.is_reviewed(id) && report.is_some_and(|it| checks::have_others_passed(&it)) {
         let description = text::block(&change.text, limits::TEXT_BYTES);
         let request = NewRequest {
             title: text::title(&change.title, limits::TITLE_BYTES),
@@ -73,7 +73,7 @@ fn advance_without_request(planning: &mut Planning<'_>, id: EntryId) -> Result<(
                 id.short()
             ),
             branch: format!("{OWN_BRANCH}{id}"),
-            target: scene.period.name.short().to_owned(),
+            target: input.period.name.short().to_owned(),
         };
         planning.plan.actions.push(Action::Open(head, request));
     }
@@ -81,11 +81,11 @@ fn advance_without_request(planning: &mut Planning<'_>, id: EntryId) -> Result<(
 }
 
 /// Records in the ledger that a local change has this request.
-pub(super) fn bind(planning: &mut Planning<'_>, sighted: &SightedRequest, id: EntryId) {
-    let scene = planning.scene;
-    if scene.is_local_change(id) && scene.bound_request(id).is_none() {
-        match untrusted::request(&sighted.request, Some(id)) {
-            Ok(request) => planning.sign(scene.proposer, request),
+pub(super) fn bind(planning: &mut Planning<'_>, seen: &SeenRequest, id: EntryId) {
+    let input = planning.input;
+    if input.is_local_change(id) && input.bound_request(id).is_none() {
+        match untrusted::request(&seen.request, Some(id)) {
+            Ok(request) => planning.sign(input.proposer, request),
             Err(error) => planning.plan.errors.push(error),
         }
     }
@@ -95,19 +95,19 @@ pub(super) fn bind(planning: &mut Planning<'_>, sighted: &SightedRequest, id: En
 /// somebody has pushed another change to its branch.
 pub(super) fn close_if_over(
     planning: &mut Planning<'_>,
-    sighted: &SightedRequest,
+    seen: &SeenRequest,
     facts: &HeadFacts,
 ) -> Result<bool> {
-    let scene = planning.scene;
-    let Some(id) = scene.local_change_of(sighted) else {
+    let input = planning.input;
+    let Some(id) = input.local_change_of(seen) else {
         return Ok(false);
     };
-    let is_revised = live::fit(scene, facts, id)? == Liveness::Ended(Cause::Revised);
+    let is_revised = live::fit(input, facts, id)? == Liveness::Ended(Cause::Revised);
     if !is_revised {
         planning
             .plan
             .actions
-            .push(Action::Close(sighted.request.number));
+            .push(Action::Close(seen.request.number));
     }
     Ok(!is_revised)
 }

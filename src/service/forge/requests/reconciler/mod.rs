@@ -6,6 +6,7 @@
 
 mod cause;
 mod checks;
+mod input;
 mod intake;
 mod interrupted;
 mod live;
@@ -16,66 +17,65 @@ mod open;
 mod plan;
 mod review;
 mod revoking;
-mod scene;
-mod standing;
+mod state;
 mod status;
 mod tips;
 mod untrusted;
 
+pub(crate) use input::{HeadFacts, History, Input};
 pub(crate) use plan::{Action, NewProposal, Plan};
 pub(crate) use plan::{CheckedHead, LiveProposal};
 pub(crate) use review::reviewed_change;
-pub(crate) use scene::{HeadFacts, History, Scene};
 
-use super::sighting::SightedRequest;
+use super::view::SeenRequest;
 use crate::client::Result;
 use cause::Cause;
 use plan::Planning;
-use standing::Standing;
+use state::HeadState;
 
 /// Returns what to do now. A second call, after the plan is carried out, plans none of it again.
-pub(crate) fn reconcile(scene: &Scene<'_>) -> Plan {
-    let mut planning = Planning::new(scene);
+pub(crate) fn reconcile(input: &Input<'_>) -> Plan {
+    let mut planning = Planning::new(input);
     tips::sign_value(&mut planning);
-    if scene.sighting.is_current {
-        for sighted in scene.sighting.requests.values() {
-            if let Err(error) = advance(&mut planning, sighted) {
-                planning.fail(sighted, error);
+    if input.view.is_current {
+        for seen in input.view.requests.values() {
+            if let Err(error) = advance(&mut planning, seen) {
+                planning.fail(seen, error);
             }
         }
         local::advance_all(&mut planning);
         merging::advance(&mut planning);
         status::post_all(&mut planning);
     }
-    for proposal in scene.unfinished() {
+    for proposal in input.unfinished() {
         planning
             .plan
             .requests
-            .extend(scene.needed_request(proposal));
+            .extend(input.needed_request(proposal));
         revoking::advance(&mut planning, proposal);
     }
     planning.plan
 }
 
-fn advance<'a>(planning: &mut Planning<'a>, sighted: &'a SightedRequest) -> Result<()> {
-    let scene = planning.scene;
-    let proposals = scene.proposals_of(sighted);
-    if proposals.iter().any(|id| scene.tally.is_unfinished(*id)) {
-        planning.plan.requests.insert(sighted.request.number);
+fn advance<'a>(planning: &mut Planning<'a>, seen: &'a SeenRequest) -> Result<()> {
+    let input = planning.input;
+    let proposals = input.proposals_of(seen);
+    if proposals.iter().any(|id| input.tally.is_unfinished(*id)) {
+        planning.plan.requests.insert(seen.request.number);
     }
-    let cause = if !scene.is_for_branch(sighted) {
+    let cause = if !input.is_for_branch(seen) {
         Cause::Retargeted
-    } else if let Some(commit) = sighted.merge_commit() {
-        return merged::advance(planning, sighted, &proposals, commit);
-    } else if sighted.is_open() {
-        if interrupted::advance(planning, sighted, &proposals)? {
+    } else if let Some(commit) = seen.merge_commit() {
+        return merged::advance(planning, seen, &proposals, commit);
+    } else if seen.is_open() {
+        if interrupted::advance(planning, seen, &proposals)? {
             return Ok(());
         }
-        let standing = open::advance(planning, sighted, &proposals).unwrap_or_else(|error| {
-            planning.fail(sighted, error);
-            Standing::Unknown
+        let state = open::advance(planning, seen, &proposals).unwrap_or_else(|error| {
+            planning.fail(seen, error);
+            HeadState::Unknown
         });
-        status::set(planning, sighted.head, standing);
+        status::set(planning, seen.head, state);
         return Ok(());
     } else {
         Cause::Closed

@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use git_quorum_forge::{MergeMethod, NewRequest, NewReview, Status};
 
 use super::cause::Cause;
-use super::scene::Scene;
-use super::standing::Standing;
+use super::input::Input;
+use super::state::HeadState;
 use crate::charter::MemberName;
 use crate::client::Error;
 use crate::client::changes::notices::{Notice, may_ask_for_person, needs_person};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{PullRequest, Receipt, Statement};
-use crate::service::forge::requests::sighting::{Intent, SightedRequest};
+use crate::service::forge::requests::view::{Intent, SeenRequest};
 
 /// What a panel does now about its branch.
 #[derive(Debug, Default)]
@@ -28,7 +28,7 @@ pub(crate) struct Plan {
     pub live: BTreeMap<EntryId, LiveProposal>,
     /// Those of them for which the voters may vote.
     pub ready: BTreeSet<EntryId>,
-    /// The requests that the next sighting must have, even if they are not open.
+    /// The requests that the next view must have, even if they are not open.
     pub requests: BTreeSet<u64>,
     /// The commits whose CI matters.
     pub commits: BTreeSet<Oid>,
@@ -94,35 +94,35 @@ pub(crate) enum Action {
 
 /// A live proposal that the panel merges once it is green.
 pub(super) struct Candidate<'a> {
-    pub sighted: &'a SightedRequest,
+    pub seen: &'a SeenRequest,
     pub id: EntryId,
     /// The merge base of its head.
     pub base: Oid,
     pub brings_merge: bool,
-    pub standing: Standing,
+    pub state: HeadState,
 }
 
 /// A plan in the making.
 pub(super) struct Planning<'a> {
-    pub scene: &'a Scene<'a>,
+    pub input: &'a Input<'a>,
     /// Why proposals have stopped being live, as far as the forge shows it.
     pub ended: BTreeMap<EntryId, Cause>,
     /// The proposals whose requests are merged.
     pub merged: BTreeSet<EntryId>,
     /// Where each head of an open request stands.
-    pub standings: BTreeMap<Oid, Standing>,
+    pub states: BTreeMap<Oid, HeadState>,
     /// The live proposals that the panel merges once they are green.
     pub candidates: Vec<Candidate<'a>>,
     pub plan: Plan,
 }
 
 impl<'a> Planning<'a> {
-    pub fn new(scene: &'a Scene<'a>) -> Self {
+    pub fn new(input: &'a Input<'a>) -> Self {
         Self {
-            scene,
+            input,
             ended: BTreeMap::new(),
             merged: BTreeSet::new(),
-            standings: BTreeMap::new(),
+            states: BTreeMap::new(),
             candidates: Vec::new(),
             plan: Plan::default(),
         }
@@ -134,8 +134,8 @@ impl<'a> Planning<'a> {
     }
 
     /// Notes why a request, or one of its proposals, has to wait.
-    pub fn fail(&mut self, sighted: &SightedRequest, mut error: Error) {
-        let number = sighted.request.number;
+    pub fn fail(&mut self, seen: &SeenRequest, mut error: Error) {
+        let number = seen.request.number;
         error.message = format!("Pull request #{number}: {}", error.message);
         self.plan.errors.push(error);
         self.plan.requests.insert(number);
@@ -143,7 +143,7 @@ impl<'a> Planning<'a> {
 
     /// Returns whether the last fetch came after this intent. If not, the next one will.
     pub fn is_prepared(&mut self, intent: Intent) -> bool {
-        let is_prepared = self.scene.sighting.prepared.contains(&intent);
+        let is_prepared = self.input.view.prepared.contains(&intent);
         if !is_prepared {
             self.plan.intents.insert(intent);
         }
@@ -152,8 +152,8 @@ impl<'a> Planning<'a> {
 
     /// Says that a proposal needs the owner, unless somebody has said so.
     pub fn leave_to_owner(&mut self, id: EntryId, why: &str) {
-        let tally = self.scene.tally;
-        let mut voters = self.scene.voters.iter();
+        let tally = self.input.tally;
+        let mut voters = self.input.voters.iter();
         if let Some(voter) = voters.find(|it| may_ask_for_person(tally, id, it))
             && needs_person(tally, id).is_none()
             && !self.has_planned_comment(voter, id)

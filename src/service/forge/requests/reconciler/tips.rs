@@ -1,39 +1,39 @@
 //! The tips that voters sign (`ledger-spec/pull-requests.md`, "Tips and the commit status").
 
+use super::input::Input;
 use super::plan::Planning;
-use super::scene::Scene;
 use crate::id::EntryId;
 use crate::ledger::{Head, Tip};
-use crate::service::forge::requests::sighting::Intent;
+use crate::service::forge::requests::view::Intent;
 
 /// Has the voters sign the value of the branch, unless it is seen.
 pub(super) fn sign_value(planning: &mut Planning<'_>) {
-    let scene = planning.scene;
-    if scene.tally.is_seen(scene.period, scene.value) {
+    let input = planning.input;
+    if input.tally.is_seen(input.period, input.value) {
         return;
     }
-    let charter = scene.tally.charter_in_force();
-    let tips = scene.tally.tips_at(scene.period, scene.value);
-    for voter in scene.voters {
+    let charter = input.tally.charter_in_force();
+    let tips = input.tally.tips_at(input.period, input.value);
+    for voter in input.voters {
         if !tips
             .iter()
             .any(|it| it.member == voter && it.charter == charter)
         {
-            planning.sign(voter, tip(scene, None));
+            planning.sign(voter, tip(input, None));
         }
     }
 }
 
 /// Has each voter sign a good tip for a ready proposal. Returns whether a quorum has signed one.
 pub(super) fn sign_for(planning: &mut Planning<'_>, id: EntryId, head: &Head) -> bool {
-    let scene = planning.scene;
-    let tally = scene.tally;
+    let input = planning.input;
+    let tally = input.tally;
     let objections = tally.owners_objections(id);
     let mut good = tally.tips_for(id);
     good.retain(|tip| {
         tip.charter == tally.charter_in_force()
             && tip.statement.head.as_ref() == Some(head)
-            && scene.history.position(tip.statement.commit).is_some()
+            && input.history.position(tip.statement.commit).is_some()
             && objections
                 .iter()
                 .all(|it| tally.knows_answer(tip.place, id, *it))
@@ -43,19 +43,19 @@ pub(super) fn sign_for(planning: &mut Planning<'_>, id: EntryId, head: &Head) ->
         head: head.commit,
         objections: objections.len(),
     };
-    for voter in scene.voters {
+    for voter in input.voters {
         if good.iter().all(|tip| tip.member != voter) && planning.is_prepared(intent) {
-            planning.sign(voter, tip(scene, Some((id, head))));
+            planning.sign(voter, tip(input, Some((id, head))));
         }
     }
     tally.are_from_quorum(good)
 }
 
-fn tip(scene: &Scene<'_>, cleared: Option<(EntryId, &Head)>) -> Tip {
+fn tip(input: &Input<'_>, cleared: Option<(EntryId, &Head)>) -> Tip {
     Tip {
-        commit: scene.value,
+        commit: input.value,
         head: cleared.map(|(_, head)| head.clone()),
         proposal: cleared.map(|(id, _)| id),
-        name: scene.period.name.clone(),
+        name: input.period.name.clone(),
     }
 }

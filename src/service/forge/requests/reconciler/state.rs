@@ -4,7 +4,7 @@ use git_quorum_forge::{CheckState, Status, text};
 
 use crate::charter::MemberName;
 use crate::service::forge::requests::settings::STATUS;
-use crate::service::forge::requests::sighting::LABEL;
+use crate::service::forge::requests::view::LABEL;
 use crate::wording::with_and;
 
 /// The words by which a green status shows a conflict.
@@ -12,7 +12,7 @@ pub(super) const CONFLICTS: &str = "conflicts with";
 
 /// Where a head stands. If a request has several live proposals, the latest variant is shown.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Standing {
+pub(super) enum HeadState {
     /// The forge has not answered, or objects have not arrived.
     Unknown,
     NothingToMerge,
@@ -44,7 +44,7 @@ pub(super) enum Standing {
     },
 }
 
-impl Standing {
+impl HeadState {
     pub fn is_green(&self) -> bool {
         matches!(self, Self::Cleared { .. })
     }

@@ -13,7 +13,7 @@ use crate::store::{ForgeDraft, request_proposal};
 
 /// The statements that the reconciler has planned, and the proposals that it has confirmed.
 #[derive(Debug, Default)]
-pub(crate) struct Orders {
+pub(crate) struct SigningPlan {
     /// The entries with a proposal that each member signs.
     pub proposals: BTreeMap<MemberName, Vec<Vec<Statement>>>,
     /// Its other statements, in order.
@@ -22,7 +22,7 @@ pub(crate) struct Orders {
     pub ready: BTreeSet<EntryId>,
 }
 
-impl Orders {
+impl SigningPlan {
     /// Writes the commits of the planned proposals. One that cannot be made becomes an error of the
     /// plan, and stops no other.
     pub(super) fn of(

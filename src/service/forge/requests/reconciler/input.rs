@@ -8,10 +8,10 @@ use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Head, Receipt};
 use crate::service::forge::requests::settings::RequestSettings;
-use crate::service::forge::requests::sighting::{SightedRequest, Sighting};
+use crate::service::forge::requests::view::{ForgeView, SeenRequest};
 
 /// The ledger and the forge at one moment.
-pub(crate) struct Scene<'a> {
+pub(crate) struct Input<'a> {
     pub tally: &'a Tally,
     /// The charter in force.
     pub charter: &'a Charter,
@@ -21,8 +21,8 @@ pub(crate) struct Scene<'a> {
     pub proposer: &'a MemberName,
     /// The voters whose keys the panel has.
     pub voters: &'a [MemberName],
-    pub sighting: &'a Sighting,
-    /// The value of the branch in that sighting.
+    pub view: &'a ForgeView,
+    /// The value of the branch in that view.
     pub value: Oid,
     pub history: &'a dyn History,
     /// The proposals that a reviewer is reading.
@@ -83,7 +83,7 @@ pub(crate) struct HeadFacts {
     pub brings_merge: bool,
 }
 
-impl Scene<'_> {
+impl Input<'_> {
     /// Returns the proposals for the branch that tools still look at.
     pub(super) fn unfinished(&self) -> impl Iterator<Item = EntryId> {
         let all = self.tally.unfinished();
@@ -91,8 +91,8 @@ impl Scene<'_> {
             .map(|it| it.id)
     }
 
-    pub(super) fn is_for_branch(&self, sighted: &SightedRequest) -> bool {
-        sighted.request.target == self.period.name.short()
+    pub(super) fn is_for_branch(&self, seen: &SeenRequest) -> bool {
+        seen.request.target == self.period.name.short()
     }
 
     /// Returns whether a proposal is a change for this branch whose entry names no request.
@@ -103,12 +103,12 @@ impl Scene<'_> {
     }
 
     /// Returns the proposals that belong to a request, in the order of their lanes.
-    pub(super) fn proposals_of(&self, sighted: &SightedRequest) -> Vec<EntryId> {
+    pub(super) fn proposals_of(&self, seen: &SeenRequest) -> Vec<EntryId> {
         let tally = self.tally;
-        let mut ids = tally.proposals_of_request(self.period, sighted.request.number);
+        let mut ids = tally.proposals_of_request(self.period, seen.request.number);
         // Anybody can bind a local change to a request, so only the name of the branch counts.
         ids.retain(|id| tally.named_request(*id).is_some());
-        ids.extend(self.local_change_of(sighted));
+        ids.extend(self.local_change_of(seen));
         ids.sort_by_cached_key(|id| {
             let place = tally.proposal(*id).map(|it| it.place);
             (place.map(|it| tally.dag().entry(it.entry).seq), *id)
@@ -118,15 +118,15 @@ impl Scene<'_> {
 
     /// Returns the local change that belongs to a request. Only the first request from its branch
     /// has one.
-    pub(super) fn local_change_of(&self, sighted: &SightedRequest) -> Option<EntryId> {
-        let id = sighted.local_change()?;
+    pub(super) fn local_change_of(&self, seen: &SeenRequest) -> Option<EntryId> {
+        let id = seen.local_change()?;
         let first = self.request_of_local_change(id)?;
-        (self.is_local_change(id) && first == sighted.request.number).then_some(id)
+        (self.is_local_change(id) && first == seen.request.number).then_some(id)
     }
 
     /// Returns the number of the first request from the branch of a local change.
     pub(super) fn request_of_local_change(&self, id: EntryId) -> Option<u64> {
-        let mut requests = self.sighting.requests.values();
+        let mut requests = self.view.requests.values();
         self.bound_request(id).or_else(|| {
             let first = requests.find(|it| it.local_change() == Some(id))?;
             Some(first.request.number)

@@ -18,7 +18,7 @@ pub(crate) const OWN_BRANCH: &str = "quorum/";
 
 /// The forge at the end of a visit. The branch was fetched after everything else was read.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Sighting {
+pub(crate) struct ForgeView {
     /// The value of the branch. `None` if the last visit could not fetch it.
     pub value: Option<Oid>,
     /// Whether the last visit has learnt of every request that changed.
@@ -26,9 +26,9 @@ pub(crate) struct Sighting {
     /// The allowed methods, with the preferred one first.
     pub merge_methods: Vec<MergeMethod>,
     /// The open requests, and the others that have changed or are still needed.
-    pub requests: BTreeMap<u64, SightedRequest>,
+    pub requests: BTreeMap<u64, SeenRequest>,
     /// The CI of the heads of open requests, and of the other commits that were asked for.
-    pub ci: BTreeMap<Oid, SightedCi>,
+    pub ci: BTreeMap<Oid, SeenCi>,
     /// The local changes whose branches the forge has.
     pub own_branches: BTreeSet<EntryId>,
     /// What the panel intended when the visit began.
@@ -37,7 +37,7 @@ pub(crate) struct Sighting {
 
 /// A pull request, and what belongs to it.
 #[derive(Debug, Clone)]
-pub(crate) struct SightedRequest {
+pub(crate) struct SeenRequest {
     pub request: Request,
     pub head: Oid,
     /// `None` until it is read, and after a post whose result is not known.
@@ -69,7 +69,7 @@ pub(crate) enum Refusal {
 
 /// The CI of one commit. Times are in milliseconds since 1970.
 #[derive(Debug, Clone)]
-pub(crate) struct SightedCi {
+pub(crate) struct SeenCi {
     pub verdict: Verdict,
     /// The end of the log, if a job has failed.
     pub log: Option<JobLog>,
@@ -91,13 +91,13 @@ pub(crate) enum Intent {
     Revoke(EntryId),
 }
 
-impl SightedCi {
+impl SeenCi {
     pub fn has_passed(&self) -> bool {
         matches!(self.verdict, Verdict::Passed { .. })
     }
 }
 
-impl SightedRequest {
+impl SeenRequest {
     pub fn is_open(&self) -> bool {
         self.request.state == RequestState::Open
     }
