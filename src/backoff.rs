@@ -27,12 +27,19 @@ impl Backoff {
 
     /// Returns how much of the pause is left.
     pub fn left(&self, now: i64) -> Duration {
-        self.pause
-            .saturating_sub(time_between(self.last_failure, now))
+        time_left(Some(self.last_failure), self.pause, now)
     }
 }
 
 /// Returns the time between two readings of a clock. A clock that is set back makes no wait endless.
 pub(crate) fn time_between(earlier: i64, later: i64) -> Duration {
     Duration::from_millis(later.abs_diff(earlier))
+}
+
+/// Returns the rest of a pause that began at `start`. Without a start, nothing is left.
+pub(crate) fn time_left(start: Option<i64>, pause: Duration, now: i64) -> Duration {
+    match start {
+        Some(start) => pause.saturating_sub(time_between(start, now)),
+        None => Duration::ZERO,
+    }
 }

@@ -1,6 +1,6 @@
 //! What the top-level modules of the program may know of each other, and that files import each
-//! other in no circle. Nor do the directories inside `client` and `service`. The planner of a
-//! panel is pure.
+//! other in no circle. Nor do the directories inside the large modules. The rules of a panel are
+//! pure.
 //!
 //! The rules are the tables in `docs/internals/layers.md`. This test reads the paths in every file
 //! of the modules and compares them with those tables. Test code is left out.
@@ -270,11 +270,12 @@ impl Crate {
         circles_in(reached)
     }
 
-    /// Returns the imports by which the directories of a top-level module are in a circle, a line
-    /// each. A file beside the directories counts as one of them, so that it hides no circle.
-    fn imports_in_circles_of(&self, top_module: &str) -> Vec<String> {
-        let directory_of = |module: &ModulePath| match module.as_slice() {
-            [top, directory, ..] if top == top_module => Some(vec![top.clone(), directory.clone()]),
+    /// Returns the imports by which the directories inside `parent` are in a circle, a line each.
+    /// A file beside the directories counts as one of them, so that it hides no circle.
+    fn imports_in_circles_of(&self, parent: &str) -> Vec<String> {
+        let parent = Vec::from_iter(parent.split('/').map(str::to_owned));
+        let directory_of = |module: &ModulePath| match module.get(..=parent.len()) {
+            Some(directory) if directory.starts_with(&parent) => Some(directory.to_vec()),
             _ => None,
         };
         let mut imports = BTreeSet::new();
@@ -525,9 +526,10 @@ fn files_of_a_module_import_each_other_in_no_circle() {
 }
 
 #[test]
-fn directories_of_the_client_and_of_the_service_import_each_other_in_no_circle() {
+fn directories_of_the_large_modules_import_each_other_in_no_circle() {
     let program = Crate::read();
-    let imports = ["client", "service"].map(|module| program.imports_in_circles_of(module));
+    let imports = ["client", "project", "service", "service/forge"]
+        .map(|module| program.imports_in_circles_of(module));
     let lines = imports.concat();
     assert!(lines.is_empty(), "\n{}\n", lines.join("\n"));
 }

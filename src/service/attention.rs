@@ -70,6 +70,10 @@ fn needs_of_panel(
         let title = "The checks run cold";
         needs.push(Need::of(NeedKind::Failure, title, why, Vec::new()));
     }
+    if let Some(why) = &health.work.unpublished {
+        let title = "The forge refuses a part of the ledger";
+        needs.push(Need::of(NeedKind::Failure, title, why, Vec::new()));
+    }
     for (name, reviewer) in &health.work.reviewers {
         if !paused.contains(name) {
             needs.extend(need_of_reviewer(owner, name, reviewer));

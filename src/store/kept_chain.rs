@@ -48,6 +48,13 @@ struct Link {
     highest: u64,
 }
 
+/// A chain that has got the links of another one.
+pub(crate) struct Joined {
+    pub tip: Option<Oid>,
+    /// The decisions of those links.
+    pub added: Vec<EntryId>,
+}
+
 /// Reads and extends the chains of one member.
 pub(crate) struct KeptChain<'a> {
     loaded: &'a Loaded,
@@ -103,18 +110,28 @@ impl<'a> KeptChain<'a> {
         shown: Option<Oid>,
         known: Option<Oid>,
     ) -> Result<Option<Oid>, KeptError> {
+        Ok(self.join_selected(shown, known, |_| true)?.tip)
+    }
+
+    /// The same, but adds only the links for the selected decisions.
+    pub fn join_selected(
+        &mut self,
+        shown: Option<Oid>,
+        known: Option<Oid>,
+        is_selected: impl Fn(EntryId) -> bool,
+    ) -> Result<Joined, KeptError> {
         let (new, only_known) = self.difference(shown, known)?;
-        if new.is_empty() {
-            return Ok(known);
-        }
         let present = self.check_links(&new)?;
-        let mut tip = shown;
-        for link in only_known {
-            if !present.contains(&link.decision) {
-                tip = Some(self.add(tip, link.decision)?);
-            }
+        let mut added = Vec::from_iter(only_known.iter().map(|link| link.decision));
+        added.retain(|id| !present.contains(id) && is_selected(*id));
+        if new.is_empty() && added.len() == only_known.len() {
+            return Ok(Joined { tip: known, added });
         }
-        Ok(tip)
+        let mut tip = shown;
+        for decision in &added {
+            tip = Some(self.add(tip, *decision)?);
+        }
+        Ok(Joined { tip, added })
     }
 
     /// Stores the link for a decision on top of a checked chain. Returns the new tip.

@@ -22,6 +22,7 @@ use crate::id::EntryId;
 use crate::quote;
 use crate::service::attention::{attention, dismiss};
 use crate::service::health::{PanelHealth, PanelState};
+use crate::service::state::request::Actor;
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings of its first task.
@@ -250,6 +251,10 @@ fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
         if panel.state != PanelState::Running && !is_told {
             lines.push(texts::health::state(&panel.state).into());
         }
+        // What waits for the owner is among her needs.
+        let requests = panel.work.requests.iter();
+        let held_up = requests.filter(|it| it.state.actor().is_some_and(|who| who != Actor::Owner));
+        lines.extend(texts::request::states(held_up));
         let jobs = texts::health::jobs(panel, panel_health::now());
         lines.extend(jobs.into_iter().map(Text::from));
     }

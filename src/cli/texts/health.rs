@@ -28,6 +28,7 @@ pub fn lines(health: &PanelHealth, now: u64) -> Text {
     if let Some(mirror) = &health.mirror {
         details.push(format!("since {}, {}", mirror.since, mirror.describe()));
     }
+    details.extend(health.work.unpublished.clone());
     details.extend(health.failures.iter().map(|it| format!("failed: {it}")));
     if let Some((_, step)) = health.state.obstacle() {
         details.push(hints::step(&step).text);

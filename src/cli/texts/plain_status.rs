@@ -51,12 +51,23 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
         }
         let usage = panel.and_then(|it| it.usage_of(tally, change.change_id));
         let waiting = panel.and_then(|it| health::waiting(it, &change));
-        let state = state(&Progress::of(session, change)?, waiting);
+        let request = panel.and_then(|it| it.work.request_of(change.id));
+        let progress = Progress::of(session, change)?;
+        let state = match request {
+            // An automatic merge can need the owner while the status is green.
+            Some(request) if !request.state.is_green() || progress.stage != Stage::NeedsPerson => {
+                quote::line(&request.sentence())
+            }
+            _ => state(&progress, waiting),
+        };
         text.push_str(&format!("\n    {state}"));
         if let Some(usage) = usage {
             text.push_str(&format!(" ({})", health::usage(&usage, "of reviewers")));
         }
         lines.push(text);
+    }
+    if let Some(panel) = panel {
+        lines.extend(super::request::states(panel.work.unproposed_requests()));
     }
     if view.proposals.more + view.waiting_for_authors.more + view.lost.more > 0 {
         lines.push(Text::from("… and more: git quorum status --all"));

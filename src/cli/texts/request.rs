@@ -1,13 +1,34 @@
 //! What the texts about proposals and branches add if a forge merges a ref.
 
 use crate::cli::style::{Role, Text};
+use crate::client::Bounded;
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Blocker;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::quote;
+use crate::service::state::request::OpenRequest;
 use crate::wording::{counted, with_and};
+
+/// How many requests [`states`] lists.
+const LISTED: usize = 5;
+
+/// Lists the first requests, each with the words of its commit status.
+pub(crate) fn states<'a>(requests: impl Iterator<Item = &'a OpenRequest>) -> Vec<Text> {
+    let Bounded { shown, more } = Bounded::first(Vec::from_iter(requests), LISTED);
+    let mut lines = Vec::new();
+    for request in shown {
+        let title = quote::line(&request.title);
+        let state = quote::line(&request.sentence());
+        lines.push(Text::from(format!(
+            "#{} {title}\n    {state}",
+            request.number
+        )));
+    }
+    lines.extend(Text::left_out(more, "more on the forge"));
+    lines
+}
 
 /// Returns an indented line with the pull request of a proposal. It is empty without a request.
 pub fn line(view: &ProposalView) -> String {

@@ -16,6 +16,8 @@ pub(super) struct Polls {
     pub last: Option<LastListing>,
     /// Whether a remote has answered without protocol version 2. It sends all refs in any case.
     pub lacks_prefixes: bool,
+    /// Whether the last listing by prefix has worked.
+    pub has_answered: bool,
 }
 
 /// The question and the answer of one `git ls-remote`.

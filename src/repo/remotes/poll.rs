@@ -4,7 +4,7 @@
 //! refspec as a `ref-prefix` (gitprotocol-v2), but prints no list of refs. So a *probe* is a fetch
 //! that excludes all refs, and its packet trace shows what the remote listed.
 //!
-//! A probe only confirms the last listing. After any other result, `git ls-remote` runs.
+//! Git does not promise the form of that trace. If it shows no complete list, `git ls-remote` runs.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -14,6 +14,9 @@ use super::last_listing::{LastListing, PollMemory};
 use super::transport::{checked, fetch_options, is_rate_limited};
 use crate::id::Oid;
 use crate::repo::{Repo, RepoError, TransportError};
+
+/// How a trace shows the packet that ends a list.
+const FLUSH: &str = "0000";
 
 /// What a probe found.
 enum Probe {
@@ -114,6 +117,36 @@ impl Repo {
         Ok(refs)
     }
 
+    /// Lists the refs that the patterns name from their first byte on, and no others.
+    ///
+    /// After [`Repo::polling`], only the first listing transfers all refs. So does the first one
+    /// after a failure, because `git ls-remote` explains failures best.
+    pub(crate) fn list_by_prefix(
+        &self,
+        remote: &str,
+        patterns: &[&str],
+    ) -> Result<BTreeMap<String, Oid>, TransportError> {
+        let memory = self.polls.clone().unwrap_or_default();
+        let mut polls = memory.lock();
+        let has_answered = std::mem::take(&mut polls.has_answered);
+        let mut probed = None;
+        if has_answered && !polls.lacks_prefixes {
+            match self.probe(checked(remote)?, patterns)? {
+                Probe::Listed(refs) => probed = Some(refs),
+                Probe::OtherProtocol => polls.lacks_prefixes = true,
+                Probe::Failed => {}
+            }
+        }
+        let refs = match probed {
+            Some(refs) => refs,
+            None => self.ls_remote(remote, patterns)?,
+        };
+        polls.has_answered = true;
+        Ok(named(&refs, patterns)
+            .map(|(name, oid)| (name.clone(), *oid))
+            .collect())
+    }
+
     /// Asks for the refs that begin like the patterns. Fetches no object and moves no ref.
     ///
     /// # Errors
@@ -174,7 +207,15 @@ fn read_trace(trace: &str) -> Probe {
     if !packets.any(|packet| packet == "version 2") {
         return Probe::OtherProtocol;
     }
-    Probe::Listed(packets.filter_map(parse_ref).collect())
+    // One flush packet ends the capabilities, and the next one ends the refs.
+    let mut refs = BTreeMap::new();
+    for packet in packets.skip_while(|packet| *packet != FLUSH).skip(1) {
+        if packet == FLUSH {
+            return Probe::Listed(refs);
+        }
+        refs.extend(parse_ref(packet));
+    }
+    Probe::Failed
 }
 
 /// Parses `OID NAME`, which attributes can follow. Returns `None` for every other packet.
@@ -266,6 +307,29 @@ mod tests {
         }
         assert!(poller.here.list(&[]).unwrap().is_empty());
         assert!(!poller.here.objects().unwrap().contains(other).unwrap());
+    }
+
+    #[test]
+    fn a_listing_by_prefix_transfers_all_refs_only_once_even_if_they_change() {
+        let poller = Poller::new();
+        for name in ["v1", "v2/é", "other"] {
+            poller.change(&["tag", "--annotate", "--message=x", name, "main"]);
+            let listed = poller.here.list_by_prefix("origin", &PATTERNS).unwrap();
+            let mut expected = poller.there.list(&[]).unwrap();
+            expected.remove("refs/tags/other");
+            assert_eq!(listed, expected);
+        }
+        let trace = std::fs::read_to_string(poller.sandbox.path().join("trace")).unwrap();
+        assert_eq!(trace.matches("git ls-remote").count(), 1);
+    }
+
+    #[test]
+    fn a_trace_without_the_end_of_the_list_is_no_listing() {
+        let main = format!("{} refs/heads/main", Oid::new([1; 20]));
+        let lines =
+            ["version 2", "ls-refs", FLUSH, &main, FLUSH].map(|it| format!(" fetch< {it}\n"));
+        assert!(matches!(read_trace(&lines.concat()), Probe::Listed(refs) if refs.len() == 1));
+        assert!(matches!(read_trace(&lines[..4].concat()), Probe::Failed));
     }
 
     #[test]

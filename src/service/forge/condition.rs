@@ -5,7 +5,12 @@ use std::mem::discriminant;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::client::{Code, Error};
 use crate::id::{EntryId, Oid};
+use crate::repo::RepoError;
+
+/// The result of a contact with the forge. An error is the condition that it leaves a mirror in.
+pub(crate) type ForgeResult<T> = Result<T, MirrorCondition>;
 
 /// What forges print if a rule of the branch refuses a push.
 const PROTECTION: [&str; 5] = [
@@ -32,7 +37,12 @@ pub(crate) enum MirrorCondition {
     /// The settings pause the mirror.
     Paused,
     /// The forge does not respond, or limits the rate of requests.
-    Unreachable { words: String },
+    Unreachable {
+        words: String,
+        /// Which of these it was. `None` in a stored condition.
+        #[serde(skip)]
+        code: Option<Code>,
+    },
     /// The panel cannot log in, may not write, or does not trust the host.
     Denied { words: String },
     /// The forge refuses the push, for its content or because it protects the branch.
@@ -61,11 +71,30 @@ pub(crate) enum MirrorCondition {
     Failed { words: String },
 }
 
+impl From<RepoError> for MirrorCondition {
+    fn from(error: RepoError) -> Self {
+        let words = error.to_string();
+        Self::Failed { words }
+    }
+}
+
 impl MirrorCondition {
+    /// Turns a failure into an error. `what` completes "Cannot".
+    pub fn error(&self, what: &str) -> Error {
+        let code = match self {
+            Self::Unreachable { code, .. } => code.unwrap_or(Code::Unreachable),
+            Self::Denied { .. } => Code::AccessDenied,
+            Self::Refused { .. } => Code::Refused,
+            _ => Code::Git,
+        };
+        let words = self.words().unwrap_or_default();
+        Error::new(code, format!("Cannot {what}: {words}"))
+    }
+
     /// Returns what the forge or git said about a failure. It is untrusted text.
     pub fn words(&self) -> Option<&str> {
         match self {
-            Self::Unreachable { words }
+            Self::Unreachable { words, .. }
             | Self::Denied { words }
             | Self::Refused { words }
             | Self::Failed { words } => Some(words),

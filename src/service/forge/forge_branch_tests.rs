@@ -1,21 +1,17 @@
 //! Tests what the mirror does for a branch in pull-request mode, with real repositories.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ed25519_dalek::{Signer as _, SigningKey};
 use serde_json::json;
 
-use super::direct::tracker::{Setup, Tracker};
+use super::clone::{CloneState, OpenClone};
+use super::driver::{Driver, DriverSettings, Step};
 use super::intake::Intake;
-use super::remote::forward;
-use super::{
-    ForgeRemote, Mirror, MirrorCondition, MirrorSettings, MirrorState, Publisher, PushPace,
-    follow_forge, is_forge_ahead,
-};
+use super::publication::{Offer, Publisher, Selection};
+use super::task::Report;
+use super::{ForgeRemote, MirrorSettings, MirrorState, follow_forge, is_forge_ahead};
 use crate::charter::{Charter, ProposedCharter, RefName};
-use crate::client::runtime::jobs::Alarm;
 use crate::client::session::Session;
 use crate::client::{Code, Context, Result, WriteOptions};
 use crate::consensus::{Tally, agreement_statement, pre_authentication_encoding};
@@ -227,13 +223,24 @@ impl Panel {
 
     /// Publishes the ledger. Returns the refs that the forge has then.
     fn publish(&self) -> BTreeMap<String, Oid> {
+        self.publish_selected(Selection::Except(BTreeSet::new()));
+        self.forge().list(&[]).unwrap()
+    }
+
+    /// Returns the proposals whose commits the push has brought.
+    fn publish_selected(&self, selection: Selection) -> Vec<EntryId> {
         let forge = ForgeRemote::new(&self.clone, &self.settings()).unwrap();
         let mut publisher = Publisher::default();
         publisher.update(&self.sync()).unwrap();
         let listed = forge.list(&main()).unwrap();
-        let updates = publisher.publication().updates(&forge, &listed).unwrap();
-        forge.push(&updates).unwrap();
-        forge.list(&main()).unwrap()
+        let offer = Offer {
+            publication: publisher.publication().clone(),
+            selection,
+            may_push: true,
+        };
+        let updates = offer.updates(&forge, &listed).unwrap();
+        forge.push(&updates.refs).unwrap();
+        Vec::from_iter(updates.proposals)
     }
 
     fn forge(&self) -> Repo {
@@ -415,48 +422,70 @@ fn the_relay_reports_a_rival_and_gives_the_gate_nothing() {
 }
 
 #[test]
-fn two_connections_of_a_panel_share_one_limit_of_pushes() {
-    let panel = Panel::direct();
-    let commit = panel.sync().ref_value(MAIN).unwrap().unwrap();
-    let pace = PushPace::new(Duration::from_secs(3600), panel.context().clock);
-    let forge = ForgeRemote::new(&panel.clone, &panel.settings()).unwrap();
-    let first = forge.clone().paced(&pace);
-    let second = forge.paced(&pace);
-    assert_eq!(second.push(&[]), Ok(()), "an empty push does not count");
-    assert_eq!(first.push(&[forward(MAIN, commit)]), Ok(()));
-    let branch = "refs/heads/request";
-    let early = second.create_branch(&branch.parse().unwrap(), commit);
-    assert_eq!(early, Err(MirrorCondition::Pending));
-    assert_eq!(panel.forge().read(branch).unwrap(), None);
+fn the_chain_on_the_forge_goes_on_without_a_held_back_commit_and_gets_it_later() {
+    let mut panel = Panel::in_pull_request_mode();
+    let (refused, held_back) = panel.propose("refused");
+    panel.decide(refused);
+    let others = Selection::Except([refused].into());
+    assert_eq!(panel.publish_selected(others.clone()), []);
+    let forge = panel.forge();
+    let is_on_forge = |commit| forge.objects().unwrap().contains(commit).unwrap();
+    for file in ["one", "two"] {
+        let (later, commit) = panel.propose(file);
+        panel.decide(later);
+        assert_eq!(panel.publish_selected(others.clone()), [later]);
+        assert!(is_on_forge(commit) && !is_on_forge(held_back));
+    }
+    assert_eq!(
+        panel.publish_selected(Selection::Only([refused].into())),
+        [refused]
+    );
+    assert!(is_on_forge(held_back));
+    let complete = forge.list(&[]).unwrap();
+    assert_eq!(panel.publish(), complete);
 }
 
 #[test]
 fn the_mirror_pushes_no_forge_branch_even_if_the_mode_changes_while_it_runs() {
     let mut panel = Panel::direct();
     let context = panel.context();
-    let settings = panel.settings();
     let directory = panel.sandbox.path().to_owned();
-    let options = WriteOptions::default();
-    let pace = PushPace::new(settings.push_interval(), context.clock.clone());
-    let setup = Setup {
-        pace: pace.clone(),
-        settings: settings.clone(),
-        directory: directory.clone(),
-        context: &context,
-        options: options.clone(),
+    let settings = DriverSettings {
+        mirror: panel.settings(),
+        requests: None,
+        members: Vec::new(),
     };
-    let mut running = Tracker::open(&setup, &panel.sync()).unwrap();
-    assert!(running.pause().is_some(), "a visit is due");
+    let mut state = CloneState::new(
+        settings.clone(),
+        &directory,
+        &context,
+        WriteOptions::default(),
+    );
+    let mut step = |driver: &mut Driver, session: &Session, now| {
+        let mut clone = OpenClone {
+            state: &mut state,
+            session,
+            announce: &mut |_, _| {},
+        };
+        let step = Step {
+            tally: &session.loaded.tally,
+            reading: BTreeSet::new(),
+            now,
+        };
+        driver.step(&mut clone, step)
+    };
+    let mut running = Driver::new(settings.clone(), None);
+    assert!(step(&mut running, &panel.sync(), 0).task.is_some());
+    running.finish(Report::Aborted, 0);
 
     panel.list_main();
     let session = panel.sync();
-    let alarm: Alarm = Arc::new(|| {});
-    running.step(&session, &alarm, |_, _| {}).unwrap();
-    let state = MirrorState::stored(&directory).unwrap().unwrap();
-    assert!(state.condition.words().unwrap().contains("forge merges"));
-    assert_eq!(state.last_push, None, "no visit has started");
+    let an_hour_later = 3_600_000;
+    assert!(step(&mut running, &session, an_hour_later).task.is_none());
+    let stored = MirrorState::stored(&directory).unwrap().unwrap();
+    assert!(stored.condition.words().unwrap().contains("forge merges"));
 
-    let mut fresh = Mirror::of(Some((&settings, options, pace)), &directory, &context).unwrap();
-    let error = fresh.step(&session, &alarm, |_, _| {}).unwrap_err();
-    assert_eq!(error.code, Code::BadConfig);
+    let fresh = step(&mut Driver::new(settings, None), &session, an_hour_later);
+    assert!(fresh.task.is_none());
+    assert_eq!(fresh.errors[0].code, Code::BadConfig);
 }

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::publish::present_refs;
+use super::publication::present_refs;
 use super::remote::ForgeRemote;
 use super::rival::{find_rival, unknown_lanes};
 use crate::charter::MemberName;
@@ -17,7 +17,7 @@ use crate::ledger::{EntryIndex, LaneRef};
 use crate::quote;
 use crate::repo::{Expect, PushStatus, RefPush};
 use crate::service::state::Rival;
-use crate::store::{Purpose, lane_of, purpose_of_ref};
+use crate::store::{Budget, KeptChain, Purpose, keeper_of, lane_of, purpose_of_ref};
 
 /// The most refs that one push deletes.
 const MAX_DELETIONS: usize = 100;
@@ -35,11 +35,13 @@ pub(super) struct Intake<'a> {
     published: BTreeMap<String, Oid>,
     /// The lanes whose objects could not be fetched.
     unfetched: BTreeSet<String>,
-    outcome: Outcome,
+    findings: Findings,
 }
 
+/// What came of one listing.
 #[derive(Default)]
-pub(super) struct Outcome {
+pub(crate) struct Findings {
+    pub has_open_change: bool,
     /// Whether the gate has taken something.
     pub has_relayed: bool,
     /// Whether the same listing needs another look.
@@ -66,21 +68,22 @@ impl<'a> Intake<'a> {
             home,
             listed,
             unfetched: BTreeSet::new(),
-            outcome: Outcome::default(),
+            findings: Findings::default(),
         })
     }
 
     /// `own` are the members whose keys the panel has.
-    pub fn run(mut self, own: &[MemberName]) -> Result<Outcome> {
+    pub fn run(mut self, own: &[MemberName]) -> Result<Findings> {
         let listed = self.listed;
+        self.findings.has_open_change = !self.session.open_proposals(1)?.shown.is_empty();
         let lanes = unknown_lanes(&self.session.loaded, listed);
         self.unfetched = self.forge.fetch_each(&lanes).into_keys().collect();
-        self.outcome.must_repeat = !self.unfetched.is_empty();
+        self.findings.must_repeat = !self.unfetched.is_empty();
         // First, because a member's lane would bring a rival's entries to the gate, and hide them.
-        self.outcome.rival = find_rival(&mut self.session.loaded, listed, own)?;
-        if self.outcome.rival.is_some() {
-            self.outcome.must_repeat = true;
-            return Ok(self.outcome);
+        self.findings.rival = find_rival(&mut self.session.loaded, listed, own)?;
+        if self.findings.rival.is_some() {
+            self.findings.must_repeat = true;
+            return Ok(self.findings);
         }
         for (name, value) in listed {
             if let Some(LaneRef::Lane(member)) = self.session.loaded.refs.read(name)
@@ -98,7 +101,7 @@ impl<'a> Intake<'a> {
                 self.delete(name, *value);
             }
         }
-        Ok(self.outcome)
+        Ok(self.findings)
     }
 
     fn take_lane(&mut self, name: &str, value: Oid, member: &MemberName) -> Result<()> {
@@ -150,9 +153,9 @@ impl<'a> Intake<'a> {
             });
         }
         let report = self.session.repo.push(self.home, &pushes, true)?;
-        self.outcome.has_relayed |= report.is_ok();
+        self.findings.has_relayed |= report.is_ok();
         // A busy gate refuses too, so even a refused lane is offered again.
-        self.outcome.must_repeat = true;
+        self.findings.must_repeat = true;
         let refused = report.refs.values().find_map(|status| match status {
             PushStatus::RemoteRejected(why) => Some(report.remote_lines.first().unwrap_or(why)),
             _ => None,
@@ -191,12 +194,28 @@ impl<'a> Intake<'a> {
         let is_vetoed = objections.any(|it| {
             it.is_about_this_change && charter.is_some_and(|rules| rules.may_override(&it.member))
         });
-        // Until the forge has all other refs, an auditor may need this one.
-        let is_current = self
-            .published
-            .iter()
-            .all(|(name, own)| self.listed.get(name) == Some(own));
-        is_vetoed || (is_current && !self.is_undecided(id) && !self.is_at_home(name))
+        is_vetoed || (!self.is_undecided(id) && !self.is_at_home(name) && self.is_replaced(id))
+    }
+
+    /// Returns whether the forge has all that an auditor needs in place of a proposal's own ref.
+    fn is_replaced(&self, id: EntryId) -> bool {
+        let loaded = &self.session.loaded;
+        self.published.iter().all(|(name, own)| {
+            let theirs = self.listed.get(name).copied();
+            // The forge may refuse the commits of other proposals for ever.
+            match (loaded.refs.read(name), keeper_of(loaded, id)) {
+                _ if theirs == Some(*own) => true,
+                (Some(LaneRef::Kept(member)), Some((keeper, decision))) if member == *keeper => {
+                    let mut budget = Budget::default();
+                    let mut chain = KeptChain::new(loaded, keeper, &mut budget);
+                    // A chain that cannot be read keeps nothing.
+                    let found = chain.find(theirs, &BTreeSet::from([decision]));
+                    found.is_ok_and(|it| !it.is_empty())
+                }
+                (Some(LaneRef::Kept(_) | LaneRef::Proposal(_)), _) => true,
+                _ => false,
+            }
+        })
     }
 
     fn is_undecided(&self, id: EntryId) -> bool {
@@ -219,12 +238,12 @@ impl<'a> Intake<'a> {
     /// Fetches the objects of a ref. Returns whether that has worked.
     fn fetch(&mut self, name: &str) -> bool {
         let is_fetched = self.forge.fetch_refs(&[name.to_owned()]).is_ok();
-        self.outcome.must_repeat |= !is_fetched;
+        self.findings.must_repeat |= !is_fetched;
         is_fetched
     }
 
     fn refuse(&mut self, member: &MemberName, why: &str) {
-        self.outcome.refusals.push(format!(
+        self.findings.refusals.push(format!(
             "The panel cannot take what {member} has pushed to the forge: {}",
             quote::line(why)
         ));
@@ -232,8 +251,8 @@ impl<'a> Intake<'a> {
 
     /// Deletes a ref, unless the panel publishes it, or somebody moves it meanwhile.
     fn delete(&mut self, name: &str, value: Oid) {
-        if self.outcome.deletions.len() < MAX_DELETIONS && !self.published.contains_key(name) {
-            self.outcome.deletions.push(RefPush {
+        if self.findings.deletions.len() < MAX_DELETIONS && !self.published.contains_key(name) {
+            self.findings.deletions.push(RefPush {
                 name: name.to_owned(),
                 old: Expect::Is(value),
                 new: None,

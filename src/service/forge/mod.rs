@@ -1,34 +1,40 @@
-//! The forge as a mirror: a panel pushes what has landed, and proposes what arrives there in another
-//! way.
+//! All that a running panel does with its forge
+//! ([ADR 0029](../../../docs/internals/adr/0029-one-driver.md)).
 //!
-//! Each step compares the ledger with what the forge showed last, so a restart loses nothing. Only a
-//! visit uses the network, and no step waits for one.
+//! The `driver` compares the ledger with what the forge showed last, and hands out a `task` when
+//! the `schedule` allows one. Only tasks use the network, and no step waits for one. `running` gives
+//! the driver threads, a real `clone` and the real `network`. The simulator gives it models.
 
+mod clone;
 mod condition;
-mod direct;
+pub(super) mod connection;
+pub(super) mod direct;
+pub(super) mod driver;
 mod follow;
 #[cfg(test)]
 mod forge_branch_tests;
-mod intake;
-mod pace;
-mod publish;
+pub(super) mod intake;
+mod network;
+pub(super) mod publication;
+mod publishing;
 mod relay;
 mod remote;
 pub(crate) mod requests;
 mod rival;
+mod running;
 mod schedule;
 mod settings;
+pub(super) mod task;
 mod updates;
 
-pub(crate) use condition::MirrorCondition;
+pub(crate) use clone::CloneState;
+pub(crate) use condition::{ForgeResult, MirrorCondition};
+pub(crate) use connection::code_of_api_error;
 pub(crate) use direct::delivery::Delivery;
 pub(crate) use direct::dry_push::{DryPush, ForgeBranch, dry_push, is_forge_ahead};
-pub(crate) use direct::running::Mirror;
 pub(crate) use direct::state::MirrorState;
 pub(crate) use follow::follow_forge;
-pub(crate) use pace::PushPace;
-pub(crate) use publish::{Publication, Publisher};
-pub(crate) use relay::Relay;
-pub(crate) use remote::{ForgeRemote, ForgeResult};
+pub(crate) use remote::ForgeRemote;
 pub(crate) use rival::{find_rival, load_lanes, unknown_lanes};
+pub(crate) use running::{Alarms, RunningDriver};
 pub(crate) use settings::MirrorSettings;

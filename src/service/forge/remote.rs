@@ -1,13 +1,12 @@
-//! The repository on the forge: all that the mirror does over the network.
+//! The repository on the forge: all that a panel does there with Git.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use super::condition::MirrorCondition;
-use super::pace::PushPace;
+use super::condition::{ForgeResult, MirrorCondition};
 use super::settings::MirrorSettings;
 use crate::charter::RefName;
-use crate::client::Result;
+use crate::client::{Code, Error, Result};
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::{
@@ -15,8 +14,8 @@ use crate::repo::{
     remote_label,
 };
 
-/// The result of a request. An error is the condition that it leaves the mirror in.
-pub(crate) type ForgeResult<T> = std::result::Result<T, MirrorCondition>;
+/// Matches the refs of all ledgers.
+pub(super) const LEDGERS: &str = "refs/quorum/*";
 
 /// A connection to the forge. Nothing prompts, and no branch is forced.
 #[derive(Clone)]
@@ -25,8 +24,6 @@ pub(crate) struct ForgeRemote {
     pub repo: Repo,
     url: String,
     token_file: Option<PathBuf>,
-    /// `None` outside of a running panel.
-    pace: Option<PushPace>,
 }
 
 impl ForgeRemote {
@@ -35,70 +32,37 @@ impl ForgeRemote {
             repo: clone.unattended(&settings.url, settings.login())?,
             url: settings.url.clone(),
             token_file: settings.token_file.clone(),
-            pace: None,
         })
-    }
-
-    /// Returns a connection whose pushes share a limit with the other ones of its panel.
-    pub fn paced(self, pace: &PushPace) -> Self {
-        let pace = Some(pace.clone());
-        Self { pace, ..self }
     }
 
     /// Returns the values of the branch and of all ledgers.
     pub fn list(&self, branch: &RefName) -> ForgeResult<BTreeMap<String, Oid>> {
-        self.list_with(branch, &[])
+        self.list_matching(&[branch.as_str(), LEDGERS])
     }
 
-    /// Also returns the values of the refs that match these patterns.
-    pub fn list_with(&self, branch: &RefName, more: &[&str]) -> ForgeResult<BTreeMap<String, Oid>> {
-        let patterns = [&[branch.as_str(), "refs/quorum/*"], more].concat();
-        let listed = self.repo.ls_remote(&self.url, &patterns);
-        listed.map_err(|error| self.condition_of(&error))
+    /// Returns the values of the refs that match these patterns. After [`Repo::polling`], the forge
+    /// sends its other refs only once.
+    pub fn list_matching(&self, patterns: &[&str]) -> ForgeResult<BTreeMap<String, Oid>> {
+        let listed = self.repo.list_by_prefix(&self.url, patterns);
+        listed.map_err(|error| self.condition_of(error))
     }
 
-    /// Returns the values of the refs below a prefix. After [`Repo::polling`], a forge that has no
-    /// news sends no other refs.
+    /// Returns the values of the refs below a prefix.
     pub fn poll(&self, prefix: &str) -> Result<BTreeMap<String, Oid>> {
-        let mut listed = self.repo.poll_remote(&self.url, &[&format!("{prefix}*")])?;
-        listed.retain(|name, _| name.starts_with(prefix));
-        Ok(listed)
+        Ok(self
+            .repo
+            .list_by_prefix(&self.url, &[&format!("{prefix}*")])?)
     }
 
-    /// Fetches the commits of the branch. No ref gets them, so a crash leaves no lock behind.
-    pub fn fetch(&self, branch: &RefName) -> ForgeResult<()> {
-        self.fetch_refs(&[branch.to_string()])
-    }
-
-    /// The same for any refs.
+    /// Fetches the commits of these refs. No ref gets them, so a crash leaves no lock behind.
     pub fn fetch_refs(&self, names: &[String]) -> ForgeResult<()> {
         let fetched = self.repo.fetch(&self.url, names);
-        fetched.map_err(|error| self.condition_of(&error))
+        fetched.map_err(|error| self.condition_of(error))
     }
 
     /// Fetches as many of these refs as possible. Returns the others, each with its failure.
     pub fn fetch_each(&self, names: &[String]) -> BTreeMap<String, MirrorCondition> {
-        let mut failures = BTreeMap::new();
-        if self.fetch_refs(names).is_ok() {
-            return failures;
-        }
-        // One ref that the forge lacks fails the whole fetch.
-        for name in names {
-            if let Err(condition) = self.fetch_refs(std::slice::from_ref(name)) {
-                failures.insert(name.clone(), condition);
-            }
-        }
-        failures
-    }
-
-    /// Pushes a commit and its files of Git LFS to a branch, unless the branch exists.
-    pub fn create_branch(&self, branch: &RefName, commit: Oid) -> ForgeResult<()> {
-        if self.list(branch)?.contains_key(branch.as_str()) {
-            return Ok(());
-        }
-        let parent = self.repo.objects()?.parents(commit)?.first().copied();
-        self.push_lfs_files(branch, parent, commit)?;
-        self.push(&[forward(branch.as_str(), commit)])
+        fetch_each(names, |some| self.fetch_refs(some))
     }
 
     /// Uploads the files of Git LFS that a move of the branch needs.
@@ -106,36 +70,26 @@ impl ForgeRemote {
         let pushed = self
             .repo
             .push_lfs_files(&self.url, branch.as_str(), (old, new));
-        pushed.map_err(|error| self.condition_of(&error))
+        pushed.map_err(|error| self.condition_of(error))
     }
 
-    /// Updates refs in one push, which need not be atomic. Fails with `Pending` if the push has to
-    /// be repeated later, for example because the panel has just pushed.
+    /// Updates refs in one push, which need not be atomic. Fails with `Pending` if somebody has
+    /// just moved one of them.
     pub fn push(&self, updates: &[RefPush]) -> ForgeResult<()> {
-        match &self.pace {
-            Some(pace) if !updates.is_empty() => {
-                let sent = pace.admit(|| self.send(updates));
-                sent.unwrap_or(Err(MirrorCondition::Pending))
-            }
-            _ => self.send(updates),
-        }
-    }
-
-    fn send(&self, updates: &[RefPush]) -> ForgeResult<()> {
         let pushed = self.repo.push(&self.url, updates, false);
-        let report = pushed.map_err(|error| self.condition_of(&error))?;
+        let report = pushed.map_err(|error| self.condition_of(error))?;
         if report.is_ok() {
             return Ok(());
         }
         let mut results = report.refs.values();
         if results.any(|status| matches!(status, PushStatus::Rejected(_))) {
-            // Somebody has just moved a ref. The next visit sees where to.
             return Err(MirrorCondition::Pending);
         }
         let words = self.without_token(&words_of(&report));
         let mut results = report.refs.values();
         if results.any(|status| matches!(status, PushStatus::Unreported(_))) {
-            Err(MirrorCondition::Unreachable { words })
+            let code = Some(Code::Unreachable);
+            Err(MirrorCondition::Unreachable { words, code })
         } else {
             Err(MirrorCondition::Refused { words })
         }
@@ -145,10 +99,10 @@ impl ForgeRemote {
     pub fn rehearse_push(&self, branch: &RefName, commit: Oid) -> ForgeResult<()> {
         let pushed = forward(branch.as_str(), commit);
         let report = self.repo.rehearse_push(&self.url, &pushed);
-        report.map(drop).map_err(|error| self.condition_of(&error))
+        report.map(drop).map_err(|error| self.condition_of(error))
     }
 
-    fn condition_of(&self, error: &TransportError) -> MirrorCondition {
+    fn condition_of(&self, error: TransportError) -> MirrorCondition {
         let text = error.to_string();
         // The first mention of the forge is ours, and its host says enough.
         let words = self.without_token(&text.replacen(&self.url, &remote_label(&self.url), 1));
@@ -157,7 +111,8 @@ impl ForgeRemote {
             | TransportError::RateLimited { .. }
             | TransportError::RemoteFailed { .. }
             | TransportError::Other(RepoError::Git(GitError::TimedOut { .. })) => {
-                MirrorCondition::Unreachable { words }
+                let code = Some(Error::from(error).code);
+                MirrorCondition::Unreachable { words, code }
             }
             TransportError::Denied { .. }
             | TransportError::PushForbidden { .. }
@@ -180,6 +135,24 @@ impl ForgeRemote {
             token => quote::without_credentials(&text.replace(token, "***")),
         }
     }
+}
+
+/// Fetches as many of these refs as possible. Returns the others, each with its failure.
+pub(super) fn fetch_each(
+    names: &[String],
+    fetch: impl Fn(&[String]) -> ForgeResult<()>,
+) -> BTreeMap<String, MirrorCondition> {
+    let mut failures = BTreeMap::new();
+    if fetch(names).is_ok() {
+        return failures;
+    }
+    // One ref that the forge lacks fails the whole fetch.
+    for name in names {
+        if let Err(condition) = fetch(std::slice::from_ref(name)) {
+            failures.insert(name.clone(), condition);
+        }
+    }
+    failures
 }
 
 /// Returns an update that Git makes only as a fast-forward.

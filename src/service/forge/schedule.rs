@@ -1,103 +1,271 @@
-//! When the panel contacts the forge. Times are in milliseconds since 1970.
+//! When a panel contacts its forge, in either mode. Times are in milliseconds since 1970.
+//!
+//! Only visits and deletions write to the forge, and they run one at a time. So these timers are
+//! enough to keep the forge's limits.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::backoff::{Backoff, time_between};
+use crate::backoff::{Backoff, time_left};
 
-/// The first pause after a refusal, in push intervals, and the longest, in poll intervals. By default
-/// that is a minute and an hour.
-const REFUSAL_PAUSES: (u32, u32) = (6, 12);
+/// The first pause after a refusal, in push intervals. By default that is a minute.
+const FIRST_REFUSAL: u32 = 6;
 
-/// The timers of a mirror.
-pub(super) struct Schedule {
+/// The longest pause after a refusal, in poll intervals. By default that is an hour.
+const LONGEST_REFUSAL: u32 = 12;
+
+/// The least pause between two deletions, in push intervals. A forge may refuse them for ever.
+const DELETION_PAUSE: u32 = 3;
+
+/// The pauses between two polls of the relay while a change is open, and otherwise.
+const RELAY_BUSY: Duration = Duration::from_secs(15);
+const RELAY_IDLE: Duration = Duration::from_secs(60);
+
+/// GitHub advises this pause after a write through its API. It also keeps the limit of 80 a minute.
+const WRITE_PAUSE: Duration = Duration::from_secs(1);
+
+/// GitHub allows so many writes in an [`HOUR`].
+const WRITES_PER_HOUR: usize = 500;
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// How many of them only urgent writes may use.
+const URGENT_RESERVE: usize = 50;
+
+/// After so many ordinary writes with their pauses, a visit reads the forge again.
+const WRITES_PER_VISIT: usize = 10;
+
+/// The timers of a panel's driver.
+pub(crate) struct Schedule {
+    /// The settings of `[mirror]`. All pauses after failures derive from them.
     poll_interval: Duration,
     push_interval: Duration,
-    last_visit: Option<i64>,
-    pub last_push: Option<i64>,
+    visits: Polls,
+    relay: Polls,
     /// Whether a clone has asked for a poll. It then waits only as long as a push.
-    pub is_poll_wanted: bool,
-    /// Since when the ledger has entries that no visit has offered to the forge. They wait for one
-    /// push interval, so that a landing which follows them need not wait for their push.
-    pub entries_since: Option<i64>,
+    is_poll_wanted: bool,
+    last_push: Option<i64>,
+    last_deletion: Option<i64>,
+    /// `None` while the forge accepts the protected branch and the lanes.
+    refusal: Option<Backoff>,
+    /// The pause before a commit that the forge has refused gets another try.
+    refused_commit: Backoff,
+    /// The times of the last writes through the API, the newest first. `None` without a limit.
+    writes: Option<VecDeque<i64>>,
+}
+
+#[derive(Default)]
+struct Polls {
+    /// When the last one ended.
+    last: Option<i64>,
     /// `None` while the forge responds.
     outage: Option<Backoff>,
-    /// `None` while the forge accepts pushes.
-    refusal: Option<Backoff>,
+}
+
+/// Whether a write through the API may use the reserve.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Urgency {
+    Ordinary,
+    /// It takes a green status away.
+    Urgent,
+}
+
+/// What a visit has cost, and whether it could read the forge.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Contact {
+    pub has_failed: bool,
+    /// A failed push counts too.
+    pub has_pushed: bool,
+    pub writes: usize,
 }
 
 impl Schedule {
-    pub fn new(poll_interval: Duration, push_interval: Duration, last_push: Option<i64>) -> Self {
+    pub fn new(poll_interval: Duration, push_interval: Duration) -> Self {
         Self {
             poll_interval,
             push_interval,
-            last_visit: None,
-            last_push,
+            visits: Polls::default(),
+            relay: Polls::default(),
             is_poll_wanted: false,
-            entries_since: None,
-            outage: None,
+            last_push: None,
+            last_deletion: None,
             refusal: None,
+            refused_commit: Backoff::default(),
+            writes: None,
         }
     }
 
-    /// Returns how long it takes until the next visit. `has_news` says whether something has landed
-    /// since the last one.
-    pub fn until_visit(&self, now: i64, has_news: bool) -> Duration {
-        let left = |since: Option<i64>, interval: Duration| {
-            since.map_or(Duration::ZERO, |it| {
-                interval.saturating_sub(time_between(it, now))
-            })
-        };
-        let mut poll = left(self.last_visit, self.poll_interval);
+    /// Keeps GitHub's limits on writes from now on.
+    pub fn limit_writes(&mut self) {
+        self.writes = Some(VecDeque::new());
+    }
+
+    /// Makes the first visit of another mode due. The forge's limits go on.
+    pub fn begin_mode(&mut self) {
+        self.visits = Polls::default();
+        self.refusal = None;
+    }
+
+    pub fn poll_soon(&mut self) {
+        self.is_poll_wanted = true;
+    }
+
+    /// Returns the time until the next visit, for a mode that polls at this `interval`, and that
+    /// has something to write after the time `work`.
+    pub fn until_visit(&self, interval: Duration, work: Option<Duration>, now: i64) -> Duration {
+        if let Some(outage) = self.visits.outage {
+            return outage.left(now);
+        }
+        let mut pause = self.until_poll(interval, now);
+        if self.refusal.is_some() {
+            pause = pause.min(self.until_publishing(now));
+        }
+        pause.min(work.unwrap_or(pause))
+    }
+
+    fn until_poll(&self, mut interval: Duration, now: i64) -> Duration {
         if self.is_poll_wanted {
-            poll = poll.min(left(self.last_visit, self.push_interval));
+            interval = interval.min(self.push_interval);
         }
-        if self.entries_since.is_some() {
-            poll = poll.min(left(self.entries_since, self.push_interval));
-        }
-        let due = match (self.outage, self.refusal) {
-            (Some(outage), _) => outage.left(now),
-            (None, Some(refusal)) => refusal.left(now).min(poll),
-            (None, None) if has_news => Duration::ZERO,
-            (None, None) => poll,
-        };
-        due.max(left(self.last_push, self.push_interval))
+        time_left(self.visits.last, interval, now)
     }
 
-    /// Returns whether a visit may push. During the pause after a refusal it only looks.
-    pub fn may_push(&self, now: i64) -> bool {
-        self.refusal.is_none_or(|it| it.left(now).is_zero())
+    /// Records that a visit begins. Returns whether it is also a poll.
+    pub fn begin_visit(&mut self, interval: Duration, now: i64) -> bool {
+        let is_poll = self.until_poll(interval, now).is_zero();
+        if is_poll {
+            self.visits.last = None;
+        }
+        self.is_poll_wanted = false;
+        is_poll
     }
 
-    /// Records a visit after which nothing is to be tried again.
-    pub fn succeed(&mut self, now: i64) {
-        self.forget_refusals();
-        self.look(now);
+    pub fn end_visit(&mut self, contact: Contact, now: i64) {
+        self.visits.outage = self.outage_after(&self.visits, contact.has_failed, now);
+        if !contact.has_failed {
+            // Visits for writes do not put the next poll off.
+            self.visits.last.get_or_insert(now);
+        }
+        if contact.has_pushed {
+            self.record_push(now);
+        }
+        if let Some(writes) = &mut self.writes {
+            for _ in 0..contact.writes {
+                writes.push_front(now);
+            }
+            writes.truncate(WRITES_PER_HOUR);
+        }
+    }
+
+    /// `is_busy` says whether a change is open.
+    pub fn until_relay(&self, is_busy: bool, now: i64) -> Duration {
+        let usual = if is_busy { RELAY_BUSY } else { RELAY_IDLE };
+        let poll = time_left(self.relay.last, usual.min(self.poll_interval), now);
+        poll.max(self.relay.outage.unwrap_or_default().left(now))
+    }
+
+    pub fn end_relay(&mut self, has_failed: bool, now: i64) {
+        self.relay.outage = self.outage_after(&self.relay, has_failed, now);
+        self.relay.last = Some(now);
+    }
+
+    fn outage_after(&self, polls: &Polls, has_failed: bool, now: i64) -> Option<Backoff> {
+        if !has_failed {
+            return None;
+        }
+        let mut outage = polls.outage.unwrap_or_default();
+        outage.fail(now, self.push_interval, self.poll_interval);
+        Some(outage)
+    }
+
+    /// Returns the time until the panel may push anything.
+    pub fn until_push(&self, now: i64) -> Duration {
+        time_left(self.last_push, self.push_interval, now)
+    }
+
+    pub fn last_push(&self) -> Option<i64> {
+        self.last_push
+    }
+
+    /// `time` is the end of the push, because the forge may have received it only then.
+    pub fn record_push(&mut self, time: i64) {
+        self.last_push = Some(time);
+    }
+
+    /// Returns the time until the panel may push the protected branch or the ledger.
+    pub fn until_publishing(&self, now: i64) -> Duration {
+        self.until_retry(now).max(self.until_push(now))
+    }
+
+    /// Returns the rest of the pause after a refusal.
+    pub fn until_retry(&self, now: i64) -> Duration {
+        self.refusal.unwrap_or_default().left(now)
+    }
+
+    pub fn refuse(&mut self, now: i64) {
+        self.refusal = Some(self.after_refusal(self.refusal.unwrap_or_default(), now));
     }
 
     pub fn forget_refusals(&mut self) {
         self.refusal = None;
     }
 
-    /// Records a visit that does not show whether the forge accepts pushes.
-    pub fn look(&mut self, now: i64) {
-        (self.last_visit, self.outage) = (Some(now), None);
-        self.is_poll_wanted = false;
+    pub fn until_refused_commit(&self, now: i64) -> Duration {
+        self.refused_commit.left(now)
     }
 
-    /// Records a visit that did not reach the forge.
-    pub fn fail(&mut self, now: i64) {
-        self.forget_refusals();
-        let outage = self.outage.get_or_insert_default();
-        outage.fail(now, self.push_interval, self.poll_interval);
+    pub fn refuse_commit(&mut self, now: i64) {
+        self.refused_commit = self.after_refusal(self.refused_commit, now);
     }
 
-    /// Records a refused push.
-    pub fn refuse(&mut self, now: i64) {
-        let first = self.push_interval.saturating_mul(REFUSAL_PAUSES.0);
-        let longest = self.poll_interval.saturating_mul(REFUSAL_PAUSES.1);
-        let refusal = self.refusal.get_or_insert_default();
-        refusal.fail(now, first, longest);
-        self.look(now);
+    pub fn forget_refused_commits(&mut self) {
+        self.refused_commit = Backoff::default();
+    }
+
+    fn after_refusal(&self, mut backoff: Backoff, now: i64) -> Backoff {
+        let first = self.push_interval.saturating_mul(FIRST_REFUSAL);
+        let longest = self.poll_interval.saturating_mul(LONGEST_REFUSAL);
+        backoff.fail(now, first, longest);
+        backoff
+    }
+
+    pub fn until_deletion(&self, now: i64) -> Duration {
+        let least = self.push_interval.saturating_mul(DELETION_PAUSE);
+        let pause = time_left(self.last_deletion, self.poll_interval.max(least), now);
+        pause.max(self.until_push(now))
+    }
+
+    pub fn record_deletion(&mut self, now: i64) {
+        self.last_deletion = Some(now);
+    }
+
+    /// Returns the time until the hourly limit allows a write that follows `earlier` other ones.
+    pub fn until_write(&self, urgency: Urgency, earlier: usize, now: i64) -> Duration {
+        let Some(writes) = &self.writes else {
+            return Duration::ZERO;
+        };
+        let limit = match urgency {
+            Urgency::Ordinary => WRITES_PER_HOUR - URGENT_RESERVE,
+            Urgency::Urgent => WRITES_PER_HOUR,
+        };
+        match limit.checked_sub(earlier + 1) {
+            Some(index) => time_left(writes.get(index).copied(), HOUR, now),
+            None => HOUR,
+        }
+    }
+
+    /// Returns whether a visit that begins now may make a write after `earlier` other ones.
+    pub fn admits_write(&self, urgency: Urgency, earlier: usize, now: i64) -> bool {
+        let has_room =
+            self.writes.is_none() || urgency == Urgency::Urgent || earlier < WRITES_PER_VISIT;
+        has_room && self.until_write(urgency, earlier, now).is_zero()
+    }
+
+    /// Returns how long a visit waits after each write.
+    pub fn write_pause(&self) -> Duration {
+        match self.writes {
+            Some(_) => WRITE_PAUSE,
+            None => Duration::ZERO,
+        }
     }
 }
 
@@ -105,13 +273,22 @@ impl Schedule {
 mod tests {
     use super::*;
 
+    const POLL: Duration = Duration::from_secs(300);
+
+    fn schedule() -> Schedule {
+        Schedule::new(POLL, Duration::from_secs(10))
+    }
+
     /// Returns the seconds of an hour at which a visit begins.
-    fn visits(has_news: bool, mut visit: impl FnMut(&mut Schedule, i64)) -> Vec<i64> {
-        let mut schedule = Schedule::new(Duration::from_secs(300), Duration::from_secs(10), None);
+    fn visits(has_landings: bool, contact: Contact) -> Vec<i64> {
+        let mut schedule = schedule();
         let mut seconds = Vec::new();
         for second in 0..3600 {
-            if schedule.until_visit(second * 1000, has_news).is_zero() {
-                visit(&mut schedule, second * 1000);
+            let now = second * 1000;
+            let work = has_landings.then(|| schedule.until_publishing(now));
+            if schedule.until_visit(POLL, work, now).is_zero() {
+                schedule.begin_visit(POLL, now);
+                schedule.end_visit(contact, now);
                 seconds.push(second);
             }
         }
@@ -120,41 +297,56 @@ mod tests {
 
     #[test]
     fn an_idle_hour_has_twelve_polls_and_a_busy_one_a_push_in_ten_seconds() {
-        assert_eq!(visits(false, Schedule::succeed).len(), 12);
-        let busy = visits(true, |schedule, now| {
-            schedule.last_push = Some(now);
-            schedule.succeed(now);
-        });
-        assert_eq!(busy, Vec::from_iter((0..3600).step_by(10)));
-    }
-
-    #[test]
-    fn new_entries_wait_for_a_landing_and_a_landing_waits_for_nothing() {
-        let mut schedule = Schedule::new(Duration::from_secs(300), Duration::from_secs(10), None);
-        schedule.succeed(0);
-        schedule.entries_since = Some(60_000);
-        assert_eq!(schedule.until_visit(61_000, false), Duration::from_secs(9));
-        assert_eq!(schedule.until_visit(61_000, true), Duration::ZERO);
+        assert_eq!(visits(false, Contact::default()).len(), 12);
+        let push = Contact {
+            has_pushed: true,
+            ..Contact::default()
+        };
+        assert_eq!(visits(true, push), Vec::from_iter((0..3600).step_by(10)));
     }
 
     #[test]
     fn landings_do_not_shorten_the_pauses_of_an_outage() {
-        let seconds = visits(true, Schedule::fail);
-        assert_eq!(seconds[..8], [0, 10, 30, 70, 150, 310, 610, 910]);
+        let failure = Contact {
+            has_failed: true,
+            ..Contact::default()
+        };
+        assert_eq!(
+            visits(true, failure)[..8],
+            [0, 10, 30, 70, 150, 310, 610, 910]
+        );
     }
 
     #[test]
-    fn a_refused_push_is_repeated_ever_more_seldom_while_polls_go_on() {
-        let mut pushes = Vec::new();
-        let seconds = visits(true, |schedule, now| {
-            if schedule.may_push(now) {
-                pushes.push(now / 1000);
-                schedule.refuse(now);
-            } else {
-                schedule.look(now);
-            }
+    fn the_relay_is_quick_while_a_change_is_open_and_slows_down_in_an_outage() {
+        let mut schedule = schedule();
+        let pauses = [false, true, true, true, true, true, true].map(|has_failed| {
+            schedule.end_relay(has_failed, 0);
+            schedule.until_relay(true, 0).as_secs()
         });
-        assert_eq!(pushes, [0, 60, 180, 420, 900, 1860]);
-        assert!(seconds.windows(2).all(|pair| pair[1] - pair[0] <= 300));
+        assert_eq!(pauses, [15, 15, 20, 40, 80, 160, 300]);
+        schedule.end_relay(false, 0);
+        assert_eq!(schedule.until_relay(false, 0).as_secs(), 60);
+    }
+
+    #[test]
+    fn the_last_writes_of_an_hour_are_left_to_urgent_ones() {
+        let mut schedule = schedule();
+        schedule.limit_writes();
+        let burst = Contact {
+            writes: 449,
+            ..Contact::default()
+        };
+        schedule.end_visit(burst, 0);
+        let admitted = |urgency, now| {
+            let counts = 0..1000;
+            counts
+                .filter(|it| schedule.admits_write(urgency, *it, now))
+                .count()
+        };
+        assert_eq!(admitted(Urgency::Ordinary, 3_599_000), 1);
+        assert_eq!(admitted(Urgency::Urgent, 3_599_000), 51);
+        assert_eq!(admitted(Urgency::Ordinary, 3_600_000), 10);
+        assert_eq!(admitted(Urgency::Urgent, 3_600_000), 500);
     }
 }

@@ -4,104 +4,167 @@
 
 use std::collections::BTreeMap;
 
-use super::condition::MirrorCondition;
-use super::publish::{LedgerCopy, Publication};
-use super::remote::{ForgeRemote, ForgeResult, forward};
+use super::condition::{ForgeResult, MirrorCondition};
+use super::publication::{LedgerCopy, Offer, Selection, Updates};
+use super::remote::{ForgeRemote, forward};
 use crate::charter::MemberName;
 use crate::id::Oid;
-use crate::ledger::LaneRef;
+use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{Expect, RefPush, RepoError};
 use crate::store::{Budget, KeptChain, KeptError, Loaded, load};
 
 /// Below how many commits of rubbish the panel still looks for an entry.
 pub(super) const SEARCHED_COMMITS: usize = 100;
 
-/// A ref whose value on the forge is not an ancestor of the panel's.
-struct Divergence<'a> {
+/// A ref whose value on the forge is not the panel's.
+struct Difference<'a> {
     name: &'a str,
+    kind: Option<LaneRef>,
     ours: Oid,
-    theirs: Oid,
+    theirs: Option<Oid>,
+    /// Whether the forge has a value that is not an ancestor of the panel's.
+    has_diverged: bool,
 }
 
-impl Publication {
+/// Collects the updates for one listing of the forge.
+struct Comparison<'a> {
+    forge: &'a ForgeRemote,
+    listed: &'a BTreeMap<String, Oid>,
+    selection: &'a Selection,
+    updates: Updates,
+}
+
+impl Offer {
     /// Returns the updates that a forge with these refs needs. Fetches the values that it must judge.
     pub fn updates(
         &self,
         forge: &ForgeRemote,
         listed: &BTreeMap<String, Oid>,
-    ) -> ForgeResult<Vec<RefPush>> {
-        let mut updates = Vec::new();
-        for copy in &self.0 {
-            updates.extend(copy.updates(forge, listed)?);
+    ) -> ForgeResult<Updates> {
+        let mut comparison = Comparison {
+            forge,
+            listed,
+            selection: &self.selection,
+            updates: Updates::default(),
+        };
+        for copy in &self.publication.0 {
+            comparison.add_ledger(copy)?;
         }
         // Two refs can have the same one in their way.
-        updates.sort_by(|one, other| (one.new, &one.name).cmp(&(other.new, &other.name)));
-        updates.dedup();
-        Ok(updates)
+        let refs = &mut comparison.updates.refs;
+        refs.sort_by(|one, other| (one.new, &one.name).cmp(&(other.new, &other.name)));
+        refs.dedup();
+        Ok(comparison.updates)
     }
 }
 
-impl LedgerCopy {
-    fn updates(
-        &self,
-        forge: &ForgeRemote,
-        listed: &BTreeMap<String, Oid>,
-    ) -> ForgeResult<Vec<RefPush>> {
-        let objects = forge.repo.objects()?;
-        let mut updates = Vec::new();
-        let mut diverged = Vec::new();
-        for (name, &ours) in &self.refs {
-            match listed.get(name) {
-                Some(&theirs) if theirs == ours => {}
+impl Comparison<'_> {
+    fn add_ledger(&mut self, copy: &LedgerCopy) -> ForgeResult<()> {
+        let objects = self.forge.repo.objects()?;
+        let refs = LedgerRefs::of(copy.ledger);
+        let mut to_judge = Vec::new();
+        for (name, &ours) in &copy.refs {
+            let theirs = self.listed.get(name).copied();
+            if theirs == Some(ours) {
+                continue;
+            }
+            let found = Difference {
+                name,
+                kind: refs.read(name),
+                ours,
+                theirs,
                 // A value that is unknown, or is no commit, is no ancestor either.
-                Some(&theirs) if !matches!(objects.is_ancestor(theirs, ours), Ok(true)) => {
-                    diverged.push(Divergence { name, ours, theirs });
-                }
-                Some(_) => updates.push(forward(name, ours)),
-                None => {
-                    let in_the_way = listed.iter().filter(|it| is_in_the_way(it.0, name));
-                    updates.extend(in_the_way.map(|(other, value)| replace(other, *value, None)));
-                    updates.push(forward(name, ours));
-                }
+                has_diverged: theirs
+                    .is_some_and(|it| !matches!(objects.is_ancestor(it, ours), Ok(true))),
+            };
+            match found.kind {
+                Some(LaneRef::Proposal(id)) if !self.selection.allows(id) => {}
+                Some(LaneRef::Kept(_)) => to_judge.push(found),
+                _ if found.has_diverged => to_judge.push(found),
+                _ => self.set(&found, ours),
             }
         }
-        if !diverged.is_empty() {
-            updates.extend(self.settle(forge, diverged)?);
+        if !to_judge.is_empty() {
+            self.judge(copy, to_judge)?;
         }
-        Ok(updates)
+        Ok(())
     }
 
-    fn settle(
-        &self,
-        forge: &ForgeRemote,
-        mut diverged: Vec<Divergence<'_>>,
-    ) -> ForgeResult<Vec<RefPush>> {
-        let names = Vec::from_iter(diverged.iter().map(|it| it.name.to_owned()));
-        let unfetched = forge.fetch_each(&names);
-        // The next visit tries these again. They must not hold the others up.
-        diverged.retain(|it| !unfetched.contains_key(it.name));
-        let loaded = load(&forge.repo, self.ledger, self.trust);
+    /// Adds the updates that depend on what the ledger says.
+    fn judge(
+        &mut self,
+        copy: &LedgerCopy,
+        mut differences: Vec<Difference<'_>>,
+    ) -> ForgeResult<()> {
+        let diverged = differences.iter().filter(|it| it.has_diverged);
+        let unfetched = self
+            .forge
+            .fetch_each(&Vec::from_iter(diverged.map(|it| it.name.to_owned())));
+        let loaded = load(&self.forge.repo, copy.ledger, copy.trust);
         let mut loaded = loaded.map_err(|error| MirrorCondition::Failed {
             words: error.to_string(),
         })?;
         // Lanes come first, because they may hold the decisions that the links of `kept/` name.
-        diverged.sort_by_key(|it| loaded.refs.owner(it.name).is_none());
-        let mut updates = Vec::new();
-        for found in diverged {
-            // The ref has moved since it was listed.
-            if !loaded.objects().contains(found.theirs)? {
+        differences.sort_by_key(|it| loaded.refs.owner(it.name).is_none());
+        for found in differences {
+            // A ref that has moved since it was listed must not hold the others up either.
+            if let Some(theirs) = found.theirs
+                && (unfetched.contains_key(found.name) || !loaded.objects().contains(theirs)?)
+            {
+                self.updates.is_partial = true;
                 continue;
             }
-            let wanted = match loaded.refs.read(found.name) {
-                Some(LaneRef::Lane(member)) => lane_value(&mut loaded, &member, &found)?,
-                Some(LaneRef::Kept(member)) => kept_value(&loaded, &member, &found)?,
-                _ => found.ours,
+            let wanted = match &found.kind {
+                Some(LaneRef::Lane(member)) => Some(lane_value(&mut loaded, member, &found)?),
+                Some(LaneRef::Kept(member)) => self.kept_value(&loaded, member, &found)?,
+                _ => Some(found.ours),
             };
-            if wanted != found.theirs {
-                updates.push(replace(found.name, found.theirs, Some(wanted)));
+            if let Some(value) = wanted
+                && wanted != found.theirs
+            {
+                self.set(&found, value);
             }
         }
-        Ok(updates)
+        Ok(())
+    }
+
+    /// Returns the forge's chain with the selected links of the panel added. Begins a new chain if
+    /// the forge has something else than links. Returns `None` for an empty chain.
+    fn kept_value(
+        &mut self,
+        loaded: &Loaded,
+        member: &MemberName,
+        found: &Difference<'_>,
+    ) -> Result<Option<Oid>, RepoError> {
+        let mut budget = Budget::default();
+        let mut chain = KeptChain::new(loaded, member, &mut budget);
+        for base in [found.theirs, None] {
+            match chain.join_selected(base, Some(found.ours), |id| self.selection.allows(id)) {
+                Ok(joined) => {
+                    self.updates.proposals.extend(joined.added);
+                    return Ok(joined.tip);
+                }
+                Err(KeptError::Repo(error @ RepoError::Io { .. })) => return Err(error),
+                Err(_) => {}
+            }
+        }
+        Ok(Some(found.ours))
+    }
+
+    fn set(&mut self, found: &Difference<'_>, value: Oid) {
+        if let Some(LaneRef::Proposal(id)) = found.kind {
+            self.updates.proposals.insert(id);
+        }
+        let refs = &mut self.updates.refs;
+        for (other, old) in self.listed {
+            if is_in_the_way(other, found.name) {
+                refs.push(replace(other, *old, None));
+            }
+        }
+        refs.push(match found.theirs {
+            Some(theirs) if found.has_diverged => replace(found.name, theirs, Some(value)),
+            _ => forward(found.name, value),
+        });
     }
 }
 
@@ -110,9 +173,9 @@ impl LedgerCopy {
 fn lane_value(
     loaded: &mut Loaded,
     member: &MemberName,
-    found: &Divergence<'_>,
+    found: &Difference<'_>,
 ) -> Result<Oid, RepoError> {
-    let mut commit = found.theirs;
+    let mut commit = found.theirs.unwrap_or(found.ours);
     for _ in 0..SEARCHED_COMMITS {
         if let Ok(theirs) = loaded.load_lane(found.name, commit, member)? {
             let dag = loaded.tally.dag();
@@ -129,22 +192,6 @@ fn lane_value(
         }
     }
     Ok(found.ours)
-}
-
-/// Returns the forge's chain with the panel's links added, or the panel's chain if the forge has
-/// something else than links.
-fn kept_value(
-    loaded: &Loaded,
-    member: &MemberName,
-    found: &Divergence<'_>,
-) -> Result<Oid, RepoError> {
-    let mut budget = Budget::default();
-    let mut chain = KeptChain::new(loaded, member, &mut budget);
-    match chain.join(Some(found.theirs), Some(found.ours)) {
-        Ok(joined) => Ok(joined.unwrap_or(found.ours)),
-        Err(KeptError::Repo(error @ RepoError::Io { .. })) => Err(error),
-        Err(_) => Ok(found.ours),
-    }
 }
 
 /// Returns whether Git cannot have both refs, because one would be a directory of the other.

@@ -8,7 +8,7 @@ use super::jobs::{Jobs, Permit, Surroundings};
 use super::keys::CloneKeys;
 use super::members::Members;
 use super::notify::Notifier;
-use super::opening::{check_members, fetched_session, open_clone, open_programs};
+use super::opening::{check_members, fetched_session, open_clone, open_programs, start_driver};
 use super::planner::{OpenChange, Plan, Planner, Roster, checks_with_commands, pause_after_step};
 use super::publisher::Publisher;
 use super::queue::Wake;
@@ -22,10 +22,10 @@ use crate::client::runtime::jobs::Job;
 use crate::client::runtime::landing::Lander;
 use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
 use crate::client::runtime::tick::{Tick, Ticker};
-use crate::client::{Code, Context, Error, Result, Session, WriteOptions};
-use crate::id::{EntryId, Oid};
-use crate::service::forge::requests::{LiveProposal, Requests, SigningPlan, Step};
-use crate::service::forge::{Mirror, PushPace, Relay};
+use crate::client::{Context, Error, Result, Session, WriteOptions};
+use crate::id::Oid;
+use crate::service::forge::RunningDriver;
+use crate::service::forge::driver::Driver;
 use crate::service::state::directory::Directory;
 use crate::service::state::memory::Memory;
 use crate::service::state::{Health, Rival, StateFile};
@@ -63,11 +63,8 @@ pub(crate) struct Panel<'a> {
     memory: Memory,
     jobs: Jobs,
     members: Members,
-    mirror: Option<Mirror<'a>>,
-    /// Takes the place of the mirror while the branch is in pull-request mode.
-    requests: Option<Requests>,
-    /// Brings what members push to the forge, in both modes.
-    relay: Option<Relay>,
+    /// `None` if the settings name no forge.
+    forge: Option<RunningDriver<'a>>,
     publisher: Publisher<'a>,
     /// The proposed commits whose files of Git LFS were copied from the sources.
     copied: BTreeSet<Oid>,
@@ -125,25 +122,7 @@ impl<'a> Panel<'a> {
         if settings.testers.is_empty() && !checks_with_commands(session.charter()?.1).is_empty() {
             reason += ". The panel has no [testers.NAME], so other members must run the checks";
         }
-        let mut requests = None;
-        let mut relay = None;
-        let mut mirror = None;
-        if let Some(forge) = &settings.mirror {
-            let pace = PushPace::new(forge.push_interval(), context.clock.clone());
-            let own = Vec::from_iter(settings.keys.keys().cloned());
-            if let Some(table) = settings.pull_requests.clone() {
-                requests = Some(Requests::new(
-                    table,
-                    forge.clone(),
-                    pace.clone(),
-                    own.clone(),
-                ));
-            }
-            let home = (&session, settings.remote.as_deref());
-            let alarm = link.queue.waker.push_alarm();
-            relay = Relay::start((forge, &pace), home, own, context, alarm)?;
-            mirror = Some((forge, settings.options_of(&forge.member), pace));
-        }
+        let forge = start_driver(settings, &session, context, &link.queue.waker)?;
         let duties = LoopOptions {
             lander: settings.land.then(Lander::default),
             is_observer: true,
@@ -161,9 +140,7 @@ impl<'a> Panel<'a> {
             memory: Memory::open(&settings.directory)?,
             jobs: Jobs::new(programs, stand_ins, testers),
             members: Members::new(settings.keys.keys().cloned()),
-            mirror: Mirror::of(mirror, &settings.directory, context),
-            requests,
-            relay,
+            forge,
             publisher,
             copied: BTreeSet::new(),
             opened: Instant::now(),
@@ -197,7 +174,7 @@ impl<'a> Panel<'a> {
         }
         let (mut next_sync, mut stamps) = (Duration::ZERO, self.observer.stamps());
         loop {
-            self.stop_for_rival()?;
+            self.collect_reports()?;
             let mut has_synced = false;
             if self.opened.elapsed() >= next_sync {
                 stamps = self.observer.stamps();
@@ -222,6 +199,10 @@ impl<'a> Panel<'a> {
             if (self.is_interrupted)() {
                 return Ok(());
             }
+            if let Some(driver) = self.driver() {
+                let until_relay = driver.until_relay(self.context.clock.now());
+                pause = pause.min(until_relay.unwrap_or(pause));
+            }
             if !errors.is_empty() {
                 pause = pause.min(RETRY);
             }
@@ -243,9 +224,10 @@ impl<'a> Panel<'a> {
             match wait(link, pause, watched, polling) {
                 Some(Wake::Stop) => return Ok(()),
                 Some(wake @ (Wake::Pushed | Wake::ForgeMoved)) => {
-                    if wake == Wake::ForgeMoved {
-                        self.mirror.iter_mut().for_each(Mirror::poll_soon);
-                        self.requests.iter_mut().for_each(Requests::poll_soon);
+                    if wake == Wake::ForgeMoved
+                        && let Some(forge) = &mut self.forge
+                    {
+                        forge.driver.poll_soon();
                     }
                     ticker.wake();
                     next_sync = Duration::ZERO;
@@ -255,14 +237,14 @@ impl<'a> Panel<'a> {
         }
     }
 
-    /// Takes the relay's reports. Fails if it has found another copy of the panel, and records that
-    /// for every later run.
-    fn stop_for_rival(&mut self) -> Result<()> {
-        let Some(relay) = &mut self.relay else {
+    /// Takes the reports from the forge. Fails if the relay has found another copy of the panel, and
+    /// records that for every later run.
+    fn collect_reports(&mut self) -> Result<()> {
+        let Some(forge) = &mut self.forge else {
             return Ok(());
         };
-        relay.collect_reports();
-        let Some(rival) = relay.rival() else {
+        forge.collect_reports();
+        let Some(rival) = forge.driver.rival() else {
             return Ok(());
         };
         StateFile::RIVAL.write(&self.settings.directory, rival)?;
@@ -288,11 +270,7 @@ impl<'a> Panel<'a> {
             self.publisher.publish_notes(link, notes);
         }
         self.directory.keep_scratch()?;
-        if let Some(relay) = &self.relay {
-            let failures = relay.failures().iter();
-            errors.extend(failures.map(|why| Error::new(Code::Refused, why)));
-        }
-        let is_direct = self.step_requests(link, errors)?;
+        self.step_forge(link, errors);
         let (plan, health) = self.plan_and_start(link, errors)?;
         self.publisher.publish(link, plan.events);
         for rejection in plan.rejections {
@@ -315,60 +293,41 @@ impl<'a> Panel<'a> {
         let failures = self.members.tick(&mut keys, plan.statements, time);
         self.publisher.publish(link, failures);
         errors.extend(self.directory.record(health).err());
-        let until_visit = if is_direct {
-            errors.extend(self.step_mirror(link).err());
-            self.mirror.as_ref().and_then(Mirror::pause)
-        } else {
-            let now = self.context.clock.now();
-            self.requests.as_ref().and_then(|it| it.pause(now))
-        };
+        let now = self.context.clock.now();
         let timers = [
             plan.wake_after,
-            self.guards.pause(self.context.clock.now()),
+            self.guards.pause(now),
             self.members.pause(self.opened.elapsed()),
-            until_visit,
+            self.driver().and_then(|it| it.until_step(now)),
         ];
         Ok(pause_after_step(self.entries() != entries, &timers))
     }
 
-    /// Reconciles the pull requests, and tells the members what to sign. Returns `true` instead if
-    /// the panel's branch is in direct mode.
-    fn step_requests(&mut self, link: &Link, errors: &mut Vec<Error>) -> Result<bool> {
+    /// Lets the driver take a step, and tells the members what to sign about pull requests.
+    fn step_forge(&mut self, link: &Link, errors: &mut Vec<Error>) {
         let session = &self.observer.session;
-        let Some(requests) = &mut self.requests else {
-            return Ok(true);
-        };
-        let Some(period) = requests.period(session)? else {
-            self.members
-                .assign(SigningPlan::default(), &session.loaded.tally);
-            return Ok(true);
+        let Some(forge) = &mut self.forge else {
+            return;
         };
         let mut reviews = self.jobs.descriptions();
         reviews.retain(|job| job.check.is_none());
-        let step = Step {
-            session,
-            reading: reviews.iter().filter_map(|job| job.change).collect(),
-            alarm: link.queue.waker.alarm(),
-            now: self.context.clock.now(),
-        };
-        let signing = requests.step(step, &period).unwrap_or_else(|error| {
-            errors.push(error);
-            SigningPlan::default()
+        let reading = reviews.iter().filter_map(|job| job.change).collect();
+        let signing = forge.step(session, reading, errors, |event, next| {
+            self.publisher.publish(link, [event]);
+            if let Some(next) = next {
+                link.report(PanelNews::Note(Note::ForOwner(next)));
+            }
         });
         self.members.assign(signing, &session.loaded.tally);
-        let failures = requests.failures();
-        errors.extend(failures.map(|why| Error::new(Code::Unreachable, why)));
-        Ok(false)
     }
 
     /// Collects the jobs that have ended, plans, and ends and starts jobs. Returns the rest of the plan,
     /// and the health to record when its statements are signed.
     fn plan_and_start(&mut self, link: &Link, errors: &mut Vec<Error>) -> Result<(Plan, Health)> {
         let (session, clock) = (&self.observer.session, &*self.context.clock);
-        let live: BTreeMap<EntryId, LiveProposal> = match &self.requests {
-            Some(requests) => requests.live().clone(),
-            None => BTreeMap::new(),
-        };
+        let tracker = self.driver().and_then(Driver::requests);
+        let live = tracker.map_or_else(BTreeMap::new, |it| it.live().clone());
+        let requests = tracker.map_or_else(Vec::new, |it| it.open_requests().to_vec());
         let mut around = Surroundings {
             session,
             live: &live,
@@ -428,6 +387,8 @@ impl<'a> Panel<'a> {
             main: self.planner.results_on_main().cloned().collect(),
             waiting: std::mem::take(&mut plan.waiting),
             week: self.memory.usage_of_week(date(clock)),
+            requests,
+            unpublished: self.driver().and_then(Driver::unpublished),
         };
         // An author waits for all findings, so a review counts as running until it is signed.
         let mut unsigned = health.clone();
@@ -436,17 +397,8 @@ impl<'a> Panel<'a> {
         Ok((plan, health))
     }
 
-    fn step_mirror(&mut self, link: &Link) -> Result<()> {
-        let Some(mirror) = &mut self.mirror else {
-            return Ok(());
-        };
-        let alarm = link.queue.waker.alarm();
-        mirror.step(&self.observer.session, &alarm, |event, next| {
-            self.publisher.publish(link, [event]);
-            if let Some(next) = next {
-                link.report(PanelNews::Note(Note::ForOwner(next)));
-            }
-        })
+    fn driver(&self) -> Option<&Driver> {
+        Some(&self.forge.as_ref()?.driver)
     }
 
     fn entries(&self) -> usize {

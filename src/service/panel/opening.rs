@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::jobs::Programs;
+use super::queue::Waker;
 use super::settings::Settings;
 use crate::client::session::Session;
 use crate::client::{
@@ -12,6 +13,8 @@ use crate::repo::{Environment, Repo};
 use crate::reviewer::export::Exports;
 use crate::reviewer::isolation::{Host, Isolation};
 use crate::reviewer::program::Program;
+use crate::service::forge::driver::DriverSettings;
+use crate::service::forge::{Alarms, CloneState, MirrorState, RunningDriver};
 use crate::service::restore::known_clones;
 use crate::service::state::directory::home_in;
 
@@ -87,4 +90,32 @@ pub(super) fn open_programs(
         }
     }
     Ok((programs, stand_ins))
+}
+
+/// Starts the driver for a panel's forge. If the panel has none, turns an earlier mirror off.
+pub(super) fn start_driver<'a>(
+    settings: &Settings,
+    session: &Session,
+    context: &'a Context,
+    waker: &Waker,
+) -> Result<Option<RunningDriver<'a>>> {
+    let Some(mirror) = &settings.mirror else {
+        if let Err(error) = MirrorState::turn_off(&settings.directory) {
+            // The file then shows an outdated condition, and nothing is pushed.
+            tracing::warn!("{error}");
+        }
+        return Ok(None);
+    };
+    let of_driver = DriverSettings {
+        mirror: mirror.clone(),
+        requests: settings.pull_requests.clone(),
+        members: settings.keys.keys().cloned().collect(),
+    };
+    let options = settings.options_of(&mirror.member);
+    let clone = CloneState::new(of_driver, &settings.directory, context, options);
+    let alarms = Alarms {
+        relayed: waker.push_alarm(),
+        other: waker.alarm(),
+    };
+    RunningDriver::start(clone, session, settings.remote.as_deref(), &alarms).map(Some)
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::planner::{
     Guard, MainBranch, OpenChange, Roster, SentBack, Situation, budget_holder,
-    candidates_for_landing, order_changes,
+    candidates_for_landing, order_changes, was_merged_before,
 };
 use super::repetition;
 use crate::client::changes::proposal::ProposalView;
@@ -15,7 +15,7 @@ use crate::client::runtime::events::Moment;
 use crate::client::runtime::jobs::is_safe_to_check;
 use crate::client::session::Session;
 use crate::client::{Clock, Code, Error, Result};
-use crate::consensus::{State, Subject, Tally};
+use crate::consensus::{State, Subject};
 use crate::id::{Digest, EntryId};
 use crate::reviewer::prompt::review_key;
 use crate::service::forge::requests::LiveProposal;
@@ -206,14 +206,6 @@ impl Survey {
             }
         }
     }
-}
-
-/// Returns whether the forge has merged the same change before. It may have been reverted for a
-/// reason that its reviewers did not know.
-fn was_merged_before(tally: &Tally, id: EntryId) -> bool {
-    let same = tally.forge_proposals_of_same_change(id).into_iter();
-    same.filter(|other| *other != id)
-        .any(|other| tally.is_follow_up(other) || !tally.receipts_for(other).is_empty())
 }
 
 /// Returns whether a change would conflict once the change `id` has landed.

@@ -12,6 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::request::OpenRequest;
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::quote;
@@ -31,6 +32,12 @@ pub(crate) struct Health {
     /// What reviewers have used for the changes that they read in the last seven days.
     #[serde(default)]
     pub week: Usage,
+    /// The open pull requests. Absent in direct mode, and while the forge cannot be read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub requests: Vec<OpenRequest>,
+    /// Which reviewed commits the forge refuses, and its untrusted words. Absent if it takes all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unpublished: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -108,6 +115,18 @@ pub(crate) struct MainCheck {
 }
 
 impl Health {
+    /// Returns the open request whose head has this proposal.
+    pub fn request_of(&self, proposal: EntryId) -> Option<&OpenRequest> {
+        self.requests
+            .iter()
+            .find(|it| it.proposals.contains(&proposal))
+    }
+
+    /// Returns the open requests of which the ledger says nothing, such as drafts.
+    pub fn unproposed_requests(&self) -> impl Iterator<Item = &OpenRequest> {
+        self.requests.iter().filter(|it| it.proposals.is_empty())
+    }
+
     /// Returns the checks that fail on the main branch.
     pub fn red_checks(&self) -> impl Iterator<Item = &MainCheck> {
         self.main.iter().filter(|check| !check.passed)

@@ -9,6 +9,7 @@ pub(crate) mod lock;
 pub(crate) mod memory;
 mod moves;
 pub(crate) mod portable;
+pub(crate) mod request;
 mod rival;
 pub(crate) mod signed;
 mod upkeep;

@@ -6,6 +6,7 @@ use crate::client::{Code, Error, NextStep};
 use crate::id::Oid;
 use crate::project::patterns::matches;
 use crate::quote;
+use crate::service::forge::code_of_api_error;
 use crate::service::forge::requests::{LABEL, STATUS};
 
 /// One thing that a panel reads, and the permission that a token needs for it.
@@ -205,14 +206,7 @@ pub(crate) fn token_advice(kind: Kind) -> String {
 
 /// Turns the failure of a call into an error. `what` completes "Could not".
 pub(crate) fn forge_error(what: &str, error: &api::Error) -> Error {
-    let code = match error {
-        api::Error::Unauthorized | api::Error::Forbidden { .. } => Code::AccessDenied,
-        api::Error::NotFound => Code::NoRemoteRepository,
-        api::Error::RateLimited { .. } => Code::RateLimited,
-        api::Error::Unreachable { .. } => Code::Unreachable,
-        api::Error::Invalid { .. } => Code::Usage,
-        _ => Code::Transport,
-    };
+    let code = code_of_api_error(error);
     let next = match code {
         Code::Usage => "correct that, and run the command again",
         Code::AccessDenied | Code::NoRemoteRepository => "see what is missing: git quorum doctor",

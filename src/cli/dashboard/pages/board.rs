@@ -14,10 +14,14 @@ use crate::cli::{notes, texts};
 use crate::client::Result;
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::service::dashboard::Reader;
+use crate::service::dashboard::board::Board;
 use crate::service::dashboard::progress::Progress;
 
 /// How many needs are unfolded.
 const CARDS: usize = 4;
+
+/// How many pull requests the page has.
+const REQUESTS: usize = 50;
 
 /// How many landed changes the page has.
 const LANDED: usize = 8;
@@ -73,6 +77,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
                         p.more { (changes.more) " more: " code { "git quorum status --all" } }
                     }
                 }
+                (requests(&board))
                 (design_section(reader, place))
                 section #landed {
                     h2 { "Landed" }
@@ -88,6 +93,29 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
         needs: count(&board),
         ..Document::new(place.name, main)
     })
+}
+
+/// Lists the open pull requests, each with the words of its commit status.
+fn requests(board: &Board) -> Markup {
+    let open = Vec::from_iter(board.health.iter().flat_map(|it| &it.work.requests));
+    html! {
+        @if !open.is_empty() {
+            section #requests {
+                h2 { "Pull requests" span.count { (open.len()) } }
+                ul.card.rows {
+                    @for request in open.iter().rev().take(REQUESTS) {
+                        li.row id={ "request-" (request.number) } {
+                            div.what {
+                                span.title { "#" (request.number) " " (line(&request.title)) }
+                                p.meta { (line(&request.sentence())) }
+                            }
+                        }
+                    }
+                }
+                @if open.len() > REQUESTS { p.more { (open.len() - REQUESTS) " more on the forge" } }
+            }
+        }
+    }
 }
 
 /// Says how many things need the owner.

@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::visit::contains;
 use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Error, Result};
 use crate::id::Oid;
-use crate::service::forge::condition::MirrorCondition;
-use crate::service::forge::remote::{ForgeRemote, ForgeResult};
+use crate::service::forge::condition::{ForgeResult, MirrorCondition};
+use crate::service::forge::connection::Commits as _;
+use crate::service::forge::remote::ForgeRemote;
 use crate::service::forge::rival::{find_rival, unknown_lanes};
 use crate::service::forge::settings::MirrorSettings;
 
@@ -88,7 +88,7 @@ fn rehearse(forge: &ForgeRemote, landed: &OwnBranch) -> ForgeResult<ForgeBranch>
         match forge.list(&landed.branch)?.get(landed.branch.as_str()) {
             None => ForgeBranch::Absent,
             Some(&commit) if commit == landed.commit => ForgeBranch::Current,
-            Some(&commit) if contains(&objects, landed.commit, commit)? => ForgeBranch::Behind,
+            Some(&commit) if objects.includes(landed.commit, commit)? => ForgeBranch::Behind,
             Some(_) => ForgeBranch::Foreign,
         },
     )
@@ -110,7 +110,7 @@ pub(crate) fn is_forge_ahead(
     let lanes_suffice = settings.publish_ledger && loaded.tally.period(&landed.branch).is_some();
     if !lanes_suffice
         && let Some(&commit) = listed.get(landed.branch.as_str())
-        && !contains(loaded.objects(), landed.commit, commit)?
+        && !loaded.objects().includes(landed.commit, commit)?
     {
         return Ok(true);
     }

@@ -2,25 +2,25 @@
 
 use crate::charter::RefName;
 use crate::client::session::Session;
-use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Error, Result};
-use crate::consensus::Subject;
+use crate::consensus::{Subject, Tally};
 use crate::id::Oid;
-use crate::service::forge::settings::MirrorSettings;
 
 /// The protected branch at the home of the ledger.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LandedBranch {
     pub branch: RefName,
     pub commit: Oid,
     /// Whether a decision leads to the commit, or the decisions begin there.
     pub is_decided: bool,
+    /// How many entries the ledger had.
+    pub entries: usize,
 }
 
 impl LandedBranch {
-    pub fn read(session: &Session, settings: &MirrorSettings) -> Result<Self> {
-        let branch = choose_ref(session, settings.branch.as_deref())?;
-        refuse_forge_branch(session, &branch)?;
+    pub fn read(session: &Session, branch: RefName) -> Result<Self> {
+        let tally = &session.loaded.tally;
+        refuse_forge_branch(tally, &branch)?;
         let Some(commit) = session.ref_value(branch.as_str())? else {
             let message = format!("{branch} does not exist, so the forge gets nothing.");
             return Err(Error::new(Code::NotFound, message));
@@ -29,6 +29,7 @@ impl LandedBranch {
             is_decided: session.bypasses()?.iter().all(|it| it.name != branch),
             branch,
             commit,
+            entries: tally.dag().entries().len(),
         })
     }
 }
@@ -46,8 +47,8 @@ pub(crate) fn rewritten_values(session: &Session, branch: &RefName) -> Vec<Oid> 
 }
 
 /// Fails for a branch in pull-request mode. A push of it would be a gap, or undo a force-push.
-pub(crate) fn refuse_forge_branch(session: &Session, branch: &RefName) -> Result<()> {
-    if session.loaded.tally.period(branch).is_none() {
+pub(crate) fn refuse_forge_branch(tally: &Tally, branch: &RefName) -> Result<()> {
+    if tally.period(branch).is_none() {
         return Ok(());
     }
     let message = format!(

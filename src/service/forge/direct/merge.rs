@@ -4,7 +4,6 @@
 //! single commit is a cherry-pick, and the forge's branch would never become an ancestor.
 
 use super::landed::{LandedBranch, rewritten_values};
-use super::visit::{contains, restores};
 use crate::charter::MemberName;
 use crate::client::changes::draft::expected_value;
 use crate::client::changes::proposal::ProposalView;
@@ -18,6 +17,7 @@ use crate::id::{EntryId, Oid};
 use crate::quote;
 use crate::repo::{Ident, MergeOutcome};
 use crate::service::forge::condition::MirrorCondition;
+use crate::service::forge::connection::Commits as _;
 
 /// The member that proposes merges.
 pub(crate) struct ForgeMerger<'a> {
@@ -63,7 +63,7 @@ impl<'a> ForgeMerger<'a> {
                 return Ok(MirrorCondition::MergeRejected { forge, change });
             }
             // Later commits wait for the next merge. Otherwise a busy bot would restart the reviews.
-            if goes_on(own) && contains(session.loaded.objects(), forge, merged)? {
+            if goes_on(own) && session.loaded.objects().includes(forge, merged)? {
                 return Ok(MirrorCondition::Merging { forge, change });
             }
         }
@@ -167,7 +167,10 @@ impl<'a> ForgeMerger<'a> {
 fn restores_removed_commits(session: &Session, landed: &LandedBranch, forge: Oid) -> Result<bool> {
     for old in rewritten_values(session, &landed.branch) {
         if session.loaded.objects().contains(old)?
-            && restores(&session.repo, forge, (old, landed.commit))?
+            && session
+                .loaded
+                .objects()
+                .restores(forge, old, landed.commit)?
         {
             return Ok(true);
         }

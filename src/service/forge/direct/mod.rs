@@ -3,12 +3,9 @@
 
 pub(super) mod delivery;
 pub(super) mod dry_push;
-pub(super) mod landed;
+pub(in crate::service) mod landed;
 pub(super) mod merge;
-pub(super) mod removal;
-pub(super) mod running;
+pub(in crate::service) mod mirror;
+mod removal;
 pub(super) mod state;
-#[cfg(test)]
-mod tests;
-pub(super) mod tracker;
 pub(super) mod visit;

@@ -102,7 +102,7 @@ mod tests {
     #[test]
     fn a_forge_that_is_away_gets_nothing_and_changes_no_memory() {
         let words = String::new();
-        let why = MirrorCondition::Unreachable { words };
+        let why = MirrorCondition::Unreachable { words, code: None };
         for memory in [Empty, Held(commit(2)), HeldElsewhere(commit(2)), Lost] {
             let found = course(memory, BranchView::Away(why.clone()));
             assert_eq!(found, (Course::Wait(why.clone()), memory));

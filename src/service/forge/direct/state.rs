@@ -56,7 +56,7 @@ impl MirrorState {
         Ok(Self::stored(directory)?.filter(|it| it.condition != MirrorCondition::Off))
     }
 
-    /// Returns `None` also for a damaged file. The tracker then takes the memory for lost.
+    /// Returns `None` also for a damaged file. The mirror then takes the memory for lost.
     pub(crate) fn stored(directory: &Path) -> Result<Option<Self>> {
         for_repair(StateFile::MIRROR.read(directory))
     }
@@ -131,7 +131,9 @@ impl MirrorState {
             MirrorCondition::Paused | MirrorCondition::Off => {
                 "the mirror is paused, so nothing reaches the forge".to_owned()
             }
-            MirrorCondition::Unreachable { words } => quoting("the forge does not respond", words),
+            MirrorCondition::Unreachable { words, .. } => {
+                quoting("the forge does not respond", words)
+            }
             MirrorCondition::Denied { words } => {
                 quoting("the panel has no access to the forge", words)
             }

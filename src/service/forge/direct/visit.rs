@@ -1,45 +1,40 @@
-//! One visit to the forge: looks at its branch, and pushes if that moves the branch forward.
-//!
-//! A visit runs in a thread of its own, so a silent forge delays nothing else. Nobody waits for that
-//! thread: it writes no state, and a push that ends late does no harm.
-
-use std::collections::BTreeMap;
-use std::sync::mpsc::{Receiver, channel};
+//! One visit in direct mode: looks at the forge's branch, and pushes if that moves it forward.
 
 use super::landed::LandedBranch;
 use super::removal::{BranchView, Course, ForgeMemory, ForgeTip, course};
-use crate::client::runtime::jobs::Alarm;
 use crate::id::Oid;
-use crate::repo::{Objects, Repo, RepoError};
-use crate::service::forge::condition::MirrorCondition;
-use crate::service::forge::publish::Publication;
-use crate::service::forge::remote::{ForgeRemote, ForgeResult, forward};
+use crate::service::forge::condition::{ForgeResult, MirrorCondition};
+use crate::service::forge::connection::{Connection, Listing};
+use crate::service::forge::publication::{Offer, Updates};
+use crate::service::forge::publishing::Reception;
+use crate::service::forge::remote::{LEDGERS, forward};
+use crate::service::forge::schedule::Contact;
 
 /// What a visit needs to know.
-pub(crate) struct Visit {
-    pub forge: ForgeRemote,
+pub(crate) struct MirrorVisit {
     pub landed: LandedBranch,
-    pub publication: Publication,
+    pub offer: Offer,
     pub memory: ForgeMemory,
     /// The last landed commit that the panel may have pushed.
     pub maybe_pushed: Oid,
     /// The foreign commit that the last visit found, and fetched.
     pub fetched: Option<Oid>,
-    pub may_push: bool,
     /// Whether the forge has refused the last push. It may have refused only the lanes, so the
     /// branch now goes first and alone.
     pub was_refused: bool,
 }
 
 /// What came of a visit.
-pub(crate) struct VisitReport {
+pub(crate) struct MirrorReport {
     /// The commit that had landed when the visit began.
     pub landed: Oid,
     /// The commit of the forge after the visit, if that commit has landed.
     pub mirrored: Option<Oid>,
     /// What the mirror remembers after the visit.
     pub memory: ForgeMemory,
-    pub has_pushed: bool,
+    pub contact: Contact,
+    /// `None` if the forge has neither taken nor refused the offer.
+    pub reception: Option<Reception>,
     pub result: SyncResult,
 }
 
@@ -47,138 +42,139 @@ pub(crate) struct VisitReport {
 pub(crate) enum SyncResult {
     /// It has everything.
     Current,
-    /// It lacks something that this visit was not to push.
+    /// It lacks something that the next push brings.
     Behind,
-    /// It has accepted the branch after a refusal, and still lacks refs of the ledger.
-    AcceptsAgain,
     /// Its branch is at this commit, which has not landed.
     Foreign(Oid),
-    /// Nothing can be pushed.
+    /// The visit could not go on.
     Stuck(MirrorCondition),
 }
 
-impl From<RepoError> for MirrorCondition {
-    fn from(error: RepoError) -> Self {
-        let words = error.to_string();
-        Self::Failed { words }
-    }
-}
-
-impl Visit {
-    /// Starts the visit. `alarm` is called when the report is there.
-    pub fn start(self, alarm: Alarm) -> Receiver<VisitReport> {
-        let (sender, receiver) = channel();
-        std::thread::spawn(move || {
-            let mut report = VisitReport {
-                landed: self.landed.commit,
-                mirrored: None,
-                memory: self.memory,
-                has_pushed: false,
-                result: SyncResult::Current,
-            };
-            report.result = self.run(&mut report).unwrap_or_else(SyncResult::Stuck);
-            // Only a panel that has ended no longer listens.
-            let _ = sender.send(report);
-            alarm();
-        });
-        receiver
+impl MirrorVisit {
+    pub fn run(self, forge: &dyn Connection) -> MirrorReport {
+        let mut report = MirrorReport {
+            landed: self.landed.commit,
+            mirrored: None,
+            memory: self.memory,
+            contact: Contact::default(),
+            reception: None,
+            result: SyncResult::Current,
+        };
+        report.result = self
+            .sync(forge, &mut report)
+            .unwrap_or_else(SyncResult::Stuck);
+        match &report.result {
+            SyncResult::Current => report.reception = Some(Reception::Complete),
+            SyncResult::Stuck(refusal @ MirrorCondition::Refused { .. }) => {
+                report.reception = Some(Reception::Failed(refusal.clone()));
+            }
+            SyncResult::Stuck(other) => report.contact.has_failed = other.words().is_some(),
+            SyncResult::Behind | SyncResult::Foreign(_) => {}
+        }
+        report
     }
 
     /// Looks before it pushes. A push alone would undo a deletion or a reset, with which somebody may
     /// have removed a secret.
-    fn run(&self, report: &mut VisitReport) -> ForgeResult<SyncResult> {
-        let LandedBranch { branch, commit, .. } = &self.landed;
-        let (listed, view) = match self.forge.list(branch) {
+    fn sync(&self, forge: &dyn Connection, report: &mut MirrorReport) -> ForgeResult<SyncResult> {
+        let branch = self.landed.branch.as_str();
+        let (listed, view) = match forge.list(&[branch, LEDGERS]) {
             Ok(listed) => {
-                let view = self.compare(listed.get(branch.as_str()), &mut report.memory)?;
+                let view = self.compare(forge, listed.get(branch), &mut report.memory)?;
                 (listed, view)
             }
-            Err(why) => (BTreeMap::new(), BranchView::Away(why)),
+            Err(why) => (Listing::new(), BranchView::Away(why)),
         };
         let (course, memory) = course(report.memory, view);
         report.memory = memory;
         match course {
-            Course::Push => report.mirrored = listed.get(branch.as_str()).copied(),
-            Course::Merge(forge) => return Ok(SyncResult::Foreign(forge)),
+            Course::Push => report.mirrored = listed.get(branch).copied(),
+            Course::Merge(commit) => return Ok(SyncResult::Foreign(commit)),
             Course::Wait(why) => return Err(why),
         }
-        let mut due = self.publication.updates(&self.forge, &listed)?;
-        let lacks_branch = report.mirrored != Some(*commit);
-        if due.is_empty() && !lacks_branch {
-            return Ok(SyncResult::Current);
+        let updates = forge.updates(&self.offer, &listed)?;
+        let lacks_branch = report.mirrored != Some(self.landed.commit);
+        if updates.refs.is_empty() && !lacks_branch {
+            Ok(SyncResult::Current)
+        } else if !self.offer.may_push {
+            Ok(SyncResult::Behind)
+        } else if lacks_branch && self.was_refused && !updates.refs.is_empty() {
+            self.push(forge, Updates::default(), report)?;
+            Err(MirrorCondition::Pending)
+        } else {
+            self.push(forge, updates, report)
         }
-        if !self.may_push {
-            return Ok(SyncResult::Behind);
+    }
+
+    /// Pushes the updates of the ledger, and the branch if the forge lacks it.
+    fn push(
+        &self,
+        forge: &dyn Connection,
+        updates: Updates,
+        report: &mut MirrorReport,
+    ) -> ForgeResult<SyncResult> {
+        let LandedBranch { branch, commit, .. } = &self.landed;
+        let mut refs = updates.refs;
+        if report.mirrored != Some(*commit) {
+            refs.push(forward(branch.as_str(), *commit));
         }
-        let mut result = SyncResult::Current;
-        if lacks_branch {
-            if self.was_refused && !due.is_empty() {
-                due.clear();
-                result = SyncResult::AcceptsAgain;
-            }
-            due.push(forward(branch.as_str(), *commit));
-        }
-        report.has_pushed = true;
-        self.forge
-            .push_lfs_files(branch, report.mirrored, *commit)?;
-        let pushed = self.forge.push(&due);
+        report.contact.has_pushed = true;
+        forge.push_lfs_files(branch, report.mirrored, *commit)?;
+        let pushed = forge.push(&refs);
         // A forge that refuses some refs may have accepted the branch.
-        if pushed.is_ok() || (due.len() > 1 && self.has_landed_commit()) {
+        if pushed.is_ok() || (refs.len() > 1 && self.has_landed_commit(forge)) {
             report.mirrored = Some(*commit);
             report.memory = ForgeMemory::Held(*commit);
         }
-        pushed.map(|()| result)
+        match Reception::of_push(pushed.clone(), updates.proposals) {
+            refusal @ Reception::CommitsRefused { .. } if report.mirrored == Some(*commit) => {
+                report.reception = Some(refusal);
+                Ok(SyncResult::Behind)
+            }
+            _ => pushed.map(|()| SyncResult::Current),
+        }
     }
 
     /// Returns `false` also if the forge cannot be read. The next visit asks again.
-    fn has_landed_commit(&self) -> bool {
-        let branch = &self.landed.branch;
-        let listed = self.forge.list(branch);
-        listed.is_ok_and(|refs| refs.get(branch.as_str()) == Some(&self.landed.commit))
+    fn has_landed_commit(&self, forge: &dyn Connection) -> bool {
+        let branch = self.landed.branch.as_str();
+        let listed = forge.list(&[branch]);
+        listed.is_ok_and(|refs| refs.get(branch) == Some(&self.landed.commit))
     }
 
     /// Compares the commit of the forge with what has landed, and fetches it if it has not landed.
     /// A memory is lost if this clone no longer has its commit.
-    fn compare(&self, forge: Option<&Oid>, memory: &mut ForgeMemory) -> ForgeResult<BranchView> {
-        let (repo, landed) = (&self.forge.repo, self.landed.commit);
-        let Some(&commit) = forge else {
+    fn compare(
+        &self,
+        forge: &dyn Connection,
+        value: Option<&Oid>,
+        memory: &mut ForgeMemory,
+    ) -> ForgeResult<BranchView> {
+        let landed = self.landed.commit;
+        let Some(&commit) = value else {
             return Ok(BranchView::NoBranch);
         };
-        let before = repo.objects()?;
-        let is_ahead = !contains(&before, landed, commit)?;
+        let before = forge.commits()?;
+        let is_ahead = !before.includes(landed, commit)?;
         // A fetch that was killed can leave a commit without its files.
-        if is_ahead && (self.fetched != Some(commit) || !before.contains(commit)?) {
-            self.forge.fetch(&self.landed.branch)?;
+        if is_ahead && (self.fetched != Some(commit) || !before.has(commit)?) {
+            forge.fetch(&[self.landed.branch.to_string()])?;
         }
-        let objects = repo.objects()?;
+        let commits = forge.commits()?;
         let mut has_shrunk = false;
         if let ForgeMemory::Held(held) | ForgeMemory::HeldElsewhere(held) = *memory {
-            if !objects.contains(held)? {
+            if !commits.has(held)? {
                 *memory = ForgeMemory::Lost;
-            } else if !objects.is_ancestor(held, commit)? {
-                has_shrunk = restores(repo, landed, (held, commit))?;
+            } else if !commits.includes(commit, held)? {
+                has_shrunk = commits.restores(landed, held, commit)?;
             }
         }
         Ok(BranchView::Branch(ForgeTip {
             commit,
             is_ahead,
-            is_behind: !objects.is_ancestor(landed, commit)?
-                && !contains(&objects, commit, self.maybe_pushed)?,
+            is_behind: !commits.includes(commit, landed)?
+                && !commits.includes(commit, self.maybe_pushed)?,
             has_shrunk,
         }))
     }
-}
-
-/// Returns whether `commit` has commits that a branch lost when it moved from `old` to `new`.
-pub(crate) fn restores(
-    repo: &Repo,
-    commit: Oid,
-    (old, new): (Oid, Oid),
-) -> Result<bool, RepoError> {
-    Ok(repo.commits_between(&[new], old)? != repo.commits_between(&[new, commit], old)?)
-}
-
-/// Returns whether a commit of this clone contains another one, which may not be here.
-pub(crate) fn contains(objects: &Objects, commit: Oid, other: Oid) -> Result<bool, RepoError> {
-    Ok(objects.contains(other)? && objects.is_ancestor(other, commit)?)
 }

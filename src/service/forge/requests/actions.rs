@@ -8,11 +8,12 @@ use git_quorum_forge::{CheckState, MergeMethod, MergeOutcome, NewRequest, Result
 use super::reader::{Poll, Reader};
 use super::reconciler::Action;
 use super::settings::STATUS;
-use super::view::{LABEL, Refusal};
+use super::view::{ForgeView, LABEL, Refusal, SeenCi};
 use crate::id::Oid;
+use crate::service::forge::schedule::Urgency;
 
 /// The writes of one visit.
-pub(crate) struct Writes<'a> {
+pub(super) struct Writes<'a> {
     poll: &'a Poll<'a>,
     reader: &'a mut Reader,
     has_merged: bool,
@@ -131,12 +132,26 @@ impl<'a> Writes<'a> {
 
 impl Action {
     /// Returns whether the action needs a push, which the branch of a new request does.
-    pub(crate) fn pushes(&self) -> bool {
+    pub(super) fn pushes(&self) -> bool {
         matches!(self, Self::Open(..))
     }
 
+    /// A revocation does not wait for the forge, so no other write may delay the red status.
+    pub(super) fn urgency(&self, view: &ForgeView) -> Urgency {
+        match self {
+            Self::ReplaceGreen(..) => Urgency::Urgent,
+            Self::SetStatus(head, status)
+                if status.state != CheckState::Success
+                    && view.ci.get(head).is_some_and(SeenCi::is_green) =>
+            {
+                Urgency::Urgent
+            }
+            _ => Urgency::Ordinary,
+        }
+    }
+
     /// Says what the action does, for an error.
-    pub(crate) fn describe(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         match self {
             Self::SetStatus(commit, _) | Self::ReplaceGreen(commit, _) => {
                 format!("set the status of {}", commit.short())

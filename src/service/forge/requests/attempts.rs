@@ -7,23 +7,24 @@ use std::time::Duration;
 
 use super::reconciler::Action;
 use crate::backoff::Backoff;
+use crate::client::Error;
 
 /// The longest pause before an action is tried again.
 const LONGEST: Duration = Duration::from_secs(3600);
 
 /// The planned actions that have been tried.
 #[derive(Default)]
-pub(crate) struct Attempts(Vec<Attempt>);
+pub(super) struct Attempts(Vec<Attempt>);
 
 struct Attempt {
     action: Action,
     backoff: Backoff,
-    failure: Option<String>,
+    failure: Option<Error>,
 }
 
 impl Attempts {
     /// Records an attempt. `first` is the pause after the first one.
-    pub fn record(&mut self, action: Action, failure: Option<String>, now: i64, first: Duration) {
+    pub fn record(&mut self, action: Action, failure: Option<Error>, now: i64, first: Duration) {
         let earlier = self.0.iter().position(|it| it.action == action);
         let mut backoff =
             earlier.map_or_else(Backoff::default, |at| self.0.swap_remove(at).backoff);
@@ -47,7 +48,7 @@ impl Attempts {
     }
 
     /// Returns why planned actions have failed.
-    pub fn failures(&self) -> impl Iterator<Item = &String> {
+    pub fn failures(&self) -> impl Iterator<Item = &Error> {
         self.0.iter().filter_map(|it| it.failure.as_ref())
     }
 }

@@ -20,7 +20,7 @@ use crate::store::{
 const REMEMBERED: usize = 4096;
 
 /// What stays true from one step to the next.
-pub(super) struct Memo {
+pub(crate) struct Memo {
     walks: WalkCache,
     answers: Answers,
 }
@@ -41,7 +41,7 @@ struct Answers {
 struct Remembered<K, V>(RefCell<BTreeMap<K, V>>);
 
 /// The branch at one value.
-pub(super) struct Branch<'a> {
+pub(crate) struct Branch<'a> {
     session: &'a Session,
     objects: &'a Objects,
     value: Oid,

@@ -1,21 +1,21 @@
-//! Pull requests: a panel proposes them, posts what the quorum says, and records their merges.
+//! Pull-request mode: a panel proposes requests, posts what the quorum says, and records merges.
 //!
-//! A `visit` reads the forge into a `view`. The pure `reconciler` compares that with the ledger,
-//! and plans what the members sign and what the next visit writes. `running` drives this loop.
+//! A `visit` reads the forge into a `view`. The pure `reconciler` compares that with the ledger, and
+//! plans what the members sign and what the next visit writes. The `tracker` holds both in between.
 
-pub(crate) mod actions;
-pub(crate) mod attempts;
-mod history;
-pub(crate) mod reader;
-pub(crate) mod reconciler;
-mod running;
+mod actions;
+mod attempts;
+mod failures;
+pub(super) mod history;
+mod reader;
+pub(in crate::service) mod reconciler;
 mod settings;
 mod signing;
-pub(crate) mod view;
-mod visit;
+pub(in crate::service) mod tracker;
+pub(in crate::service) mod view;
+pub(super) mod visit;
 
 pub(crate) use reconciler::{CheckedHead, LiveProposal};
-pub(crate) use running::{Requests, Step};
 pub(crate) use settings::{CI_CHECK, RequestSettings, STATUS};
 pub(crate) use signing::SigningPlan;
 pub(crate) use view::LABEL;

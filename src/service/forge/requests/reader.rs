@@ -1,7 +1,7 @@
 //! Keeps a [`ForgeView`] up to date with as few calls of the forge's API as possible.
 //!
-//! One call shows which requests have changed. A new result of CI changes no request, so the commits
-//! that matter are read again: at each poll while they wait for a result, and then less and less often.
+//! One call shows which requests have changed. A new status or run changes no request, so heads
+//! are read again: at each poll while they wait for CI, and otherwise in turn.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,10 +11,12 @@ use git_quorum_forge::{
     Account, Answer, Cursor, Error, Forge, Kind, Request, RequestState, Result,
 };
 
+use super::failures::failed_call;
 use super::reconciler::reviewed_change;
 use super::settings::{RequestSettings, STATUS};
 use super::view::{Conversation, DISPUTE, ForgeView, LABEL, SeenCi, SeenRequest};
 use crate::backoff::time_between;
+use crate::client::{self, Code};
 use crate::id::Oid;
 use crate::quote;
 
@@ -27,18 +29,19 @@ const LOG_BYTES: usize = 4000;
 /// For how long after a change a panel polls more often.
 const ACTIVE: Duration = Duration::from_secs(900);
 
-/// For how many commits one poll reads CI that it knows already. With a poll each ten seconds, that
-/// stays below GitHub's 5,000 calls an hour.
-const REREADS_PER_POLL: usize = 5;
+/// For how many commits that wait for CI one poll reads it again. Each takes two calls, and GitHub
+/// allows 900 a minute. Its hourly limit does not count a conditional call that finds no news.
+const AWAITED_PER_POLL: usize = 50;
 
-/// How much later than other quiet commits one is read again whose CI has passed, in milliseconds.
-const PASSED_LATER: i64 = 3_600_000;
+/// How many other commits are read again in each `poll_interval`. Somebody may have run their CI
+/// again, or have posted a status under the panel's name.
+const QUIET_PER_INTERVAL: u64 = 24;
+
+/// How much later than those a green one has its turn, in milliseconds.
+const GREEN_LATER: i64 = 600_000;
 
 /// How often all open requests are listed, in case a poll has missed a change.
 const FULL_LISTING: Duration = Duration::from_secs(3600);
-
-/// Of how many idle polls one also reads the CI of a commit that has long been quiet.
-const POLLS_PER_SWEEP: u32 = 3;
 
 /// What a panel has read, and what it remembers between two polls.
 #[derive(Debug, Clone, Default)]
@@ -48,9 +51,8 @@ pub(crate) struct Reader {
     session: Option<(String, Cursor)>,
     /// When the CI of each commit was last read, in milliseconds since 1970.
     read_at: BTreeMap<Oid, i64>,
-    /// When a request last changed, or CI had no result yet.
+    /// When the forge last had news, or CI had no result yet.
     active_at: Option<i64>,
-    swept_at: i64,
     listed_at: i64,
 }
 
@@ -60,11 +62,27 @@ pub(crate) struct Poll<'a> {
     pub settings: &'a RequestSettings,
     /// The branch, without `refs/heads/`.
     pub branch: &'a str,
-    /// The requests that must be read even if they are not open.
-    pub requests: &'a BTreeSet<u64>,
-    /// The commits whose CI matters.
-    pub commits: &'a BTreeSet<Oid>,
+    pub wanted: &'a Wanted,
     pub now: i64,
+}
+
+/// What a visit reads beside the requests that have changed.
+pub(crate) struct Wanted {
+    /// The requests that must be read even if they are not open.
+    pub requests: BTreeSet<u64>,
+    /// The commits whose CI matters.
+    pub commits: BTreeSet<Oid>,
+    /// Whether known CI is read again. A visit that only writes does not take the time.
+    pub rereads_ci: bool,
+}
+
+impl Poll<'_> {
+    /// Returns whether a request waits for the result of this CI.
+    fn awaits(&self, commit: Oid, ci: &SeenCi) -> bool {
+        matches!(ci.verdict, Verdict::Pending { .. })
+            && self.wanted.commits.contains(&commit)
+            && time_between(ci.since, self.now) < self.settings.ci_timeout()
+    }
 }
 
 impl Reader {
@@ -91,8 +109,29 @@ impl Reader {
         self.read_at.remove(&commit);
     }
 
+    /// Has the next poll read again the commits whose turn it is.
+    pub fn expire_ci(&mut self, poll: &Poll<'_>) {
+        let mut awaited = BTreeSet::new();
+        let mut quiet = BTreeSet::new();
+        for (&commit, &read_at) in &self.read_at {
+            match self.view.ci.get(&commit) {
+                Some(ci) if poll.awaits(commit, ci) => awaited.insert((read_at, commit)),
+                Some(ci) if ci.is_green() => quiet.insert((read_at + GREEN_LATER, commit)),
+                _ => quiet.insert((read_at, commit)),
+            };
+        }
+        let interval = self.interval(poll.settings, poll.now).as_secs();
+        let share = QUIET_PER_INTERVAL
+            .saturating_mul(interval)
+            .div_ceil(poll.settings.poll_interval().as_secs());
+        let due = awaited.into_iter().take(AWAITED_PER_POLL);
+        for (_, commit) in due.chain(quiet.into_iter().take(share as usize)) {
+            self.forget_ci(commit);
+        }
+    }
+
     /// Reads what has changed. An error that concerns one request is added to `errors`.
-    pub fn poll(&mut self, poll: &Poll<'_>, errors: &mut Vec<String>) -> Result<()> {
+    pub fn poll(&mut self, poll: &Poll<'_>, errors: &mut Vec<client::Error>) -> Result<()> {
         self.read_requests(poll)?;
         let mut heads = BTreeSet::new();
         let mut unread = Vec::new();
@@ -106,18 +145,11 @@ impl Reader {
             let read = self.read_conversation(poll, number, errors);
             tolerate(read, &format!("pull request #{number}"), errors)?;
         }
-        heads.extend(poll.commits);
+        heads.extend(&poll.wanted.commits);
         self.view.ci.retain(|commit, _| heads.contains(commit));
         self.read_at.retain(|commit, _| heads.contains(commit));
-        let (mut known, mut due): (Vec<_>, Vec<_>) = heads
-            .into_iter()
-            .partition(|commit| self.read_at.contains_key(commit));
-        known.retain(|commit| self.is_due(poll, *commit));
-        known.sort_by_key(|commit| self.read_at.get(commit));
-        known.truncate(REREADS_PER_POLL);
-        due.extend(known);
-        due.extend(self.sweep(poll).filter(|commit| !due.contains(commit)));
-        for commit in due {
+        heads.retain(|commit| !self.read_at.contains_key(commit));
+        for commit in heads {
             let read = self.read_ci(poll, commit);
             tolerate(read, &format!("the CI of {}", commit.short()), errors)?;
         }
@@ -147,7 +179,7 @@ impl Reader {
             self.list_again(forge)?;
             self.listed_at = poll.now;
         }
-        for number in poll.requests {
+        for number in &poll.wanted.requests {
             if !self.view.requests.contains_key(number) {
                 self.read_request(forge, *number)?;
             }
@@ -238,7 +270,7 @@ impl Reader {
         &mut self,
         poll: &Poll<'_>,
         number: u64,
-        errors: &mut Vec<String>,
+        errors: &mut Vec<client::Error>,
     ) -> Result<()> {
         let (Some((own, _)), Some(seen)) = (&self.session, self.view.requests.get_mut(&number))
         else {
@@ -258,13 +290,7 @@ impl Reader {
             match may_write(poll, &comment.author)? {
                 Answer::Yes => conversation.disputes.push(comment),
                 Answer::No => {}
-                Answer::Unknown => errors.push(format!(
-                    "A dispute on #{number} is ignored, because the forge does not tell whether {} \
-                     may write. Add {:?} to `writers` in the panel's settings, or make the token's \
-                     account an administrator.",
-                    quote::line(&comment.author.login),
-                    comment.author.id
-                )),
+                Answer::Unknown => errors.push(unknown_writer(number, &comment.author)),
             }
         }
         if seen.has_label()
@@ -275,39 +301,6 @@ impl Reader {
         }
         seen.conversation = Some(conversation);
         Ok(())
-    }
-
-    /// Returns whether it is time to read the CI of a commit again.
-    fn is_due(&self, poll: &Poll<'_>, commit: Oid) -> bool {
-        let (Some(ci), Some(read_at)) = (self.view.ci.get(&commit), self.read_at.get(&commit))
-        else {
-            return true;
-        };
-        let quiet = time_between(ci.since, poll.now);
-        if !poll.commits.contains(&commit) || quiet >= poll.settings.ci_timeout() {
-            return false;
-        }
-        let pause = match ci.verdict {
-            Verdict::Pending { .. } => poll.settings.active_interval() / 2,
-            // Somebody may run it again.
-            _ if quiet < ACTIVE => quiet / 4,
-            _ => return false,
-        };
-        time_between(*read_at, poll.now) >= pause
-    }
-
-    /// Returns the commit that was read longest ago, if it is time for one.
-    fn sweep(&mut self, poll: &Poll<'_>) -> Option<Oid> {
-        let pause = self.interval(poll.settings, poll.now) * POLLS_PER_SWEEP;
-        if time_between(self.swept_at, poll.now) < pause {
-            return None;
-        }
-        self.swept_at = poll.now;
-        poll.commits.iter().copied().min_by_key(|commit| {
-            let has_passed = self.view.ci.get(commit).is_some_and(SeenCi::has_passed);
-            let delay = if has_passed { PASSED_LATER } else { 0 };
-            self.read_at.get(commit).map(|read_at| read_at + delay)
-        })
     }
 
     fn read_ci(&mut self, poll: &Poll<'_>, commit: Oid) -> Result<()> {
@@ -329,6 +322,9 @@ impl Reader {
             status: reports.statuses.into_iter().find(|it| it.context == STATUS),
             since: poll.now,
         };
+        let is_news = earlier
+            .as_ref()
+            .is_some_and(|it| it.verdict != ci.verdict || it.status != ci.status);
         if let Some(earlier) = earlier.filter(|it| it.verdict == ci.verdict) {
             ci.since = earlier.since;
             ci.log = earlier.log;
@@ -336,16 +332,24 @@ impl Reader {
             // The failure counts even if its log cannot be read.
             ci.log = poll.forge.failure_log(run, LOG_BYTES).unwrap_or_default();
         }
-        let is_awaited = matches!(ci.verdict, Verdict::Pending { .. })
-            && poll.commits.contains(&commit)
-            && time_between(ci.since, poll.now) < poll.settings.ci_timeout();
-        if is_awaited {
+        if is_news || poll.awaits(commit, &ci) {
             self.active_at = Some(poll.now);
         }
         self.view.ci.insert(commit, ci);
         self.read_at.insert(commit, poll.now);
         Ok(())
     }
+}
+
+fn unknown_writer(number: u64, account: &Account) -> client::Error {
+    let message = format!(
+        "A dispute on #{number} is ignored, because the forge does not tell whether {} may write. \
+         Add {:?} to `writers` in the panel's settings, or make the token's account an \
+         administrator.",
+        quote::line(&account.login),
+        account.id
+    );
+    client::Error::new(Code::AccessDenied, message)
 }
 
 fn may_write(poll: &Poll<'_>, account: &Account) -> Result<Answer> {
@@ -371,10 +375,10 @@ fn may_label(poll: &Poll<'_>, account: &Account) -> Result<bool> {
 }
 
 /// Notes an error that concerns only `what`, and returns any other.
-fn tolerate(result: Result<()>, what: &str, errors: &mut Vec<String>) -> Result<()> {
+fn tolerate(result: Result<()>, what: &str, errors: &mut Vec<client::Error>) -> Result<()> {
     match result {
         Err(error) if !error.stops_all_calls() => {
-            errors.push(format!("Cannot read {what}: {error}."));
+            errors.push(failed_call(&format!("read {what}"), &error));
             Ok(())
         }
         result => result,

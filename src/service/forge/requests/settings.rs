@@ -18,8 +18,7 @@ pub(crate) const STATUS: &str = "git-quorum";
 /// The name of the charter's check that stands for the forge's CI.
 pub(crate) const CI_CHECK: &str = "ci";
 
-/// Seconds between two polls while nothing happens. With the reads of old CI, an idle hour then takes
-/// about 100 calls of the API.
+/// Seconds between two polls while nothing happens.
 const POLL_INTERVAL: u64 = 60;
 
 /// The longest pause between two polls while requests change, or wait for CI.

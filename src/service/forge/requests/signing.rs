@@ -5,11 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::reconciler::{NewProposal, Plan};
 use crate::charter::MemberName;
 use crate::client::Result;
-use crate::client::session::Session;
-use crate::consensus::Period;
 use crate::id::EntryId;
-use crate::ledger::{Statement, Withdraw};
-use crate::store::{ForgeDraft, request_proposal};
+use crate::ledger::{RefProposal, Statement, Withdraw};
 
 /// The statements that the reconciler has planned, and the proposals that it has confirmed.
 #[derive(Debug, Default)]
@@ -27,24 +24,22 @@ impl SigningPlan {
     /// plan, and stops no other.
     pub(super) fn of(
         plan: &mut Plan,
-        session: &Session,
-        (period, proposer): (&Period, &MemberName),
+        proposer: &MemberName,
+        mut write: impl FnMut(&NewProposal) -> Result<RefProposal>,
     ) -> Self {
         let mut entries = Vec::new();
         let errors = &mut plan.errors;
-        plan.proposals
-            .retain(|new| match entry(session, period, new) {
-                Ok(statements) => {
-                    entries.push(statements);
-                    true
-                }
-                Err(mut error) => {
-                    error.message =
-                        format!("Pull request #{}: {}", new.request.number, error.message);
-                    errors.push(error);
-                    false
-                }
-            });
+        plan.proposals.retain(|new| match write(new) {
+            Ok(proposal) => {
+                entries.push(entry(proposal, new));
+                true
+            }
+            Err(mut error) => {
+                error.message = format!("Pull request #{}: {}", new.request.number, error.message);
+                errors.push(error);
+                false
+            }
+        });
         Self {
             proposals: BTreeMap::from([(proposer.clone(), entries)]),
             statements: plan.statements.clone(),
@@ -53,18 +48,9 @@ impl SigningPlan {
     }
 }
 
-fn entry(session: &Session, period: &Period, new: &NewProposal) -> Result<Vec<Statement>> {
-    let draft = ForgeDraft::new(
-        period,
-        session.charter()?.1,
-        new.from,
-        &new.title,
-        &new.text,
-    );
-    let loaded = &session.loaded;
-    let proposal = request_proposal(&loaded.tally, loaded.objects(), draft, new.tree)?;
+fn entry(proposal: RefProposal, new: &NewProposal) -> Vec<Statement> {
     let mut statements = vec![proposal.into(), new.request.clone().into()];
     statements.extend(new.receipt.map(Statement::from));
     statements.extend(new.replaces.map(|proposal| Withdraw { proposal }.into()));
-    Ok(statements)
+    statements
 }

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_forge::ci::Verdict;
-use git_quorum_forge::{Comment, JobLog, Labelling, MergeMethod, Request, RequestState, Status};
+use git_quorum_forge::{
+    CheckState, Comment, JobLog, Labelling, MergeMethod, Request, RequestState, Status,
+};
 
 use crate::id::{Digest, EntryId, Oid};
-
-/// The label with which a writer admits a draft, or one head of a fork.
-pub(crate) const LABEL: &str = "quorum";
+pub(crate) use crate::service::state::request::LABEL;
 
 /// How a comment begins that disputes a rejection.
 pub(crate) const DISPUTE: &str = "/quorum dispute";
@@ -92,8 +92,11 @@ pub(crate) enum Intent {
 }
 
 impl SeenCi {
-    pub fn has_passed(&self) -> bool {
-        matches!(self.verdict, Verdict::Passed { .. })
+    /// Returns whether the forge shows the panel's status as green.
+    pub fn is_green(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|it| it.state == CheckState::Success)
     }
 }
 

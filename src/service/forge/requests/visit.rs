@@ -1,154 +1,162 @@
-//! One visit to the forge: it writes, reads the requests, and only then fetches the branch.
+//! One visit in pull-request mode: it writes, reads the requests, and only then fetches the branch.
 //!
-//! The signed tips and revocations rely on that order. A visit runs in a thread of its own, so a
-//! silent forge delays no review.
+//! The signed tips and revocations rely on that order.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::collections::BTreeSet;
+use std::time::Duration;
 
-use git_quorum_forge::{Error, Forge};
+use git_quorum_forge::Error as ApiError;
 
 use super::actions::Writes;
-use super::reader::{Poll, Reader};
+use super::failures::{failed_call, outage};
+use super::reader::{Poll, Reader, Wanted};
 use super::reconciler::Action;
 use super::settings::RequestSettings;
 use super::view::{Intent, OWN_BRANCH};
 use crate::charter::RefName;
-use crate::id::Oid;
-use crate::service::forge::{ForgeRemote, ForgeResult, MirrorCondition, Publication};
+use crate::client::{Code, Error, Result};
+use crate::service::forge::condition::{ForgeResult, MirrorCondition};
+use crate::service::forge::connection::{Connection, Listing};
+use crate::service::forge::publication::Offer;
+use crate::service::forge::publishing::Reception;
+use crate::service::forge::remote::{LEDGERS, fetch_each, forward};
+use crate::service::forge::schedule::Contact;
 
 /// How often a visit reads the requests again because the branch has moved meanwhile.
 const REREADS: usize = 3;
 
 /// What a visit does.
-pub(super) struct Visit {
-    pub forge: Arc<dyn Forge>,
-    pub remote: ForgeRemote,
+pub(crate) struct RequestVisit {
+    pub reader: Reader,
     pub settings: RequestSettings,
     pub branch: RefName,
     pub actions: Vec<Action>,
+    /// How long to wait after each action.
+    pub write_pause: Duration,
     pub intents: BTreeSet<Intent>,
-    /// The requests and commits that the reconciler has asked for.
-    pub requests: BTreeSet<u64>,
-    pub commits: BTreeSet<Oid>,
-    /// What the forge should have of the ledger. `None` if it is too early for a push.
-    pub publication: Option<Publication>,
+    pub wanted: Wanted,
+    /// `None` if the visit does not publish the ledger.
+    pub offer: Option<Offer>,
     /// Milliseconds since 1970.
     pub now: i64,
 }
 
 /// What came of a visit.
-pub(super) struct VisitReport {
-    pub reader: Reader,
-    /// The actions that were tried, each with its failure.
-    pub attempts: Vec<(Action, Option<String>)>,
-    /// Why the API could not be used. `None` if it could.
-    pub outage: Option<Error>,
-    /// The other failures.
-    pub errors: Vec<String>,
-    /// Whether the forge still lacks a part of the publication. `None` if the visit had none.
-    pub is_unpublished: Option<bool>,
-    /// Whether the visit has pushed, or has failed to publish.
-    pub has_pushed: bool,
+#[derive(Default)]
+pub(crate) struct RequestReport {
+    pub observed: Observed,
+    pub contact: Contact,
+    /// `None` if the visit has made no offer.
+    pub reception: Option<Reception>,
 }
 
-impl Visit {
-    /// Runs the visit. Writes nothing more once `stop` is set.
-    pub fn run(self, mut reader: Reader, stop: &AtomicBool) -> VisitReport {
-        reader.forget_closed(&self.requests);
-        let mut report = VisitReport {
-            reader,
-            attempts: Vec::new(),
-            outage: None,
-            errors: Vec::new(),
-            is_unpublished: self.publication.as_ref().map(|it| !it.is_empty()),
+/// What a visit has learnt about the requests.
+#[derive(Default)]
+pub(crate) struct Observed {
+    pub reader: Reader,
+    /// The actions that were tried, each with its failure.
+    pub attempts: Vec<(Action, Option<Error>)>,
+    /// The other failures.
+    pub errors: Vec<Error>,
+    /// Why the API could not be used. `None` if it could.
+    outage: Option<ApiError>,
+}
+
+impl RequestVisit {
+    pub fn run(mut self, forge: &dyn Connection) -> RequestReport {
+        let mut report = RequestReport::default();
+        let observed = &mut report.observed;
+        observed.reader = std::mem::take(&mut self.reader);
+        observed.reader.forget_closed(&self.wanted.requests);
+        let listed = self.write_and_read(forge, observed);
+        report.contact = Contact {
+            has_failed: listed.is_err() || observed.outage.is_some(),
             has_pushed: self.actions.iter().any(Action::pushes),
+            writes: observed.attempts.len(),
         };
-        self.write(&mut report, stop);
-        let listed = self.read(&mut report);
-        let view = &mut report.reader.view;
-        view.is_current = report.outage.is_none();
-        view.prepared = self.intents.clone();
-        match listed {
-            Ok(listed) if !stop.load(Ordering::Relaxed) => self.publish(&listed, &mut report),
-            Ok(_) => {}
-            Err(condition) => {
-                view.value = None;
-                report
-                    .errors
-                    .push(git_failure("fetch from the forge", &condition));
+        if observed.outage == Some(ApiError::Unauthorized) {
+            // The file may get a new token.
+            forge.forget_token();
+        }
+        observed.errors.extend(observed.outage.as_ref().map(outage));
+        observed.reader.view.is_current = observed.outage.is_none();
+        observed.reader.view.prepared = self.intents;
+        match (listed, &self.offer) {
+            (Err(error), _) => {
+                observed.reader.view.value = None;
+                observed.errors.push(error);
             }
+            (Ok(listed), Some(offer)) if !forge.is_stopped() => {
+                report.reception = Some(publish(forge, offer, &listed, &mut report.contact));
+            }
+            (Ok(_), _) => {}
         }
         report
     }
 
-    fn poll(&self) -> Poll<'_> {
-        Poll {
-            forge: &*self.forge,
+    /// Returns the refs that the forge has afterwards.
+    fn write_and_read(&self, forge: &dyn Connection, observed: &mut Observed) -> Result<Listing> {
+        let api = forge.api()?;
+        let poll = Poll {
+            forge: &*api,
             settings: &self.settings,
             branch: self.branch.short(),
-            requests: &self.requests,
-            commits: &self.commits,
+            wanted: &self.wanted,
             now: self.now,
+        };
+        self.write(forge, &poll, observed);
+        let listed = self.read(forge, &poll, observed).map_err(failed_fetch)?;
+        if observed.reader.view.value.is_none() {
+            let message = format!(
+                "Cannot fetch from the forge: it has no branch {}",
+                poll.branch
+            );
+            return Err(Error::new(Code::RemoteLacks, message));
         }
+        self.fetch(forge, &poll, observed).map_err(failed_fetch)?;
+        Ok(listed)
     }
 
-    fn write(&self, report: &mut VisitReport, stop: &AtomicBool) {
-        let poll = self.poll();
-        let mut writes = Writes::new(&poll, &mut report.reader);
+    fn write(&self, forge: &dyn Connection, poll: &Poll<'_>, observed: &mut Observed) {
+        let mut writes = Writes::new(poll, &mut observed.reader);
         for action in &self.actions {
-            if stop.load(Ordering::Relaxed) || writes.must_wait(action) {
+            if observed.outage.is_some() || forge.is_stopped() || writes.must_wait(action) {
                 continue;
             }
-            let mut failure = match self.push_for(action) {
-                Ok(()) => None,
+            let mut failure = None;
+            match push_branch_of(forge, action).map(|()| writes.perform(action)) {
+                Ok(Ok(())) => {}
+                Ok(Err(error)) if error.stops_all_calls() => observed.outage = Some(error),
+                Ok(Err(error)) => failure = Some(failed_call(&action.describe(), &error)),
                 // That was no attempt. The action is due again after the push interval.
                 Err(MirrorCondition::Pending) => continue,
-                Err(condition) => Some(git_failure(&action.describe(), &condition)),
-            };
-            if failure.is_none()
-                && let Err(error) = writes.perform(action)
-            {
-                failure = Some(format!("Cannot {}: {error}.", action.describe()));
-                if error.stops_all_calls() {
-                    report.outage = Some(error);
-                    report.attempts.push((action.clone(), None));
-                    return;
-                }
+                Err(condition) => failure = Some(condition.error(&action.describe())),
             }
-            report.attempts.push((action.clone(), failure));
+            observed.attempts.push((action.clone(), failure));
+            forge.sleep(self.write_pause);
         }
     }
 
-    /// Pushes the branch that an action needs.
-    fn push_for(&self, action: &Action) -> ForgeResult<()> {
-        let Action::Open(commit, request) = action else {
-            return Ok(());
-        };
-        match format!("refs/heads/{}", request.branch).parse::<RefName>() {
-            Ok(branch) => self.remote.create_branch(&branch, *commit),
-            Err(error) => Err(MirrorCondition::Failed {
-                words: error.to_string(),
-            }),
-        }
-    }
-
-    /// Reads the requests, and then fetches. Returns the refs that the forge has.
-    fn read(&self, report: &mut VisitReport) -> ForgeResult<BTreeMap<String, Oid>> {
-        let poll = self.poll();
+    /// Reads the requests, and then lists the refs.
+    fn read(
+        &self,
+        forge: &dyn Connection,
+        poll: &Poll<'_>,
+        observed: &mut Observed,
+    ) -> ForgeResult<Listing> {
         let own_branches = format!("refs/heads/{OWN_BRANCH}");
-        let mut listed = BTreeMap::new();
+        let mut listed = Listing::new();
+        if self.wanted.rereads_ci {
+            observed.reader.expire_ci(poll);
+        }
         // A request that was merged just before the fetch would look open, and revised.
         for _ in 0..REREADS {
-            if report.outage.is_none() {
-                report.outage = report.reader.poll(&poll, &mut report.errors).err();
+            if observed.outage.is_none() {
+                observed.outage = observed.reader.poll(poll, &mut observed.errors).err();
             }
-            listed = self
-                .remote
-                .list_with(&self.branch, &[&format!("{own_branches}*")])?;
+            listed = forge.list(&[self.branch.as_str(), LEDGERS, &format!("{own_branches}*")])?;
             let value = listed.get(self.branch.as_str()).copied();
-            let before = std::mem::replace(&mut report.reader.view.value, value);
+            let before = std::mem::replace(&mut observed.reader.view.value, value);
             if before == value {
                 break;
             }
@@ -156,59 +164,81 @@ impl Visit {
         let names = listed
             .keys()
             .filter_map(|name| name.strip_prefix(&own_branches));
-        report.reader.view.own_branches = names.filter_map(|id| id.parse().ok()).collect();
-        self.fetch(report)?;
+        observed.reader.view.own_branches = names.filter_map(|id| id.parse().ok()).collect();
         Ok(listed)
     }
 
-    /// Fetches the branch and the heads that are not here. No ref gets them.
-    fn fetch(&self, report: &mut VisitReport) -> ForgeResult<()> {
-        let view = &report.reader.view;
-        let Some(value) = view.value else {
-            let words = format!("it has no branch {}", self.branch.short());
-            return Err(MirrorCondition::Failed { words });
-        };
-        let objects = self.remote.repo.objects()?;
-        if !objects.contains(value)? {
-            self.remote.fetch(&self.branch)?;
+    /// Fetches the branch and the heads that are not here.
+    fn fetch(
+        &self,
+        forge: &dyn Connection,
+        poll: &Poll<'_>,
+        observed: &mut Observed,
+    ) -> ForgeResult<()> {
+        let view = &observed.reader.view;
+        let commits = forge.commits()?;
+        if let Some(value) = view.value
+            && !commits.has(value)?
+        {
+            forge.fetch(&[self.branch.to_string()])?;
         }
         let mut missing = Vec::new();
         for (number, seen) in &view.requests {
             // Anybody can open a request from a fork, and make it as large as she likes.
             let is_wanted =
-                !seen.request.is_fork || seen.has_label() || self.requests.contains(number);
+                !seen.request.is_fork || seen.has_label() || self.wanted.requests.contains(number);
             if seen.is_open()
-                && seen.request.target == self.branch.short()
+                && seen.request.target == poll.branch
                 && is_wanted
-                && !objects.contains(seen.head)?
+                && !commits.has(seen.head)?
             {
-                missing.push(self.forge.head_ref(*number));
+                missing.push(poll.forge.head_ref(*number));
             }
         }
-        for (name, condition) in self.remote.fetch_each(&missing) {
-            let failure = git_failure(&format!("fetch {name}"), &condition);
-            report.errors.push(failure);
+        for (name, condition) in fetch_each(&missing, |names| forge.fetch(names)) {
+            observed
+                .errors
+                .push(condition.error(&format!("fetch {name}")));
         }
         Ok(())
     }
-
-    fn publish(&self, listed: &BTreeMap<String, Oid>, report: &mut VisitReport) {
-        let Some(publication) = &self.publication else {
-            return;
-        };
-        let due = publication.updates(&self.remote, listed);
-        report.has_pushed |= !due.as_ref().is_ok_and(Vec::is_empty);
-        match due.and_then(|due| self.remote.push(&due)) {
-            Ok(()) => report.is_unpublished = Some(false),
-            // A member or the relay has just pushed. The next visit sees that.
-            Err(MirrorCondition::Pending) => {}
-            Err(condition) => report
-                .errors
-                .push(git_failure("publish the ledger", &condition)),
-        }
-    }
 }
 
-fn git_failure(what: &str, condition: &MirrorCondition) -> String {
-    format!("Cannot {what}: {}", condition.words().unwrap_or_default())
+fn failed_fetch(condition: MirrorCondition) -> Error {
+    condition.error("fetch from the forge")
+}
+
+/// Pushes the branch that an action needs with its files of Git LFS, unless the forge has it.
+fn push_branch_of(forge: &dyn Connection, action: &Action) -> ForgeResult<()> {
+    let Action::Open(commit, request) = action else {
+        return Ok(());
+    };
+    let name = format!("refs/heads/{}", request.branch);
+    if forge.list(&[&name])?.contains_key(&name) {
+        return Ok(());
+    }
+    let branch = name
+        .parse::<RefName>()
+        .map_err(|error| MirrorCondition::Failed {
+            words: error.to_string(),
+        })?;
+    let parent = forge.commits()?.first_parent(*commit)?;
+    forge.push_lfs_files(&branch, parent, *commit)?;
+    forge.push(&[forward(&name, *commit)])
+}
+
+fn publish(
+    forge: &dyn Connection,
+    offer: &Offer,
+    listed: &Listing,
+    contact: &mut Contact,
+) -> Reception {
+    match forge.updates(offer, listed) {
+        Ok(updates) if updates.refs.is_empty() => Reception::Complete,
+        Ok(updates) => {
+            contact.has_pushed = true;
+            Reception::of_push(forge.push(&updates.refs), updates.proposals)
+        }
+        Err(condition) => Reception::Failed(condition),
+    }
 }

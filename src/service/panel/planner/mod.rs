@@ -37,7 +37,7 @@ pub(crate) use plan::ReviewId;
 pub(crate) use plan::{JobId, JobResult, NewJob, Plan, ReviewKind, Work, is_due, pause_after_step};
 pub(crate) use situation::{
     Guard, MainBranch, OpenChange, Roster, SentBack, Situation, TestEnvironment, Tester,
-    budget_holder,
+    budget_holder, was_merged_before,
 };
 
 use crate::charter::MemberName;

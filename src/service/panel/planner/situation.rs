@@ -100,6 +100,14 @@ pub(crate) fn budget_holder(tally: &Tally, change: EntryId, author: &MemberName)
     name.unwrap_or_else(|| author.clone())
 }
 
+/// Returns whether the forge has merged the same change before. It may have been reverted for a
+/// reason that its reviewers did not know.
+pub(crate) fn was_merged_before(tally: &Tally, id: EntryId) -> bool {
+    let same = tally.forge_proposals_of_same_change(id).into_iter();
+    same.filter(|other| *other != id)
+        .any(|other| tally.is_follow_up(other) || !tally.receipts_for(other).is_empty())
+}
+
 /// A proposal that can still be decided.
 pub(crate) struct OpenChange {
     /// Its first version.

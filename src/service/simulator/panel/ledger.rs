@@ -41,7 +41,7 @@ pub fn commit(content: impl AsRef<[u8]>) -> Oid {
     Oid::read_bytes(&Digest::of(content.as_ref()).bytes()[..20]).unwrap()
 }
 
-fn signed(unsigned: &Unsigned, member: &MemberName) -> Rc<[u8]> {
+fn signed(unsigned: &Unsigned, member: &MemberName) -> Arc<[u8]> {
     let (secret, public) = keys_of(member);
     let signature = secret.sign(&signed_data(&unsigned.signed_bytes)).to_bytes();
     unsigned.with_signature(&public, &signature).unwrap().into()
@@ -52,7 +52,7 @@ fn signed(unsigned: &Unsigned, member: &MemberName) -> Rc<[u8]> {
 pub struct Ledger {
     pub tally: Tally,
     /// The commits of the entries after the genesis, parents first.
-    entries: Vec<Rc<[u8]>>,
+    pub entries: Vec<Arc<[u8]>>,
 }
 
 impl Ledger {
@@ -81,16 +81,26 @@ impl Ledger {
         &self.tally.dag().charter(id).unwrap().charter
     }
 
+    /// Returns the `from` and the `to` of a proposal.
+    pub fn commits_of(&self, id: EntryId) -> (Oid, Oid) {
+        let change = self.tally.ref_change(id).unwrap();
+        (change.from.unwrap(), change.to.unwrap())
+    }
+
     /// Adds the entries of another copy.
     pub fn take_in(&mut self, other: &Self) {
-        for raw in &other.entries {
+        self.take_entries(&other.entries);
+    }
+
+    pub fn take_entries(&mut self, entries: &[Arc<[u8]>]) {
+        for raw in entries {
             if self.tally.dag().find_oid(commit(raw)).is_none() {
                 self.insert(raw.clone());
             }
         }
     }
 
-    fn insert(&mut self, raw: Rc<[u8]>) {
+    fn insert(&mut self, raw: Arc<[u8]>) {
         let entry = parse(&raw).unwrap();
         self.tally.insert(entry, commit(&raw)).unwrap();
         self.entries.push(raw);

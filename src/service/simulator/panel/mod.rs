@@ -8,13 +8,11 @@ mod programs;
 mod promises;
 mod scenarios;
 mod schedules;
-mod signers;
 mod world;
 
-// The simulation of pull requests uses these too.
+// The simulation of the forge uses these too.
 pub(crate) use ledger::{Ledger, Power, commit, name};
-pub(crate) use process::{MAIN, millis};
-pub(crate) use programs::Dice;
+pub(crate) use process::{Ending, MAIN, Machine, Process, millis};
+pub(crate) use programs::{Dice, Quality};
 pub(crate) use schedules::variable;
-pub(crate) use signers::Signers;
-pub(crate) use world::{EPOCH, OWNER, TESTS, condition, member, minutes, review};
+pub(crate) use world::{EPOCH, OWNER, Setup, TESTS, World, condition, member, minutes, review};

@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::ledger::{Desk, Ledger, NoRemote, Power, SimWriter, commit};
 use super::programs::Programs;
 use crate::charter::MemberName;
+use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::guards::HazardKind;
 use crate::client::changes::pause::paused_reviewers;
 use crate::client::changes::status::{ProposalState, Status};
@@ -14,14 +15,16 @@ use crate::client::changes::stopped::kind_for_person_in;
 use crate::client::runtime::events::Event;
 use crate::client::{Code, Error, Result, Retry, Timers};
 use crate::consensus::{Proposal, State, Subject, Tally};
-use crate::id::{Digest, Oid};
+use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::Statement;
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;
+use crate::service::forge::requests::{LiveProposal, SigningPlan};
 use crate::service::panel::members::{Keys, Members};
 use crate::service::panel::planner::{
     Guard, JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster,
     SentBack, Situation, Work, candidates_for_landing, order_changes, pause_after_step,
+    was_merged_before,
 };
 use crate::service::state::memory::{Rejection, last_rejections};
 use crate::service::state::{MainCheck, ReviewerHealth};
@@ -111,6 +114,8 @@ pub struct Process {
     roster: Roster,
     planner: Planner,
     members: Members,
+    /// The forge proposals that may be reviewed and checked.
+    live: BTreeMap<EntryId, LiveProposal>,
     /// With the jobs of other panels.
     pub load: Load,
     jobs: BTreeMap<JobId, Running>,
@@ -128,6 +133,7 @@ impl Process {
         let names = roster.reviewers.iter().chain(roster.testers.keys());
         Self {
             members: Members::new(names.cloned()),
+            live: BTreeMap::new(),
             planner: Planner::new(roster.clone()),
             roster,
             load: Load::new(jobs),
@@ -136,6 +142,34 @@ impl Process {
             timer: Some(now),
             health: BTreeMap::new(),
         }
+    }
+
+    /// Gives it the keys of these members, in place of those in its roster.
+    pub fn with_keys(self, names: &[MemberName]) -> Self {
+        let members = Members::new(names.iter().cloned());
+        Self { members, ..self }
+    }
+
+    /// Returns the proposals that a reviewer is reading.
+    pub fn reading(&self, machine: &Machine) -> BTreeSet<EntryId> {
+        let mut changes = BTreeSet::new();
+        for job in self.jobs.values() {
+            if let Work::Review { change, .. } = machine.runs[job.run].work {
+                changes.insert(change);
+            }
+        }
+        changes
+    }
+
+    /// Takes what the driver has planned for the next step.
+    pub fn assign(
+        &mut self,
+        signing: SigningPlan,
+        live: BTreeMap<EntryId, LiveProposal>,
+        tally: &Tally,
+    ) {
+        self.members.assign(signing, tally);
+        self.live = live;
     }
 
     /// Returns when it wakes without a push.
@@ -163,7 +197,9 @@ impl Process {
         let results = self.collect(machine)?;
         let (now, entries) = (machine.now, machine.disk.ledger.len());
         let uptime = Duration::from_millis((now - self.started) as u64);
-        let situation = machine.disk.situation(&self.roster, now, uptime);
+        let situation = machine
+            .disk
+            .situation(&self.roster, &self.live, now, uptime);
         let plan = self.planner.plan(&situation, self.load, results);
         for name in &self.roster.reviewers {
             let health = self.planner.reviewer_health(&situation, name);
@@ -268,9 +304,17 @@ impl Disk {
         MainBranch { name, commit }
     }
 
-    pub fn situation(&self, roster: &Roster, now: i64, uptime: Duration) -> Situation<'_> {
+    pub fn situation(
+        &self,
+        roster: &Roster,
+        live: &BTreeMap<EntryId, LiveProposal>,
+        now: i64,
+        uptime: Duration,
+    ) -> Situation<'_> {
         let tally = &self.ledger.tally;
-        let mut changes = Vec::from_iter(tally.unsettled().filter_map(|it| self.open(roster, it)));
+        let direct = tally.unsettled().filter(|it| !it.is_for_forge());
+        let proposals = direct.chain(live.keys().filter_map(|id| tally.proposal(*id)));
+        let mut changes = Vec::from_iter(proposals.filter_map(|it| self.open(roster, it)));
         changes.retain(|change| self.sent_back.iter().all(|it| it.id != change.id));
         order_changes(tally, &mut changes, |_, newer| {
             tally.ref_change(newer).unwrap().text == CONTESTED
@@ -282,8 +326,8 @@ impl Disk {
             charter: self.ledger.charter(),
             changes,
             safe_to_check: candidates_for_landing(tally),
-            live: BTreeMap::new(),
-            main: Some(self.main()),
+            live: live.clone(),
+            main: tally.periods().is_empty().then(|| self.main()),
             paused: paused_reviewers(tally),
             sent_back,
             rejections: last_rejections(&self.rejections).collect(),
@@ -300,6 +344,7 @@ impl Disk {
             || tally.is_withdrawn(version)
             || tally.is_rejected(tally.charter_in_force(), version);
         let state = match report.state {
+            _ if proposal.is_for_forge() => forge_state(tally, proposal),
             _ if is_over => return None,
             State::Open => ProposalState::Open,
             State::Approved => ProposalState::Approved,
@@ -307,11 +352,17 @@ impl Disk {
             _ if tally.is_reviewed(version) => ProposalState::Queued,
             _ => ProposalState::Open,
         };
+        if !state.is_open() {
+            return None;
+        }
         let (change, mut verdicts) = (tally.ref_change(id), BTreeMap::new());
         for name in &roster.reviewers {
             let job = review_key(tally, id).map(|key| JobId::review(key, name));
             let reading = job.and_then(|it| self.verdicts.get(&it));
             verdicts.extend(reading.map(|it| (name.clone(), it.clone())));
+        }
+        if was_merged_before(tally, id) {
+            verdicts.retain(|_, reading| reading.rejects());
         }
         Some(OpenChange {
             id,

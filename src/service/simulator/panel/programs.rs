@@ -10,7 +10,7 @@ use crate::client::changes::finding_state::Mark;
 use crate::client::design::Design;
 use crate::client::runtime::jobs::CheckId;
 use crate::consensus::{Subject, Tally};
-use crate::id::{Digest, EntryId};
+use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::Verdict;
 use crate::reviewer::no_result::{NoResult, Reaction};
 use crate::reviewer::prompt::review_key;
@@ -112,6 +112,10 @@ pub struct Programs {
     pub slowness: Duration,
     /// By the digest of the change, or the key of the design decision.
     pub qualities: BTreeMap<Digest, Quality>,
+    /// The heads of pull requests on which the tests fail.
+    pub broken_heads: BTreeSet<Oid>,
+    /// What reviewers add to each finding.
+    pub remark: &'static str,
     /// How long one run of the command takes. With `None`, a whole job takes 10 to 20 seconds.
     pub run_time: Option<Duration>,
     /// How often the command was started. One job can take several runs.
@@ -245,7 +249,9 @@ impl Programs {
         let text = match (dispute, verdict) {
             (Some(it), Verdict::Reject) => Mark::Upheld.line(&it.findings[0].id, "It is so."),
             (Some(it), _) => Mark::Refuted.line(&it.findings[0].id, "It is not so."),
-            (None, Verdict::Reject) => format!("blocking: {path}:1: {change} is wrong."),
+            (None, Verdict::Reject) => {
+                format!("blocking: {path}:1: {change} is wrong.{}", self.remark)
+            }
             (None, _) => "read it".to_owned(),
         };
         Ok(Reading {
@@ -302,7 +308,8 @@ impl Programs {
             commit,
             has_passed_lately: last_pass.is_some_and(|time| now - time < PASS_LASTS),
         });
-        let is_broken = self.is_broken(tally, id.proposal);
+        let is_broken = self.is_broken(tally, id.proposal)
+            || id.head.is_some_and(|it| self.broken_heads.contains(&it));
         let candidate = Candidate::of(tally, id);
         let mut runs = Vec::new();
         loop {

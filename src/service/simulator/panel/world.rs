@@ -1,6 +1,6 @@
 //! A panel with its owner and its authors, and what can happen to them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::ledger::{Ledger, Power, SimWriter, commit, keys_of, name};
@@ -219,12 +219,12 @@ impl Setup {
     }
 }
 
-impl World {
-    pub fn new(setup: Setup, seed: u64) -> Self {
-        let ledger = Ledger::new(&name(OWNER), setup.charter());
-        let machine = Machine {
+impl Machine {
+    /// Returns a machine with honest programs, at the start of a run.
+    pub fn new(ledger: Ledger, seed: u64) -> Self {
+        Self {
             disk: Disk {
-                ledger: ledger.clone(),
+                ledger,
                 verdicts: BTreeMap::new(),
                 rejections: Vec::new(),
                 runs: BTreeMap::new(),
@@ -240,10 +240,12 @@ impl World {
                 suite: Suite::Sound,
                 slowness: Duration::ZERO,
                 qualities: BTreeMap::new(),
+                broken_heads: BTreeSet::new(),
+                remark: "",
                 run_time: None,
                 command_runs: 0,
                 has_failed_wrongly: false,
-                passes: (setup.parallel > 0).then(BTreeMap::new),
+                passes: None,
             },
             is_connected: true,
             syncs: 0,
@@ -252,7 +254,15 @@ impl World {
             now: EPOCH,
             runs: Vec::new(),
             events: Vec::new(),
-        };
+        }
+    }
+}
+
+impl World {
+    pub fn new(setup: Setup, seed: u64) -> Self {
+        let ledger = Ledger::new(&name(OWNER), setup.charter());
+        let mut machine = Machine::new(ledger.clone(), seed);
+        machine.programs.passes = (setup.parallel > 0).then(BTreeMap::new);
         Self {
             setup,
             machine,

@@ -1,9 +1,9 @@
 //! What the faulty voter signs.
 
-use super::site::account;
 use super::world::{LIAR, World};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Head, PullRequest, Receipt, RefProposal, Revoke, Statement, Tip, Verdict};
+use crate::service::simulator::forge::site::account;
 use crate::service::simulator::panel::review;
 
 impl World {

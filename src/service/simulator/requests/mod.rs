@@ -1,18 +1,9 @@
-//! Runs the reconciler against a forge in memory, in virtual time
-//! (`docs/internals/simulator.md`, "Pull requests").
-//!
-//! The reader, the writes, the members and the ledger are the production code. Git, the forge and
-//! the programs are models.
+//! Panels in pull-request mode, with the people on their forge (`docs/internals/simulator.md`,
+//! "Pull requests").
 
-mod api;
-mod branch;
-mod git;
 mod liar;
-mod process;
-mod programs;
+mod panel;
 mod promises;
 mod scenarios;
 mod schedules;
-mod site;
-mod visit;
 mod world;

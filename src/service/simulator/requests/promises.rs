@@ -4,9 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_forge::CheckState;
 
-use super::branch::Branch;
-use super::programs::BUG;
-use super::site::{BRANCH, Merge};
+use super::panel::BUG;
 use super::world::{VOTERS, World};
 use crate::audit::walk::ReceiptCode;
 use crate::consensus::Tally;
@@ -14,7 +12,10 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{ForgeStatement, Receipt};
 use crate::service::forge::requests::reconciler::{Action, History as _};
 use crate::service::forge::requests::view::ForgeView;
-use crate::service::simulator::panel::{minutes, name};
+use crate::service::panel::planner::Work;
+use crate::service::simulator::forge::branch::Branch;
+use crate::service::simulator::forge::site::{BRANCH, Merge};
+use crate::service::simulator::panel::{Ending, Ledger, minutes, name};
 
 /// Returns the heads for which a quorum has signed tips for a proposal.
 fn cleared_heads(tally: &Tally, id: EntryId) -> BTreeSet<Oid> {
@@ -28,8 +29,8 @@ fn cleared_heads(tally: &Tally, id: EntryId) -> BTreeSet<Oid> {
 }
 
 /// Returns whether a proposal of a request allows a green status on this head.
-fn may_be_green(world: &World, number: u64, head: Oid, value: Oid) -> bool {
-    let tally = world.tally();
+fn may_be_green(world: &World, ledger: &Ledger, number: u64, head: Oid, value: Oid) -> bool {
+    let tally = &ledger.tally;
     let git = &world.site.git;
     let base = git.merge_base(head, value).unwrap();
     let mut runs = world.site.runs.get(&head).into_iter().flatten();
@@ -38,7 +39,7 @@ fn may_be_green(world: &World, number: u64, head: Oid, value: Oid) -> bool {
     proposals.extend(world.proposals(number));
     proposals.retain(|id| tally.is_decided(*id) && cleared_heads(tally, *id).contains(&head));
     let is_cleared = proposals.into_iter().any(|id| {
-        git.merge(world.commits_of(id), base).as_ref() == Some(git.files(head))
+        git.merge(ledger.commits_of(id), base).as_ref() == Some(git.files(head))
             && tally.is_reviewed(id)
             && !tally.is_withdrawn(id)
             && !tally.are_from_more_than_f(tally.revocations(id))
@@ -49,7 +50,7 @@ fn may_be_green(world: &World, number: u64, head: Oid, value: Oid) -> bool {
 }
 
 /// A visit posts a green status, or merges, only for a cleared head.
-pub fn check_actions(world: &World, view: &ForgeView, actions: &[Action]) {
+pub fn check_actions(world: &World, ledger: &Ledger, view: &ForgeView, actions: &[Action]) {
     for action in actions {
         let head = match action {
             Action::SetStatus(head, status) if status.state == CheckState::Success => *head,
@@ -61,7 +62,7 @@ pub fn check_actions(world: &World, view: &ForgeView, actions: &[Action]) {
             it.is_open()
                 && it.head == head
                 && it.request.target == BRANCH
-                && may_be_green(world, *number, head, value)
+                && may_be_green(world, ledger, *number, head, value)
         });
         assert!(is_cleared, "nothing allows {action:?}");
     }
@@ -69,8 +70,8 @@ pub fn check_actions(world: &World, view: &ForgeView, actions: &[Action]) {
 
 /// The statuses of a proposal are no longer green when the panel revokes it, unless the proposal is
 /// merged or the forge has failed. Reads the statements about the branch from number `first` on.
-pub fn check_revocations(world: &mut World, first: usize, has_forge_failed: bool) {
-    let tally = &world.ledger.tally;
+pub fn check_revocations(world: &mut World, panel: usize, first: usize, has_forge_failed: bool) {
+    let tally = &world.panels[panel].machine.disk.ledger.tally;
     for signed in tally.forge_statements_from(first) {
         let ForgeStatement::Revoke(revoke) = signed.statement else {
             continue;
@@ -104,7 +105,7 @@ impl World {
             // The label can be missing on a second request with a cleared head.
             let is_taken = request.target == BRANCH && !self.proposals(number).is_empty();
             if self.site.is_open(number) && is_taken && self.site.is_green(head) {
-                let is_cleared = may_be_green(self, number, head, self.site.main);
+                let is_cleared = may_be_green(self, self.ledger(), number, head, self.site.main);
                 assert!(is_cleared, "#{number} stays green");
             }
         }
@@ -112,16 +113,16 @@ impl World {
 
     /// The panel plans nothing, and a new process signs and posts nothing.
     fn check_rest(&mut self) {
-        let plan = &self.process.as_ref().unwrap().plan;
+        let plan = self.panel().tasks().driver.requests().unwrap().plan();
         let is_empty = plan.proposals.is_empty()
             && plan.statements.values().all(Vec::is_empty)
             && plan.actions.is_empty()
             && plan.intents.is_empty();
         assert!(is_empty, "the panel still plans {plan:#?}");
-        let before = (self.ledger.len(), self.site.writes);
+        let before = (self.ledger().len(), self.site.writes.len());
         self.restart();
         self.run_for(minutes(2));
-        let after = (self.ledger.len(), self.site.writes);
+        let after = (self.ledger().len(), self.site.writes.len());
         assert_eq!(before, after, "a second run signs or posts");
     }
 
@@ -129,7 +130,7 @@ impl World {
     pub fn check_record(&self) {
         let tally = self.tally();
         assert!(tally.faults().is_empty(), "a member is convicted");
-        let branch = Branch::walk(self, self.site.main);
+        let branch = self.branch();
         for merge in &self.site.merges {
             let mut proposals = tally.proposals_of_request(&self.period, merge.number);
             proposals.retain(|id| tally.are_from_quorum(tally.tips_for(*id)));
@@ -182,8 +183,8 @@ impl World {
             let mut proposals = self.proposals(*number);
             proposals.retain(|id| !self.tally().is_follow_up(*id));
             for voter in VOTERS.map(name) {
-                let readings = self.readings.iter();
-                let own = readings.filter(|((_, it), id)| *it == voter && proposals.contains(id));
+                let own = self.panel().machine.runs.iter().filter(|run| {
+ matches!(run.end, Some((_, Ending::Result))) && matches!(&run.work, Work::Review { id, change, .. } if id.reviewer == voter && proposals.contains(change)) });
                 assert!(own.count() <= pull.versions, "{voter} read #{number} again");
             }
         }

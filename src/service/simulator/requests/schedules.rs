@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use git_quorum_forge::{CheckState, Error, MergeMethod, RequestState};
 
-use super::branch::Branch;
-use super::programs::BUG;
-use super::site::{BRANCH, Site, WORKFLOW, WRITER};
+use super::panel::BUG;
 use super::world::{LIAR, Setup, World};
 use crate::ledger::Verdict;
+use crate::service::simulator::forge::site::{BRANCH, Site, WORKFLOW, WRITER};
 use crate::service::simulator::panel::{Dice, commit, minutes, variable};
+use crate::service::state::request::HeadState;
 
 const MOST_REQUESTS: usize = 6;
 
@@ -86,7 +86,7 @@ impl Schedule {
         let setup = Setup {
             has_liar: dice.chance(50),
             has_objections: dice.chance(50),
-            has_tests: false,
+            ..Setup::default()
         };
         let mut world = World::new(setup);
         world.site.method = dice.pick(&METHODS);
@@ -133,6 +133,7 @@ impl Schedule {
     fn calm_down(&mut self) {
         let world = &mut self.world;
         world.site.outage = None;
+        world.site.refuses = Box::new(|_, _| false);
         world.site.lost_response = None;
         world.site.interruption = None;
         world.site.first_run = Some(CheckState::Success);
@@ -140,8 +141,8 @@ impl Schedule {
         for head in Vec::from_iter(world.site.runs.keys().copied()) {
             world.site.run(head, WORKFLOW, CheckState::Success);
         }
-        world.power.fail_after(None);
-        if world.process.is_none() {
+        world.power().fail_after(None);
+        if world.panel().running.is_none() {
             world.restart();
         }
         world.run_for(minutes(12));
@@ -155,15 +156,29 @@ impl Schedule {
 
     fn follow_status(&mut self, number: u64) {
         let world = &mut self.world;
-        let status = world.site.status(world.site.head(number));
-        let text = status.map_or(String::new(), |it| it.description.clone());
-        let is_open = world.site.is_open(number);
-        if is_open && text.contains("add the label") {
-            world.site.label(number, WRITER);
-        } else if is_open && text.contains("must update") {
-            world.site.update(number);
-        } else if text.contains("owner") || world.site.is_merged(number) {
-            world.owner_reviews(number, Verdict::Approve);
+        let open = world
+            .panel()
+            .tasks()
+            .driver
+            .requests()
+            .unwrap()
+            .open_requests();
+        let request = open.iter().find(|it| it.number == number);
+        match request.map(|it| it.state.clone()) {
+            Some(HeadState::NeedsLabel) => world.site.label(number, WRITER),
+            Some(
+                HeadState::NeedsUpdate
+                | HeadState::Cleared {
+                    has_conflict: true, ..
+                },
+            ) => {
+                world.site.update(number);
+            }
+            Some(HeadState::NeedsOwner { .. }) => world.owner_reviews(number, Verdict::Approve),
+            _ if world.rejected.contains(&number) || world.site.is_merged(number) => {
+                world.owner_reviews(number, Verdict::Approve)
+            }
+            _ => {}
         }
     }
 
@@ -238,7 +253,7 @@ impl Schedule {
     /// Begins or ends a fault of the forge or of the panel's machine.
     fn fail(&mut self) -> String {
         let Self { dice, world, .. } = self;
-        if world.process.is_none() {
+        if world.panel().running.is_none() {
             world.run_for(minutes(24 * 60));
             world.restart();
             return "the panel is back after a day".to_owned();
@@ -246,7 +261,7 @@ impl Schedule {
         if world.site.outage.take().is_some() {
             return "the API is back".to_owned();
         }
-        match dice.below(6) {
+        match dice.below(7) {
             0 => {
                 let errors = [Error::Unauthorized, Error::RateLimited { seconds: 60 }];
                 world.site.outage = Some(dice.pick(&errors));
@@ -265,11 +280,15 @@ impl Schedule {
             }
             3 | 4 => {
                 let writes = dice.below(8) as usize;
-                world.power.fail_after(Some(writes));
+                world.power().fail_after(Some(writes));
                 format!("a crash comes after {writes} entries")
             }
+            5 => {
+                world.site.refuses = Box::new(|_, it| it.name.starts_with("refs/quorum/"));
+                "the forge refuses the ledger".to_owned()
+            }
             _ => {
-                world.process = None;
+                world.stop();
                 "the panel is off".to_owned()
             }
         }
@@ -321,7 +340,7 @@ fn only_cleared_heads_are_green_and_each_good_request_gets_there() {
             continue;
         }
         let world = schedule.world;
-        let branch = Branch::walk(&world, world.site.main);
+        let branch = world.branch();
         let statuses = world.site.statuses.values().flatten();
         let revoked = statuses.filter(|it| it.description.starts_with("No longer"));
         for (what, number) in [

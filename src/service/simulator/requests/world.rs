@@ -1,34 +1,40 @@
-//! A panel with its forge, its owner and an author, and what can happen to them.
+//! Panels with their forge, their owner and an author, and what can happen to them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use serde_json::json;
-
-use super::process::Process;
-use super::site::{Site, WORKFLOW};
+use super::panel::Panel;
+use super::promises;
 use crate::charter::{
-    Charter, Condition, Holders, MemberKind, MemberName, Policy, ProposedCharter, Version, Workflow,
+    Charter, Condition, Holders, MemberKind, Policy, ProposedCharter, Version, Workflow,
 };
-use crate::client::Timers;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble_in};
 use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::charter::workflow::parse_paths;
+use crate::client::runtime::events::EventKind;
 use crate::consensus::{Period, Tally};
-use crate::id::{Digest, EntryId, Oid};
+use crate::id::{EntryId, Oid};
 use crate::ledger::{
     Acknowledge, CharterProposal, CheckReport, Override, RefProposal, Revoke, Statement, Verdict,
 };
+use crate::service::forge::requests::CI_CHECK;
 use crate::service::forge::requests::view::OWN_BRANCH;
-use crate::service::forge::requests::{CI_CHECK, RequestSettings};
+use crate::service::forge::task::Task;
+use crate::service::panel::planner::Roster;
+use crate::service::simulator::forge::branch::Branch;
+use crate::service::simulator::forge::site::Site;
+use crate::service::simulator::panel::Setup as PanelSetup;
 use crate::service::simulator::panel::{
     EPOCH, Ledger, MAIN, OWNER, Power, TESTS, condition, member, millis, minutes, name, review,
 };
 
-/// The voters of the panel.
+/// The voters of the first panel.
 pub const VOTERS: [&str; 3] = ["r1", "r2", "r3"];
 pub const PROPOSER: &str = "forge";
+/// The members of the second panel.
+const OTHER_VOTERS: [&str; 2] = ["r4", "r5"];
+const OTHER_PROPOSER: &str = "forge2";
 /// A fourth voter, whose key the panel does not have.
 pub const LIAR: &str = "liar";
 /// The member that makes local changes.
@@ -44,27 +50,19 @@ pub struct Setup {
     pub has_objections: bool,
     /// Whether there is a check with a command beside the forge's CI.
     pub has_tests: bool,
+    /// Whether a quorum needs the voters of another panel, which shares only the forge.
+    pub has_second_panel: bool,
 }
 
 pub struct World {
     pub setup: Setup,
-    pub settings: RequestSettings,
+
     pub period: Period,
-    pub ledger: Ledger,
+    /// The owner, the author and the liar push to the gate of the first one.
+    pub panels: Vec<Panel>,
     pub site: Site,
     /// Milliseconds since 1970.
     pub now: i64,
-    /// `None` while the panel is off.
-    pub process: Option<Process>,
-    pub power: Power,
-    /// The heads that the panel's clone has.
-    pub fetched: BTreeSet<Oid>,
-    /// The changes that each reviewer has read and remembers, each with the proposal that it read.
-    pub readings: BTreeMap<(Digest, MemberName), EntryId>,
-    /// The voters that sign tips, receipts and revocations.
-    pub voters: Vec<MemberName>,
-    /// The reviewers whose programs do not run.
-    pub absent: BTreeSet<MemberName>,
     /// The requests whose last review by the owner is a rejection.
     pub rejected: BTreeSet<u64>,
     pub waived: BTreeSet<EntryId>,
@@ -75,6 +73,20 @@ pub struct World {
 }
 
 impl Setup {
+    fn roster(self, reviewers: &[&str]) -> Roster {
+        let setup = PanelSetup {
+            reviewers: 0,
+            has_check: self.has_tests,
+            reviews_per_day: u32::MAX,
+            ..PanelSetup::default()
+        };
+        Roster {
+            reviewers: reviewers.iter().copied().map(name).collect(),
+            main_tester: None,
+            ..setup.roster()
+        }
+    }
+
     fn charter(self, start: Oid) -> Charter {
         let mut members = vec![
             member(OWNER, MemberKind::Human, false, true),
@@ -84,6 +96,10 @@ impl Setup {
         ];
         let voters = VOTERS.into_iter().chain(self.has_liar.then_some(LIAR));
         members.extend(voters.map(|it| member(it, MemberKind::Agent, true, false)));
+        if self.has_second_panel {
+            members.push(member(OTHER_PROPOSER, MemberKind::Ci, false, true));
+            members.extend(OTHER_VOTERS.map(|it| member(it, MemberKind::Agent, true, false)));
+        }
         let owner = Holders::Member(name(OWNER));
         let on_paths = Condition {
             paths: parse_paths(&["/.github/".to_owned()]).unwrap(),
@@ -115,43 +131,61 @@ impl World {
     pub fn new(setup: Setup) -> Self {
         let site = Site::new();
         let ledger = Ledger::new(&name(OWNER), setup.charter(site.main));
-        let settings = json!({
-            "forge": {"kind": "github", "api": "", "owner": "team", "repository": "app"},
-            "token_file": "",
-            "expect": [WORKFLOW],
-            "auto_merge": ["bot/*"],
-            "mention": "@agent",
-        });
-        let mut world = Self {
+        let mut panels = vec![Panel::new(PROPOSER, setup.roster(&VOTERS), ledger.clone())];
+        if setup.has_second_panel {
+            panels.push(Panel::new(
+                OTHER_PROPOSER,
+                setup.roster(&OTHER_VOTERS),
+                ledger.clone(),
+            ));
+        }
+        Self {
             setup,
-            settings: serde_json::from_value(settings).unwrap(),
             period: ledger.tally.periods().remove(0),
-            ledger,
+            panels,
             site,
             now: EPOCH,
-            process: None,
-            power: Power::default(),
-            fetched: BTreeSet::new(),
-            readings: BTreeMap::new(),
-            voters: VOTERS.map(name).into(),
-            absent: BTreeSet::new(),
             rejected: BTreeSet::new(),
             waived: BTreeSet::new(),
             left_green: BTreeSet::new(),
             vetoes: Vec::new(),
-        };
-        world.restart();
-        world
+        }
+    }
+
+    /// Returns the first panel. The methods below are about it too.
+    pub fn panel(&self) -> &Panel {
+        &self.panels[0]
+    }
+
+    pub fn ledger(&self) -> &Ledger {
+        &self.panel().machine.disk.ledger
     }
 
     pub fn tally(&self) -> &Tally {
-        &self.ledger.tally
+        &self.ledger().tally
     }
 
-    /// Starts a process that knows nothing of the last one.
+    pub fn power(&self) -> &Power {
+        &self.panel().machine.power
+    }
+
+    pub fn branch(&self) -> Branch<'_> {
+        let fetched = &self.panel().files.fetched;
+        Branch::walk(
+            &self.site,
+            self.ledger(),
+            fetched,
+            &self.period,
+            self.site.main,
+        )
+    }
+
+    pub fn stop(&mut self) {
+        self.panels[0].stop();
+    }
+
     pub fn restart(&mut self) {
-        self.power.fail_after(None);
-        self.process = Some(Process::new(self));
+        self.panels[0].restart();
     }
 
     /// Lets time pass.
@@ -160,45 +194,82 @@ impl World {
         let mut steps = 0;
         loop {
             self.sign_vetoes();
-            let wake = self.process.as_ref().map(|it| it.next_wake(self));
-            let times = wake.into_iter().chain(self.vetoes.iter().map(|it| it.2));
+            let wakes = Vec::from_iter(self.panels.iter().map(Panel::next_wake));
+            let times = wakes
+                .iter()
+                .flatten()
+                .copied()
+                .chain(self.vetoes.iter().map(|it| it.2));
             let Some(next) = times.min().filter(|it| *it <= end) else {
                 break;
             };
             steps = if next > self.now { 0 } else { steps + 1 };
             assert!(steps < STEPS_AT_ONCE, "the panel never rests");
-            self.now = self.now.max(next);
-            if let Some(mut process) = self.process.take() {
-                process.step(self);
-                self.process = Some(process);
-            }
-            if self.power.is_off() {
-                self.restart();
+            self.set_time(self.now.max(next));
+            if let Some(index) = wakes.iter().position(|it| *it == Some(next)) {
+                self.step(index);
             }
         }
-        self.now = end;
+        self.set_time(end);
     }
 
-    /// Signs an entry. Returns `None` if a statement would not count.
+    fn set_time(&mut self, now: i64) {
+        self.now = now;
+        for panel in &mut self.panels {
+            panel.machine.now = now;
+        }
+    }
+
+    /// Lets a panel take a step: first its driver, and then its planner and its members.
+    fn step(&mut self, index: usize) {
+        let panel = &mut self.panels[index];
+        let mut running = panel.running.take().unwrap();
+        let reading = running.process.reading(&panel.machine);
+        let (signing, task) = running.tasks.step(
+            &mut panel.machine,
+            &mut panel.files,
+            &mut self.site,
+            reading,
+        );
+        if let Some(Task::Requests(visit)) = task {
+            let ledger = &self.panels[index].machine.disk.ledger;
+            promises::check_actions(self, ledger, &visit.reader.view, &visit.actions);
+        }
+
+        let panel = &mut self.panels[index];
+        let live = running.tasks.driver.requests().unwrap().live().clone();
+        panel.brief_programs(&self.site.git, &live);
+        let tally = &panel.machine.disk.ledger.tally;
+        let known = tally.forge_statement_count();
+        running.process.assign(signing, live, tally);
+        let has_crashed = running.process.step(&mut panel.machine).is_err();
+        for event in panel.machine.events.drain(..) {
+            assert_ne!(event.kind, EventKind::Failed, "{event:?}");
+        }
+        let has_forge_failed = running.tasks.has_visit_failed;
+        panel.running = Some(running);
+        if has_crashed {
+            panel.restart();
+        }
+        promises::check_revocations(self, index, known, has_forge_failed);
+    }
+
+    /// Signs an entry, whose push wakes the panel. Returns `None` if a statement would not count.
     pub fn say(&mut self, member: &str, statements: Vec<Statement>) -> Option<EntryId> {
-        let timers = Timers::new(None, BTreeMap::new());
-        let ledger = &self.ledger;
-        let mut writer = ledger.writer(&name(member), self.now, timers, Power::default());
+        let panel = &mut self.panels[0];
+        let mut writer = panel.machine.writer(&name(member), Power::default());
         let id = writer.append(statements, None).ok()?;
-        self.ledger = writer.into_parts().0.ledger;
+        panel.machine.disk.ledger = writer.into_parts().0.ledger;
+        if let Some(running) = &mut panel.running {
+            running.process.wake_at(self.now);
+        }
         id
     }
 
     /// Returns the proposal of the change from a commit to a tree.
     pub fn proposal(&mut self, content: (Oid, Oid), title: &str) -> RefProposal {
-        let rules = (self.ledger.charter(), &self.period);
+        let rules = (self.panels[0].machine.disk.ledger.charter(), &self.period);
         self.site.git.proposal(rules, content, title)
-    }
-
-    /// Returns the `from` and the `to` of a proposal.
-    pub fn commits_of(&self, id: EntryId) -> (Oid, Oid) {
-        let change = self.tally().ref_change(id).unwrap();
-        (change.from.unwrap(), change.to.unwrap())
     }
 
     /// Returns the local change of a request and the panel's proposals for it, the oldest first.
@@ -280,9 +351,9 @@ impl World {
 
     /// The owner proposes and approves a charter with one more member.
     pub fn change_charter(&mut self) {
-        let newcomer = format!("author{}", self.ledger.len());
+        let newcomer = format!("author{}", self.ledger().len());
         let edit = CharterEdit::AddMember(member(&newcomer, MemberKind::Agent, false, false));
-        let charter = edit.apply(self.ledger.charter(), None, |_| Vec::new());
+        let charter = edit.apply(self.ledger().charter(), None, |_| Vec::new());
         let proposal = CharterProposal {
             base: self.tally().charter_in_force(),
             charter: ProposedCharter::Known(Box::new(charter.unwrap())),

@@ -7,12 +7,12 @@ use super::input::{HeadFacts, Input};
 use super::live::{self, Liveness};
 use super::merging;
 use super::plan::{Action, NewProposal, Planning};
-use super::state::HeadState;
 use super::untrusted;
 use crate::client::Result;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Receipt, Statement, Withdraw};
 use crate::service::forge::requests::view::SeenRequest;
+use crate::service::state::request::HeadState;
 
 /// Returns whether the panel takes the present head of a request. A draft or a fork needs the label.
 fn is_admitted(seen: &SeenRequest) -> bool {

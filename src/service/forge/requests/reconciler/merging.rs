@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use git_quorum_forge::{CheckState, MergeMethod};
+use git_quorum_forge::MergeMethod;
 
 use super::input::Input;
 use super::plan::{Action, Candidate, Planning};
-use super::state::HeadState;
 use super::untrusted;
 use crate::backoff::time_between;
 use crate::charter::wildcard;
@@ -15,7 +14,8 @@ use crate::client::changes::notices::needs_person;
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::repo::lock_command;
-use crate::service::forge::requests::view::{Refusal, SeenRequest};
+use crate::service::forge::requests::view::{Refusal, SeenCi, SeenRequest};
+use crate::service::state::request::HeadState;
 
 /// After how long the owner hears that the forge refuses a merge. A forge also refuses while it is
 /// still looking for conflicts.
@@ -83,7 +83,7 @@ pub(super) fn advance(planning: &mut Planning<'_>) {
 fn is_next(input: &Input<'_>, candidate: &Candidate<'_>) -> bool {
     let is_under_way = matches!(
         candidate.state,
-        HeadState::WaitsForCi(_) | HeadState::Deciding | HeadState::Cleared { .. }
+        HeadState::WaitsForCi { .. } | HeadState::Deciding | HeadState::Cleared { .. }
     );
     is_under_way
         && candidate.base == input.value
@@ -97,8 +97,7 @@ fn may_merge(planning: &mut Planning<'_>, candidate: &Candidate<'_>) -> Result<b
     let input = planning.input;
     let id = candidate.id;
     let ci = input.view.ci.get(&candidate.seen.head);
-    let posted = ci.and_then(|it| it.status.as_ref());
-    if posted.is_none_or(|it| it.state != CheckState::Success) || input.history.pauses_merges()? {
+    if !ci.is_some_and(SeenCi::is_green) || input.history.pauses_merges()? {
         return Ok(false);
     }
     if input.history.merged_onto(id, input.value)?.is_none() {

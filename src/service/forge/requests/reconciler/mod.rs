@@ -17,7 +17,6 @@ mod open;
 mod plan;
 mod review;
 mod revoking;
-mod state;
 mod status;
 mod tips;
 mod untrusted;
@@ -29,9 +28,9 @@ pub(crate) use review::reviewed_change;
 
 use super::view::SeenRequest;
 use crate::client::Result;
+use crate::service::state::request::HeadState;
 use cause::Cause;
 use plan::Planning;
-use state::HeadState;
 
 /// Returns what to do now. A second call, after the plan is carried out, plans none of it again.
 pub(crate) fn reconcile(input: &Input<'_>) -> Plan {
@@ -75,7 +74,7 @@ fn advance<'a>(planning: &mut Planning<'a>, seen: &'a SeenRequest) -> Result<()>
             planning.fail(seen, error);
             HeadState::Unknown
         });
-        status::set(planning, seen.head, state);
+        status::set(planning, seen, proposals, state);
         return Ok(());
     } else {
         Cause::Closed

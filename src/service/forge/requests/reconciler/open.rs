@@ -4,11 +4,11 @@ use super::cause::Cause;
 use super::input::{HeadFacts, Input};
 use super::live::{self, Liveness};
 use super::plan::{Candidate, CheckedHead, LiveProposal, Planning};
-use super::state::HeadState;
 use super::{checks, intake, local, merging, review, revoking, status, tips};
 use crate::client::Result;
 use crate::id::{EntryId, Oid};
 use crate::service::forge::requests::view::SeenRequest;
+use crate::service::state::request::HeadState;
 
 /// Returns where the head stands. `proposals` are all that belong to the request.
 pub(super) fn advance<'a>(

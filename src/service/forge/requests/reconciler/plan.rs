@@ -6,13 +6,13 @@ use git_quorum_forge::{MergeMethod, NewRequest, NewReview, Status};
 
 use super::cause::Cause;
 use super::input::Input;
-use super::state::HeadState;
 use crate::charter::MemberName;
 use crate::client::Error;
 use crate::client::changes::notices::{Notice, may_ask_for_person, needs_person};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{PullRequest, Receipt, Statement};
 use crate::service::forge::requests::view::{Intent, SeenRequest};
+use crate::service::state::request::{HeadState, OpenRequest};
 
 /// What a panel does now about its branch.
 #[derive(Debug, Default)]
@@ -32,6 +32,8 @@ pub(crate) struct Plan {
     pub requests: BTreeSet<u64>,
     /// The commits whose CI matters.
     pub commits: BTreeSet<Oid>,
+    /// The open requests for the branch, with their states.
+    pub open: Vec<OpenRequest>,
     /// Each concerns one request, which has to wait.
     pub errors: Vec<Error>,
 }

@@ -8,12 +8,12 @@ use super::cause::Cause;
 use super::input::Input;
 use super::live;
 use super::plan::{Action, Planning};
-use super::state::HeadState;
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Revoke, Withdraw};
 use crate::service::forge::requests::settings::STATUS;
 use crate::service::forge::requests::view::Intent;
+use crate::service::state::request::HeadState;
 
 /// Notes that a proposal is no longer live, and withdraws it if it is the panel's.
 pub(super) fn end(planning: &mut Planning<'_>, id: EntryId, cause: Cause) {

@@ -1,6 +1,6 @@
 //! Changes that wait for each other.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::process::CONTESTED;
 use super::*;
@@ -25,7 +25,12 @@ fn send_back(world: &mut World, id: EntryId) -> EntryId {
 /// Returns the open changes in the panel's order, each with the older ones that it conflicts with.
 fn order(world: &World) -> Vec<(EntryId, BTreeSet<EntryId>)> {
     let disk = &world.machine.disk;
-    let situation = disk.situation(&world.setup.roster(), world.machine.now, Duration::ZERO);
+    let situation = disk.situation(
+        &world.setup.roster(),
+        &BTreeMap::new(),
+        world.machine.now,
+        Duration::ZERO,
+    );
     let changes = situation.changes.into_iter();
     changes.map(|it| (it.id, it.conflicts)).collect()
 }

@@ -1,10 +1,14 @@
 //! Crashes, outages and lost responses.
 
-use git_quorum_forge::Error;
+use git_quorum_forge::{CheckState, Error, Status};
 
-use super::super::site::Site;
+use super::super::panel::BUG;
 use super::super::world::World;
 use super::world;
+use crate::client::Code;
+use crate::service::forge::MirrorCondition;
+use crate::service::forge::requests::STATUS;
+use crate::service::simulator::forge::site::Site;
 use crate::service::simulator::panel::minutes;
 
 /// Takes a local change all the way, and asserts that it is merged and backed.
@@ -20,9 +24,9 @@ fn land_local_change(world: &mut World) {
 fn a_crash_before_any_entry_repeats_and_loses_nothing() {
     let mut undisturbed = world();
     land_local_change(&mut undisturbed);
-    for entries in 0..undisturbed.power.writes() {
+    for entries in 0..undisturbed.power().writes() {
         let mut world = world();
-        world.power.fail_after(Some(entries));
+        world.power().fail_after(Some(entries));
         land_local_change(&mut world);
     }
 }
@@ -72,7 +76,7 @@ fn merges_during_a_day_without_the_panel_get_their_receipts() {
     // A new process lists fewer merged requests than these.
     let numbers = Vec::from_iter((0..32).map(|it| world.site.open(&format!("a{it}:1"), "good")));
     world.wait();
-    world.process = None;
+    world.stop();
     for number in numbers {
         world.site.merge(number);
     }
@@ -80,4 +84,54 @@ fn merges_during_a_day_without_the_panel_get_their_receipts() {
     world.restart();
     world.check();
     assert_eq!(world.gaps(), 0);
+}
+
+#[test]
+fn only_a_failure_of_the_network_is_called_unreachable() {
+    let words = "oops".to_owned();
+    for (error, code) in [
+        (Error::Unauthorized, Code::AccessDenied),
+        (Error::RateLimited { seconds: 60 }, Code::RateLimited),
+        (
+            Error::Server {
+                status: 500,
+                message: words.clone(),
+            },
+            Code::Transport,
+        ),
+        (
+            Error::Unreachable {
+                reason: words.clone(),
+            },
+            Code::Unreachable,
+        ),
+    ] {
+        let mut world = world();
+        world.site.outage = Some(error);
+        world.wait();
+        assert_eq!(world.error_codes(), [code]);
+    }
+    let mut world = world();
+    world.site.git_outage = Some(MirrorCondition::Denied { words });
+    world.wait();
+    assert_eq!(world.error_codes(), [Code::AccessDenied]);
+}
+
+#[test]
+fn an_idle_panel_replaces_a_green_status_that_somebody_else_has_posted() {
+    let mut world = world();
+    let rejected = world.site.open("a:1", BUG);
+    let draft = world.site.open("b:1", "good");
+    world.site.edit(draft).request.is_draft = true;
+    for number in [rejected, draft] {
+        world.run_for(minutes(20));
+        let head = world.site.head(number);
+        world.site.statuses.entry(head).or_default().push(Status {
+            context: STATUS.to_owned(),
+            state: CheckState::Success,
+            description: "Cleared by r1, r2 and r3.".to_owned(),
+            url: None,
+        });
+        assert!(world.time_until(|it| !it.site.is_green(head)).as_secs() <= 65);
+    }
 }

@@ -2,9 +2,9 @@
 
 use git_quorum_forge::CheckState::Pending;
 
-use super::super::site::WRITER;
 use super::super::world::{Setup, World};
 use super::{world, world_with};
+use crate::service::simulator::forge::site::WRITER;
 
 const ASKS_FOR_LABEL: &str = "add the label";
 
@@ -39,7 +39,13 @@ fn the_label_covers_one_head_of_a_fork_and_the_panel_never_merges_it() {
     let mut world = world();
     let number = open_fork(&mut world);
     world.expect(number, Pending, ASKS_FOR_LABEL);
-    assert!(world.fetched.is_empty());
+    assert!(
+        !world
+            .panel()
+            .files
+            .fetched
+            .contains(&world.site.head(number))
+    );
     world.site.label(number, WRITER);
     world.expect_green(number);
     assert!(world.site.request(number).labels.is_empty());
@@ -98,5 +104,5 @@ fn a_request_for_another_branch_gets_no_status() {
     let number = world.site.open("a:1", "good");
     world.site.retarget(number, "release");
     world.check();
-    assert_eq!(world.site.writes, 0);
+    assert_eq!(world.site.writes.len(), 0);
 }

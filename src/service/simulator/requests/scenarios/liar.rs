@@ -5,8 +5,8 @@ use std::time::Duration;
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::{MergeMethod, RequestState};
 
-use super::super::programs::BUG;
-use super::super::world::{LIAR, Setup};
+use super::super::panel::BUG;
+use super::super::world::{LIAR, Setup, VOTERS};
 use super::{world_with, world_with_liar};
 use crate::ledger::Verdict;
 use crate::service::simulator::panel::{commit, name};
@@ -116,7 +116,11 @@ fn its_tip_with_a_false_head_does_not_complete_a_quorum() {
     let id = world.only_proposal(number);
     world.site.push_directly("b:1", "pushed");
     world.wait();
-    world.voters.pop();
+    world.panels[0]
+        .settings
+        .members
+        .retain(|it| *it != name("r3"));
+    world.set_reviewers(&["r1", "r2"]);
     world.site.update(number);
     assert!(world.liar_tips(id, world.site.head(number)));
     world.expect(number, Pending, "Waiting for the quorum");
@@ -146,7 +150,7 @@ fn its_rejection_that_one_voter_answers_with_a_revocation_leaves_the_merge_backe
     let number = world.cleared("a:1");
     let id = world.only_proposal(number);
     world.liar_reviews(id, Verdict::Reject);
-    world.power.fail_after(Some(1));
+    world.power().fail_after(Some(1));
     world.time_until(|world| !world.tally().revocations(id).is_empty());
     world.liar_reviews(id, Verdict::Approve);
     world.expect_green(number);
@@ -160,7 +164,7 @@ fn its_rejection_that_one_voter_answers_with_a_revocation_leaves_the_merge_backe
 #[test]
 fn a_clearance_that_loses_its_approval_before_the_tips_is_replaced() {
     let mut world = world_with_liar();
-    world.absent.insert(name("r3"));
+    world.set_reviewers(&["r1", "r2"]);
     let number = world.site.open("a:1", "good");
     world.wait();
     let id = world.only_proposal(number);
@@ -168,7 +172,7 @@ fn a_clearance_that_loses_its_approval_before_the_tips_is_replaced() {
     world.run_for(Duration::from_millis(1));
     assert!(world.tally().is_decided(id) && world.tally().tips_for(id).is_empty());
     world.liar_reviews(id, Verdict::Abstain);
-    world.absent.clear();
+    world.set_reviewers(&VOTERS);
     world.expect_green(number);
     world.check();
 }
@@ -176,12 +180,12 @@ fn a_clearance_that_loses_its_approval_before_the_tips_is_replaced() {
 #[test]
 fn its_early_rejection_does_not_use_up_the_review_on_the_forge() {
     let mut world = world_with_liar();
-    world.absent.extend(["r1", "r2", "r3"].map(name));
+    world.set_reviewers(&[]);
     let number = world.site.open("a:1", BUG);
     world.wait();
     world.liar_reviews(world.only_proposal(number), Verdict::Reject);
     world.wait();
-    world.absent.clear();
+    world.set_reviewers(&VOTERS);
     world.expect(number, Failure, "objections");
     let review = &world.site.pulls[&number].reviews[0];
     assert!(review.body.contains("It crashes"), "{review:?}");
@@ -203,4 +207,16 @@ fn no_objection_passes_on_from_a_rejected_change_that_it_attaches_to_a_request()
     world.expect_green(number);
     world.assert_undisturbed(number);
     world.check();
+}
+
+#[test]
+fn its_changing_reviews_do_not_use_up_the_statuses_of_a_green_head() {
+    let mut world = world_with_liar();
+    let number = world.cleared("a:1");
+    let writes = world.site.writes.len();
+    for verdict in [Verdict::Approve, Verdict::Abstain, Verdict::Approve] {
+        world.liar_reviews(world.only_proposal(number), verdict);
+        world.expect_green(number);
+    }
+    assert_eq!(world.site.writes.len(), writes);
 }

@@ -3,11 +3,11 @@
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 use git_quorum_forge::{MergeMethod, RequestState};
 
-use super::super::branch::MALFORMED;
-use super::super::programs::BROKEN;
-use super::super::site::{BRANCH, Site};
+use super::super::panel::BROKEN;
 use super::super::world::Setup;
 use super::{world, world_with};
+use crate::service::simulator::forge::branch::MALFORMED;
+use crate::service::simulator::forge::site::{BRANCH, Site};
 
 #[test]
 fn a_request_is_reviewed_once_turns_green_and_its_merge_is_backed() {

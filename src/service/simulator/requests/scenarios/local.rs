@@ -3,7 +3,7 @@
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 use git_quorum_forge::RequestState;
 
-use super::super::programs::BUG;
+use super::super::panel::BUG;
 use super::super::world::AUTHOR;
 use super::world;
 use crate::ledger::Withdraw;

@@ -2,12 +2,12 @@
 
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 
-use super::super::branch::LOCK_FILE;
-use super::super::programs::BUG;
-use super::super::site::WORKFLOW;
+use super::super::panel::BUG;
 use super::super::world::World;
 use super::world;
 use crate::ledger::Verdict;
+use crate::service::simulator::forge::branch::LOCK_FILE;
+use crate::service::simulator::forge::site::WORKFLOW;
 use crate::service::simulator::panel::minutes;
 
 fn open_automatic(world: &mut World, line: &str) -> u64 {
@@ -103,7 +103,11 @@ fn an_update_that_the_forge_refuses_goes_to_the_owner_and_stops_no_other_merge()
     world.run_for(minutes(30));
     assert_eq!(world.site.merged_by_panel, [other]);
     world.assert_needs_owner(refused, "no update");
-    assert!(world.site.writes < 60, "{} writes", world.site.writes);
+    assert!(
+        world.site.writes.len() < 60,
+        "{} writes",
+        world.site.writes.len()
+    );
 }
 
 #[test]

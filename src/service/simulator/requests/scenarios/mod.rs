@@ -9,17 +9,18 @@ mod liveness;
 mod local;
 mod merging;
 mod objections;
+mod publishing;
 
 use std::time::Duration;
 
 use git_quorum_forge::CheckState;
 
-use super::branch::Branch;
 use super::world::{Setup, World};
 use crate::backoff::time_between;
+use crate::client::Code;
 use crate::client::changes::notices::needs_person;
 use crate::id::EntryId;
-use crate::service::simulator::panel::minutes;
+use crate::service::simulator::panel::{minutes, name};
 
 /// Returns a panel of three voters that has read its forge.
 fn world() -> World {
@@ -110,7 +111,22 @@ impl World {
         assert!(why.as_ref().is_some_and(|it| it.contains(text)), "{why:?}");
     }
 
+    /// Restarts the panel with programs for only these of its voters.
+    fn set_reviewers(&mut self, reviewers: &[&str]) {
+        self.panels[0].roster.reviewers = reviewers.iter().copied().map(name).collect();
+        self.restart();
+    }
+
+    fn error_codes(&self) -> Vec<Code> {
+        self.panel()
+            .tasks()
+            .errors
+            .iter()
+            .map(|it| it.code)
+            .collect()
+    }
+
     fn gaps(&self) -> usize {
-        Branch::walk(self, self.site.main).open_gaps().len()
+        self.branch().open_gaps().len()
     }
 }

@@ -5,11 +5,11 @@ use std::time::Duration;
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::Error;
 
-use super::super::programs::BUG;
-use super::super::site::WRITER;
+use super::super::panel::BUG;
 use super::super::world::{Setup, World};
 use super::{world, world_with};
 use crate::ledger::{Revoke, Verdict};
+use crate::service::simulator::forge::site::WRITER;
 use crate::service::simulator::panel::{OWNER, review};
 
 fn world_with_objections() -> World {
@@ -167,6 +167,9 @@ fn only_an_unedited_dispute_by_a_writer_is_signed_and_only_once() {
     let texts = Vec::from_iter(comments.map(|(_, it)| it.text.as_str()));
     assert_eq!(
         texts,
-        ["Comment 3 on the forge, by writer: It cannot crash."]
+        [
+            "Comment 3 on the forge, by writer: It cannot crash.",
+            "needs the person: the author disputes a finding"
+        ]
     );
 }

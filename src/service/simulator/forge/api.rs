@@ -11,32 +11,36 @@ use git_quorum_forge::{
 use super::site::{Site, WRITER, account};
 use crate::id::Oid;
 use crate::service::forge::requests::reconciler::reviewed_change;
-
-/// The account of the panel's token.
-const PANEL: &str = "panel";
+use crate::service::simulator::panel::millis;
 
 /// How many requests one call lists.
 const PAGE: usize = 100;
 
-pub struct Api<'a>(Mutex<&'a mut Site>);
+pub struct Api<'a> {
+    site: Mutex<&'a mut Site>,
+    /// The account of the panel's token.
+    login: &'a str,
+}
 
 fn oid(text: &str) -> Oid {
     text.parse().unwrap()
 }
 
 impl<'a> Api<'a> {
-    pub fn new(site: &'a mut Site) -> Self {
-        Self(Mutex::new(site))
+    pub fn new(site: &'a mut Site, login: &'a str) -> Self {
+        let site = Mutex::new(site);
+        Self { site, login }
     }
 
     pub fn site(&self) -> MutexGuard<'_, &'a mut Site> {
-        self.0.try_lock().unwrap()
+        self.site.try_lock().unwrap()
     }
 
     fn call<T>(&self, respond: impl FnOnce(&mut Site) -> T) -> Result<T> {
         let mut site = self.site();
         site.pass_call();
         site.calls += 1;
+        site.now += site.call_times.get(self.login).copied().map_or(0, millis);
         match &site.outage {
             Some(error) => Err(error.clone()),
             None => Ok(respond(&mut site)),
@@ -46,7 +50,8 @@ impl<'a> Api<'a> {
     fn write<T>(&self, respond: impl FnOnce(&mut Site) -> T) -> Result<T> {
         let response = self.call(respond)?;
         let mut site = self.site();
-        site.writes += 1;
+        let now = site.now;
+        site.writes.push(now);
         site.lost_response.take().map_or(Ok(response), Err)
     }
 
@@ -71,7 +76,7 @@ impl Forge for Api<'_> {
     }
 
     fn account(&self) -> Result<Account> {
-        self.call(|_| account(PANEL))
+        self.call(|_| account(self.login))
     }
 
     fn repository(&self) -> Result<Repository> {
@@ -128,7 +133,13 @@ impl Forge for Api<'_> {
     fn post_status(&self, commit: &str, status: &Status) -> Result<()> {
         self.write(|site| {
             let posted = site.statuses.entry(oid(commit)).or_default();
-            assert_ne!(posted.last(), Some(status), "the forge shows it already");
+            // Another panel may just have posted the same.
+            let is_own =
+                site.posters.insert(oid(commit), account(self.login)) == Some(account(self.login));
+            assert!(
+                !is_own || posted.last() != Some(status),
+                "the forge shows it already"
+            );
             posted.push(status.clone());
         })
     }
@@ -151,12 +162,14 @@ impl Forge for Api<'_> {
         self.write(|site| {
             let reviews = &mut site.edit(number).reviews;
             let change = reviewed_change(&review.body);
-            let is_repeated = reviews.iter().any(|it| reviewed_change(&it.body) == change);
+            let is_repeated = reviews
+                .iter()
+                .any(|it| it.author.login == self.login && reviewed_change(&it.body) == change);
             assert!(!is_repeated, "#{number} has a review of this change");
             let mut body = review.body.clone();
             body.extend(review.comments.iter().map(|it| it.body.as_str()));
             reviews.push(Review {
-                author: account(PANEL),
+                author: account(self.login),
                 body,
                 ..Review::default()
             });
@@ -169,7 +182,7 @@ impl Forge for Api<'_> {
 
     fn post_comment(&self, number: u64, body: &str) -> Result<()> {
         self.write(|site| {
-            site.comment(number, PANEL, body);
+            site.comment(number, self.login, body);
         })
     }
 
@@ -192,7 +205,7 @@ impl Forge for Api<'_> {
             assert!(!is_repeated, "{} has had a request", new.branch);
             let number = site.open_with(site.branches[&new.branch]);
             let request = &mut site.edit(number).request;
-            request.author = account(PANEL);
+            request.author = account(self.login);
             request.branch.clone_from(&new.branch);
             request.title.clone_from(&new.title);
             request.body.clone_from(&new.body);

@@ -1,16 +1,16 @@
 //! The walk of the simulated branch (`ledger-spec/pull-requests.md`, section 7), as a [`History`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::git::{Git, tree_id};
-use super::world::World;
+use super::site::Site;
 use crate::audit::walk::ReceiptCode;
 use crate::client::{Error, Result};
-use crate::consensus::Tally;
+use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Head, Receipt};
 use crate::service::forge::requests::reconciler::{HeadFacts, History};
-use crate::service::simulator::panel::{OWNER, name};
+use crate::service::simulator::panel::{Ledger, OWNER, name};
 use crate::store::lists_authors;
 
 /// The text of a line that makes its tree too odd to be merged.
@@ -20,7 +20,11 @@ pub const LOCK_FILE: &str = "Cargo.lock";
 
 /// The branch at one value.
 pub struct Branch<'a> {
-    world: &'a World,
+    site: &'a Site,
+    ledger: &'a Ledger,
+    /// The heads that the panel's clone has.
+    fetched: &'a BTreeSet<Oid>,
+    period: &'a Period,
     tally: &'a Tally,
     git: &'a Git,
     value: Oid,
@@ -31,19 +35,28 @@ pub struct Branch<'a> {
 }
 
 impl<'a> Branch<'a> {
-    pub fn walk(world: &'a World, value: Oid) -> Self {
-        let tally = world.tally();
+    pub fn walk(
+        site: &'a Site,
+        ledger: &'a Ledger,
+        fetched: &'a BTreeSet<Oid>,
+        period: &'a Period,
+        value: Oid,
+    ) -> Self {
+        let tally = &ledger.tally;
         let mut branch = Self {
-            world,
+            site,
+            ledger,
+            fetched,
+            period,
             tally,
-            git: &world.site.git,
+            git: &site.git,
             value,
-            line: world.site.git.line(value),
+            line: site.git.line(value),
             codes: BTreeMap::new(),
             chosen: Vec::new(),
         };
-        for after in tally.commits_of_receipts(&world.period) {
-            for receipt in tally.receipts_at(&world.period, after) {
+        for after in tally.commits_of_receipts(period) {
+            for receipt in tally.receipts_at(period, after) {
                 if !branch.codes.contains_key(receipt.statement) {
                     let code = branch.check(receipt.statement);
                     branch.codes.insert(*receipt.statement, code);
@@ -87,13 +100,13 @@ impl<'a> Branch<'a> {
             let mut authors = Vec::from_iter(range.map(|it| self.git.commits[it].author));
             authors.sort();
             let mut inside = self.line[b + 1..a].iter();
-            let has_seen = inside.any(|it| tally.is_seen(&self.world.period, *it));
+            let has_seen = inside.any(|it| tally.is_seen(self.period, *it));
             tips.retain(|tip| !has_seen && lists_authors(tip.statement, &authors));
         }
         if !tally.are_from_quorum(tips.clone()) {
             return ReceiptCode::OtherCommits;
         }
-        for veto in tally.vetoes(&self.world.period) {
+        for veto in tally.vetoes(self.period) {
             if tally.is_veto_about(veto.statement, id) && !is_too_late(veto.statement.commit) {
                 tips.retain(|tip| tally.knows_answer(tip.place, id, veto.place));
             }
@@ -103,7 +116,7 @@ impl<'a> Branch<'a> {
         if !tally.are_from_quorum(tips) || tally.are_from_least_quorum(revocations) {
             return ReceiptCode::Revoked;
         }
-        if !is_early(self.world.commits_of(id).0) {
+        if !is_early(self.ledger.commits_of(id).0) {
             return ReceiptCode::WrongFrom;
         }
         self.check_trees(receipt)
@@ -121,7 +134,7 @@ impl<'a> Branch<'a> {
         let mut entries = equal.iter().map(|it| tally.dag().entry(it.place.entry).id);
         let has_follow_up = entries.any(|it| {
             tally.is_follow_up(it) && tally.is_decided(it) && {
-                let (from, to) = self.world.commits_of(it);
+                let (from, to) = self.ledger.commits_of(it);
                 from == receipt.before && self.git.tree(to) == tree
             }
         });
@@ -134,7 +147,7 @@ impl<'a> Branch<'a> {
 
     pub fn open_gaps(&self) -> Vec<Oid> {
         let mut ranges = Vec::from_iter(self.chosen.iter().map(|it| (it.before, it.after)));
-        for it in self.tally.acknowledgements(&self.world.period) {
+        for it in self.tally.acknowledgements(self.period) {
             ranges.extend(it.statement.from.zip(it.statement.to));
         }
         let mut gaps = self.line[1..].to_vec();
@@ -172,13 +185,13 @@ impl History for Branch<'_> {
     fn pauses_merges(&self) -> Result<bool> {
         Ok(self.open_gaps().into_iter().any(|gap| {
             let parent = self.git.commits[&gap].parents[0];
-            let rules = (self.world.ledger.charter(), &self.world.period);
+            let rules = (self.ledger.charter(), self.period);
             self.git.touched(rules, parent, gap).contains(&name(OWNER))
         }))
     }
 
     fn head(&self, commit: Oid) -> Result<Option<HeadFacts>> {
-        if !self.world.fetched.contains(&commit) {
+        if !self.fetched.contains(&commit) {
             return Ok(None);
         }
         let merge_base = self.git.merge_base(commit, self.value);
@@ -204,14 +217,14 @@ impl History for Branch<'_> {
     }
 
     fn matches(&self, proposal: EntryId) -> Result<bool> {
-        let (from, to) = self.world.commits_of(proposal);
+        let (from, to) = self.ledger.commits_of(proposal);
         self.tree_of(to)?;
         let claimed = self.tally.ref_change(proposal).unwrap().change;
         Ok(self.git.commits[&to].parents == [from] && claimed == self.git.change(from, to))
     }
 
     fn merged_onto(&self, proposal: EntryId, commit: Oid) -> Result<Option<Oid>> {
-        let change = self.world.commits_of(proposal);
+        let change = self.ledger.commits_of(proposal);
         self.tree_of(change.1)?;
         if self.git.adds(change, MALFORMED) {
             return Ok(None);
@@ -220,7 +233,7 @@ impl History for Branch<'_> {
     }
 
     fn before_merge(&self, _: EntryId, after: Oid) -> Result<Option<Oid>> {
-        let mut merges = self.world.site.merges.iter();
+        let mut merges = self.site.merges.iter();
         Ok(merges.find(|it| it.after == after).map(|it| it.before))
     }
 
@@ -233,7 +246,7 @@ impl History for Branch<'_> {
     }
 
     fn adds_packages(&self, proposal: EntryId) -> Result<bool> {
-        let (from, to) = self.world.commits_of(proposal);
+        let (from, to) = self.ledger.commits_of(proposal);
         Ok(self.git.changed_paths(from, to).contains(LOCK_FILE))
     }
 }

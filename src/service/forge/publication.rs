@@ -1,7 +1,7 @@
 //! Which refs of the ledger a panel publishes on the forge (`ledger-spec/steps.md`, "Published
 //! ledgers").
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::client::Result;
 use crate::client::changes::attention::{need_of_change, owner_of};
@@ -11,11 +11,12 @@ use crate::client::session::{Session, usual_remote};
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::LaneRef;
+use crate::repo::RefPush;
 use crate::store::{Loaded, Trust, picked_versions};
 
 /// What the forge should have of one ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct LedgerCopy {
+pub(crate) struct LedgerCopy {
     pub ledger: EntryId,
     /// How to read the ledger. Only the present one has a cache.
     pub trust: Trust,
@@ -26,7 +27,7 @@ pub(super) struct LedgerCopy {
 /// What the forge should have of a ledger, and of the ledgers that it continues. The latest comes
 /// first. It is empty if nothing is published.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Publication(pub(super) Vec<LedgerCopy>);
+pub(crate) struct Publication(pub Vec<LedgerCopy>);
 
 impl Publication {
     pub fn is_empty(&self) -> bool {
@@ -34,12 +35,46 @@ impl Publication {
     }
 
     /// Adds the commit that landed last.
-    pub(super) fn with_landed(mut self, commit: Oid) -> Self {
+    pub(super) fn add_landed(&mut self, commit: Oid) {
         if let Some(latest) = self.0.first_mut() {
             latest.refs.insert(landed_ref(latest.ledger), commit);
         }
-        self
     }
+}
+
+/// What one visit publishes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Offer {
+    pub publication: Publication,
+    pub selection: Selection,
+    /// If not, the visit only compares.
+    pub may_push: bool,
+}
+
+/// The proposals whose commits a push may bring.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Selection {
+    Except(BTreeSet<EntryId>),
+    Only(BTreeSet<EntryId>),
+}
+
+impl Selection {
+    pub fn allows(&self, proposal: EntryId) -> bool {
+        match self {
+            Self::Except(ids) => !ids.contains(&proposal),
+            Self::Only(ids) => ids.contains(&proposal),
+        }
+    }
+}
+
+/// What a forge lacks of an [`Offer`].
+#[derive(Default)]
+pub(crate) struct Updates {
+    pub refs: Vec<RefPush>,
+    /// The proposals whose commits these updates bring.
+    pub proposals: BTreeSet<EntryId>,
+    /// Whether a ref was left out because it could not be fetched. The next visit tries again.
+    pub is_partial: bool,
 }
 
 /// Works out the [`Publication`] of a panel whenever its ledger has changed.

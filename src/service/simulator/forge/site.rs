@@ -1,6 +1,8 @@
 //! A forge in memory, and what people do on it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
 
 use git_quorum_forge::{
     Account, Answer, CheckState, Comment, Error, Labelling, MergeMethod, Request, RequestState,
@@ -8,7 +10,10 @@ use git_quorum_forge::{
 };
 
 use super::git::{Files, Git};
+use crate::charter::MemberName;
 use crate::id::Oid;
+use crate::repo::RefPush;
+use crate::service::forge::MirrorCondition;
 use crate::service::forge::requests::view::LABEL;
 
 pub const BRANCH: &str = "main";
@@ -50,6 +55,9 @@ pub struct Merge {
 /// Something that people do while the panel is between two calls.
 pub type Interruption = Box<dyn FnOnce(&mut Site) + Send>;
 
+/// Returns whether the forge refuses an update.
+pub type PushRule = Box<dyn Fn(&Git, &RefPush) -> bool + Send>;
+
 pub struct Site {
     pub git: Git,
     pub main: Oid,
@@ -58,6 +66,8 @@ pub struct Site {
     pub branches: BTreeMap<String, Oid>,
     /// The statuses that the panel has posted, the oldest first.
     pub statuses: BTreeMap<Oid, Vec<Status>>,
+    /// The panel that has posted the last of them.
+    pub posters: BTreeMap<Oid, Account>,
     pub runs: BTreeMap<Oid, Vec<Run>>,
     pub merges: Vec<Merge>,
     pub merged_by_panel: Vec<u64>,
@@ -78,7 +88,19 @@ pub struct Site {
     /// What happens after so many more calls. A look at the branch counts as a call.
     pub interruption: Option<(usize, Interruption)>,
     pub calls: u64,
-    pub writes: u64,
+    /// How long a call takes for the panel with this login. For others it takes no time.
+    pub call_times: BTreeMap<String, Duration>,
+    /// The time of the running task, in milliseconds since 1970.
+    pub now: i64,
+    /// The times of the writes through the API, and of the pushes.
+    pub writes: Vec<i64>,
+    pub pushes: Vec<i64>,
+    pub refuses: PushRule,
+    /// What every listing of refs fails with.
+    pub git_outage: Option<MirrorCondition>,
+    pub ledger_refs: BTreeMap<String, Oid>,
+    /// The entries that each panel has published.
+    pub entries: BTreeMap<MemberName, Vec<Arc<[u8]>>>,
     /// Counts the changes of requests, and so stands in for the forge's clock.
     pub changes: u64,
 }
@@ -93,6 +115,7 @@ impl Site {
             pulls: BTreeMap::new(),
             branches: BTreeMap::new(),
             statuses: BTreeMap::new(),
+            posters: BTreeMap::new(),
             runs: BTreeMap::new(),
             merges: Vec::new(),
             merged_by_panel: Vec::new(),
@@ -105,7 +128,14 @@ impl Site {
             lost_response: None,
             interruption: None,
             calls: 0,
-            writes: 0,
+            call_times: BTreeMap::new(),
+            now: 0,
+            writes: Vec::new(),
+            pushes: Vec::new(),
+            refuses: Box::new(|_, _| false),
+            git_outage: None,
+            ledger_refs: BTreeMap::new(),
+            entries: BTreeMap::new(),
             changes: 0,
         }
     }
@@ -313,6 +343,23 @@ impl Site {
             }
         }
         Some(value)
+    }
+
+    pub fn minutes_between_pushes(&self) -> Vec<i64> {
+        self.pushes
+            .windows(2)
+            .map(|it| (it[1] - it[0]) / 60_000)
+            .collect()
+    }
+
+    /// GitHub advises at most six pushes a minute.
+    #[track_caller]
+    pub fn check_pace_of_pushes(&self) {
+        let pushes = &self.pushes;
+        assert!(
+            pushes.windows(2).all(|it| it[1] - it[0] >= 10_000),
+            "{pushes:?}"
+        );
     }
 
     /// Lets the interruption happen if its call has come.

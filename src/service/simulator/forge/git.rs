@@ -47,9 +47,22 @@ impl Git {
         self.commit_as(self.commits[&original].author, &[parent], files)
     }
 
+    /// Stores a commit whose id the simulation of panels has made up.
+    pub fn adopt(&mut self, id: Oid, parent: Oid) {
+        let new = Commit {
+            parents: vec![parent],
+            order: self.commits.len(),
+            ..self.commits[&parent]
+        };
+        self.commits.insert(id, new);
+    }
+
     fn commit_as(&mut self, author: Digest, parents: &[Oid], files: Files) -> Oid {
         let tree = tree_id(&files);
-        let id = commit(format!("commit {}", self.commits.len()));
+        let id = match self.commits.len() {
+            0 => commit("first"),
+            number => commit(format!("commit {number}")),
+        };
         let new = Commit {
             parents: parents.to_vec(),
             tree,
@@ -85,7 +98,7 @@ impl Git {
         line
     }
 
-    fn ancestors(&self, commit: Oid) -> BTreeSet<Oid> {
+    pub fn ancestors(&self, commit: Oid) -> BTreeSet<Oid> {
         let mut found = BTreeSet::new();
         let mut pending = vec![commit];
         while let Some(next) = pending.pop() {
@@ -177,7 +190,8 @@ impl Git {
             renews: None,
             rewrite: false,
             state: Digest::of(to.to_string().as_bytes()),
-            text: String::new(),
+            // The text of a simulated change is its path.
+            text: String::from_iter(self.changed_paths(from, to).pop_first()),
             title: title.to_owned(),
             to: Some(to),
             touches: self.touched((charter, period), from, to),

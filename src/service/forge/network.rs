@@ -1,0 +1,140 @@
+//! The real [`Connection`]: Git and HTTP.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use git_quorum_forge::Forge;
+
+use super::condition::ForgeResult;
+use super::connection::{Commits, Connection, Listing};
+use super::driver::DriverSettings;
+use super::intake::{Findings, Intake};
+use super::publication::{Offer, Updates};
+use super::remote::ForgeRemote;
+use crate::charter::RefName;
+use crate::client::session::Session;
+use crate::client::{Context, Error, Result};
+use crate::id::Oid;
+use crate::repo::{RefPush, Repo};
+use crate::service::state::Rival;
+
+/// The connection of one thread.
+pub(super) struct Network {
+    settings: DriverSettings,
+    remote: ForgeRemote,
+    /// The panel's clone, and its remote with the gate.
+    clone: Repo,
+    home: Option<String>,
+    context: Context,
+    pub stop: Arc<AtomicBool>,
+    /// `None` until the token is read.
+    api: RefCell<Option<Arc<dyn Forge>>>,
+    /// The last comparison that found nothing to push. Refs can differ for good, as after a refused
+    /// commit, and would otherwise be fetched and judged at each poll.
+    settled: RefCell<Option<(Offer, Listing)>>,
+}
+
+impl Network {
+    pub fn new(
+        settings: &DriverSettings,
+        clone: &Repo,
+        home: Option<String>,
+        context: &Context,
+    ) -> Result<Self> {
+        Ok(Self {
+            settings: settings.clone(),
+            remote: ForgeRemote::new(&clone.polling(), &settings.mirror)?,
+            clone: clone.clone(),
+            home,
+            context: context.clone(),
+            stop: Arc::default(),
+            api: RefCell::default(),
+            settled: RefCell::default(),
+        })
+    }
+
+    /// Returns whether only the panel's clone lacks an entry. A rival stops the panel for good, so
+    /// a damaged clone must not pass for one.
+    fn is_at_home(&self, rival: &Rival, home: &str) -> Result<bool> {
+        let mut session = Session::open(self.clone.clone(), &self.context)?;
+        session.fetch(home)?;
+        Ok(session.loaded.tally.dag().find(rival.entry).is_some())
+    }
+}
+
+impl Connection for Network {
+    fn api(&self) -> Result<Arc<dyn Forge + '_>> {
+        if let Some(api) = self.api.borrow().clone() {
+            return Ok(api);
+        }
+        let Some(settings) = &self.settings.requests else {
+            return Err(Error::internal(
+                "Direct mode has asked for the forge's API.",
+            ));
+        };
+        let api: Arc<dyn Forge> = settings.connect(self.clone.environment())?.into();
+        self.api.replace(Some(api.clone()));
+        Ok(api)
+    }
+
+    fn forget_token(&self) {
+        self.api.take();
+    }
+
+    fn list(&self, patterns: &[&str]) -> ForgeResult<Listing> {
+        self.remote.list_matching(patterns)
+    }
+
+    fn fetch(&self, names: &[String]) -> ForgeResult<()> {
+        self.remote.fetch_refs(names)
+    }
+
+    fn push(&self, updates: &[RefPush]) -> ForgeResult<()> {
+        self.remote.push(updates)
+    }
+
+    fn push_lfs_files(&self, branch: &RefName, old: Option<Oid>, new: Oid) -> ForgeResult<()> {
+        self.remote.push_lfs_files(branch, old, new)
+    }
+
+    fn commits(&self) -> ForgeResult<Box<dyn Commits + '_>> {
+        Ok(Box::new(self.remote.repo.objects()?))
+    }
+
+    fn updates(&self, offer: &Offer, listed: &Listing) -> ForgeResult<Updates> {
+        let compared = Some((offer.clone(), listed.clone()));
+        if *self.settled.borrow() == compared {
+            return Ok(Updates::default());
+        }
+        let updates = offer.updates(&self.remote, listed)?;
+        if updates.refs.is_empty() && !updates.is_partial {
+            self.settled.replace(compared);
+        }
+        Ok(updates)
+    }
+
+    fn take_lanes(&self, listed: &Listing) -> Result<Findings> {
+        let Some(home) = &self.home else {
+            return Err(Error::internal("The relay has no gate."));
+        };
+        let session = Session::open(self.clone.clone(), &self.context)?;
+        let mut findings =
+            Intake::new(session, &self.remote, home, listed)?.run(&self.settings.members)?;
+        if let Some(rival) = &findings.rival
+            && self.is_at_home(rival, home)?
+        {
+            findings.rival = None;
+        }
+        Ok(findings)
+    }
+
+    fn sleep(&self, pause: Duration) {
+        self.context.clock.sleep(pause);
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.stop.load(Ordering::Relaxed)
+    }
+}

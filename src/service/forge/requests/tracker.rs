@@ -1,0 +1,281 @@
+//! Keeps the plan for a branch's pull requests up to date, and prepares their visits.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::attempts::Attempts;
+use super::failures::rate_limit;
+use super::reader::{Reader, Wanted};
+use super::reconciler::{Action, History, Input, LiveProposal, NewProposal, Plan, reconcile};
+use super::settings::RequestSettings;
+use super::signing::SigningPlan;
+use super::visit::{Observed, RequestVisit};
+use crate::charter::{MemberName, RefName};
+use crate::client::{Error, Result};
+use crate::consensus::{Period, Tally};
+use crate::id::{EntryId, Oid};
+use crate::ledger::RefProposal;
+use crate::service::forge::publication::Offer;
+use crate::service::forge::publishing::{Publishing, Reception};
+use crate::service::forge::schedule::{Schedule, Urgency};
+use crate::service::state::request::OpenRequest;
+use crate::store::charter_in_force;
+
+/// The owner hears of the limit on writes if it holds them up for longer than this.
+const NOTABLE_WAIT: Duration = Duration::from_secs(60);
+
+/// What pull-request mode needs from a panel's clone.
+pub(crate) trait RequestClone {
+    /// Lets the panel's gated repository follow the forge's branch.
+    fn follow(&mut self, branch: &RefName, value: Oid) -> Result<()>;
+
+    /// Walks the branch from this value.
+    fn history<'s>(&'s mut self, period: &'s Period, value: Oid) -> Result<impl History>;
+
+    /// Writes the commit of a planned proposal.
+    fn proposal(&mut self, period: &Period, new: &NewProposal) -> Result<RefProposal>;
+}
+
+/// A branch in pull-request mode.
+pub(crate) struct RequestTracker {
+    settings: RequestSettings,
+    pub period: Period,
+    /// The member that proposes requests.
+    proposer: MemberName,
+    /// The members whose keys the panel has.
+    members: Vec<MemberName>,
+    reader: Reader,
+    plan: Plan,
+    /// The number of entries and the running reviews on which the plan rests. `None` if it is stale.
+    basis: Option<(usize, BTreeSet<EntryId>)>,
+    attempts: Attempts,
+    /// What failed in the last visit.
+    errors: Vec<Error>,
+    /// Why the last push of the ledger failed.
+    publishing_error: Option<Error>,
+    /// Whether the branch of a request has had a push since the ledger had its turn.
+    is_ledger_next: bool,
+}
+
+impl RequestTracker {
+    pub fn new(
+        settings: &RequestSettings,
+        period: Period,
+        proposer: &MemberName,
+        members: &[MemberName],
+    ) -> Self {
+        Self {
+            settings: settings.clone(),
+            period,
+            proposer: proposer.clone(),
+            members: members.to_vec(),
+            reader: Reader::default(),
+            plan: Plan::default(),
+            basis: None,
+            attempts: Attempts::default(),
+            errors: Vec::new(),
+            publishing_error: None,
+            is_ledger_next: false,
+        }
+    }
+
+    /// Returns the proposals that the panel may review and check.
+    pub fn live(&self) -> &BTreeMap<EntryId, LiveProposal> {
+        &self.plan.live
+    }
+
+    /// Returns the open requests with their states. It is empty while the forge cannot be read.
+    pub fn open_requests(&self) -> &[OpenRequest] {
+        &self.plan.open
+    }
+
+    #[cfg(test)]
+    pub fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
+    pub fn poll_interval(&self, now: i64) -> Duration {
+        self.reader.interval(&self.settings, now)
+    }
+
+    /// Reconciles after a visit, a new entry or a review. Returns what the members sign now.
+    pub fn update(
+        &mut self,
+        clone: &mut impl RequestClone,
+        tally: &Tally,
+        reading: BTreeSet<EntryId>,
+        now: i64,
+    ) -> Result<SigningPlan> {
+        let basis = (tally.dag().entries().len(), reading);
+        if self.basis.as_ref() != Some(&basis) {
+            self.basis = None;
+            self.reconcile(clone, tally, &basis.1, now)?;
+            self.basis = Some(basis);
+        }
+        let period = &self.period;
+        Ok(SigningPlan::of(&mut self.plan, &self.proposer, |new| {
+            clone.proposal(period, new)
+        }))
+    }
+
+    /// Returns why requests wait.
+    pub fn failures(&self, schedule: &Schedule, now: i64) -> Vec<Error> {
+        let of_visits = self.errors.iter().chain(&self.publishing_error);
+        let all = of_visits
+            .chain(self.attempts.failures())
+            .chain(&self.plan.errors);
+        let mut failures = Vec::from_iter(all.map(|it| Error::new(it.code, &it.message)));
+        if !self.plan.actions.is_empty()
+            && schedule.until_write(Urgency::Ordinary, 0, now) > NOTABLE_WAIT
+        {
+            failures.push(rate_limit());
+        }
+        failures
+    }
+
+    /// Returns the time until a visit has something to write, or a fetch to make for a signature.
+    pub fn until_work(
+        &self,
+        schedule: &Schedule,
+        publishing: &Publishing,
+        now: i64,
+    ) -> Option<Duration> {
+        if !self.plan.intents.is_empty() {
+            return Some(Duration::ZERO);
+        }
+        let actions = self.plan.actions.iter();
+        let pauses = actions.map(|action| self.pause_before(action, schedule, now));
+        pauses
+            .chain(publishing.pause(schedule, Duration::ZERO, now))
+            .min()
+    }
+
+    /// Prepares a visit with at most one push. New requests and the ledger take turns, because a
+    /// merge looks like a gap until its receipt is on the forge.
+    pub fn begin_visit(
+        &mut self,
+        schedule: &Schedule,
+        offer: &Offer,
+        is_poll: bool,
+        now: i64,
+    ) -> RequestVisit {
+        let may_publish = offer.may_push && !offer.publication.is_empty();
+        let actions = self.due_actions(schedule, may_publish && self.is_ledger_next, now);
+        let mut offered = None;
+        if actions.iter().any(Action::pushes) {
+            self.is_ledger_next = true;
+        } else if may_publish {
+            self.is_ledger_next = false;
+            offered = Some(offer.clone());
+        }
+        let mut requests = self.plan.requests.clone();
+        if self.basis.is_none() || self.reader.view.value.is_none() {
+            // The reconciler has not seen them.
+            requests.extend(self.reader.view.requests.keys());
+        }
+        // This visit may post a green status, which must be red again before a revocation.
+        self.reader.view.prepared.clear();
+        RequestVisit {
+            reader: self.reader.clone(),
+            settings: self.settings.clone(),
+            branch: self.period.name.clone(),
+            actions,
+            write_pause: schedule.write_pause(),
+            intents: self.plan.intents.clone(),
+            wanted: Wanted {
+                requests,
+                commits: self.plan.commits.clone(),
+                rereads_ci: is_poll,
+            },
+            offer: offered,
+            now,
+        }
+    }
+
+    pub fn record(&mut self, observed: Observed, reception: Option<&Reception>, now: i64) {
+        self.basis = None;
+        self.reader = observed.reader;
+        self.errors = observed.errors;
+        for (action, failure) in observed.attempts {
+            self.attempts
+                .record(action, failure, now, self.settings.active_interval());
+        }
+        match reception {
+            Some(Reception::Complete) => self.publishing_error = None,
+            Some(Reception::Failed(condition)) => {
+                self.publishing_error = Some(condition.error("publish the ledger"));
+            }
+            Some(Reception::Incomplete | Reception::CommitsRefused { .. }) | None => {}
+        }
+    }
+
+    fn pause_before(&self, action: &Action, schedule: &Schedule, now: i64) -> Duration {
+        let limit = schedule.until_write(action.urgency(&self.reader.view), 0, now);
+        let pause = self.attempts.pause_before(action, now).max(limit);
+        if action.pushes() {
+            return pause.max(schedule.until_push(now));
+        }
+        pause
+    }
+
+    fn due_actions(&self, schedule: &Schedule, mut is_push_taken: bool, now: i64) -> Vec<Action> {
+        let mut due = Vec::new();
+        for action in &self.plan.actions {
+            if action.pushes() && is_push_taken {
+                continue;
+            }
+            if self.pause_before(action, schedule, now).is_zero()
+                && schedule.admits_write(action.urgency(&self.reader.view), due.len(), now)
+            {
+                is_push_taken |= action.pushes();
+                due.push(action.clone());
+            }
+        }
+        due
+    }
+
+    fn reconcile(
+        &mut self,
+        clone: &mut impl RequestClone,
+        tally: &Tally,
+        reading: &BTreeSet<EntryId>,
+        now: i64,
+    ) -> Result<()> {
+        let view = &self.reader.view;
+        // A review that runs is not cancelled only because the forge is silent.
+        self.plan = Plan {
+            live: std::mem::take(&mut self.plan.live),
+            requests: std::mem::take(&mut self.plan.requests),
+            commits: std::mem::take(&mut self.plan.commits),
+            ..Plan::default()
+        };
+        let (Some(value), Some(charter)) = (view.value, charter_in_force(tally)) else {
+            return Ok(());
+        };
+        clone.follow(&self.period.name, value)?;
+        let mut voters = self.members.clone();
+        voters.retain(|name| charter.votes(name));
+        let mut plan = reconcile(&Input {
+            tally,
+            charter,
+            period: &self.period,
+            settings: &self.settings,
+            proposer: &self.proposer,
+            voters: &voters,
+            view,
+            value,
+            history: &clone.history(&self.period, value)?,
+            reading,
+            now,
+        });
+        if view.is_current {
+            self.attempts.keep(&plan.actions);
+        } else {
+            plan.live = std::mem::take(&mut self.plan.live);
+            plan.requests.extend(view.requests.keys());
+            plan.commits = std::mem::take(&mut self.plan.commits);
+        }
+        self.plan = plan;
+        Ok(())
+    }
+}
