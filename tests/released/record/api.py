@@ -25,7 +25,12 @@ PUBLIC_NAMES = [
 # Stable Rust cannot name these traits.
 UNSTABLE_TRAITS = {"Freeze", "StructuralPartialEq", "TrivialClone", "UnsafeUnpin"}
 # How `api.rs` calls each crate.
-ROOTS = {"git_quorum": "q", "git_quorum_core": "c", "git_quorum_owners": "o"}
+ROOTS = {
+    "git_quorum": "q",
+    "git_quorum_core": "c",
+    "git_quorum_forge": "forge",
+    "git_quorum_owners": "o",
+}
 UNBOUNDED = {"type": {"is_synthetic": False, "bounds": []}}
 
 
@@ -256,12 +261,25 @@ def destructure(path, item, own, generics):
     return scoped(f"fn f{parameters}(x: &{own}){conditions} {{ if let {pattern} = x {{ {uses}}} }}")
 
 
+def exhaustive_match(path: str, item: Item, own: str) -> str:
+    """Returns a `match` without a default arm, which a new variant of the enum would break."""
+    variants = item.others(item.inner["variants"])
+    arms = "".join(f"{path}::{variant.name} {{ .. }} => {{}} " for variant in variants)
+    parameters, conditions = Printer(item.crate, own).generics(item.inner["generics"])
+    return scoped(f"fn f{parameters}(x: &{own}){conditions} {{ match *x {{ {arms}}} }}")
+
+
 def implementation(item, block, printer):
     """Returns a function that needs the trait of an `impl` block, with its associated types."""
     generics = block.inner["generics"]
     if block.inner["is_synthetic"]:
         # Rustdoc leaves the type's own bounds out of an auto trait.
         generics = {**generics, "params": item.inner["generics"]["params"]}
+    if generics["params"] and "'_" in printer.own:
+        # A type parameter need not outlive `'static`, so the lifetime gets a name instead.
+        lifetime = {"name": "'x", "kind": {"lifetime": {}}}
+        generics = {**generics, "params": [lifetime, *generics["params"]]}
+        printer = Printer(printer.crate, printer.own.replace("'_", "'x"))
     trait = printer.path(block.inner["trait"])
     types = [each for each in block.others(block.inner["items"]) if each.kind == "assoc_type"]
     if named := ", ".join(f"{each.name} = {printer.type(each.inner['type'])}" for each in types):
@@ -360,6 +378,8 @@ def uses(path, item):
         else:
             for variant in item.others(item.inner["variants"]):
                 yield destructure(f"{path}::{variant.name}", variant, own, generics)
+            if item.is_exhaustive():
+                yield exhaustive_match(path, item, own)
         yield from members(path, item)
 
 
