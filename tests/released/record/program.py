@@ -113,12 +113,11 @@ class Team:
         self.approve(proposal, self.clones[1:3])
         self.settle(proposal)
 
-    def renew_and_batch(self, line=None):
+    def renew_and_batch(self, line):
         """Lands changes that were overtaken by another one: first alone, then as a batch."""
         alice, bob, carol, dave = self.clones
-        file = "list.txt" if line else None
-        first = self.propose(alice, file or "first.txt", line and "line 2")
-        renewed = self.propose(bob, file or "renewed.txt", line)
+        first = self.propose(alice, "list.txt", "line 2")
+        renewed = self.propose(bob, "list.txt", line)
         quorum(carol, "comment", renewed, "-m", "Does this order matter?")
         self.approve(first, [bob, carol])
         self.settle(first)
@@ -153,21 +152,17 @@ class Team:
 
 def record_ledgers():
     rules = ["--history", "linear", "--objections", "--override", "dave", "--lists", "/list.txt"]
-    team = Team("team", ["--check", "test -f list.txt", *rules])
+    team = Team("team", ["--format", "3", "--check", "test -f list.txt", *rules])
+    upgrade = quorum(team.clones[0], "charter", "upgrade", "--format", "4", "--yes")["id"]
+    team.approve(upgrade, team.clones[1:3])
+    team.settle(upgrade)
     team.renew_and_batch("line 17")
 
-    upgraded = Team("upgraded", ["--format", "2"])
-    upgraded.decide("version-2.txt")
-    upgrade = quorum(upgraded.clones[0], "charter", "upgrade", "--format", "3", "--yes")["id"]
-    upgraded.approve(upgrade, upgraded.clones[1:3])
-    upgraded.settle(upgrade)
-    upgraded.renew_and_batch()
-    upgraded.propose(upgraded.clones[0], "open.txt")
-
-    sha256 = Team("sha256", ["--format", "3"], objects="sha256")
+    sha256 = Team("sha256", ["--format", "4"], objects="sha256")
     sha256.decide("first.txt")
+    sha256.propose(sha256.clones[0], "open.txt")
 
-    summaries = {each.directory.name: each.summary() for each in (team, upgraded, sha256)}
+    summaries = {each.directory.name: each.summary() for each in (team, sha256)}
     (OUTPUT / "decisions.json").write_text(json.dumps(summaries, indent=1) + "\n")
     archive = ["tar", "-czf", OUTPUT / "ledgers.tgz", "--exclude=*.sample", *summaries, "state"]
     subprocess.run(archive, cwd=ROOT, check=True)
