@@ -221,6 +221,16 @@ fn old_teams_of_format_3_go_on_after_an_upgrade_and_with_sha256_objects() {
 }
 
 #[test]
+fn an_old_team_that_has_upgraded_to_format_4_runs_its_check_and_goes_on() {
+    run_check_and_land(&unpack("5059ef47", "team"), "later");
+}
+
+#[test]
+fn an_old_team_of_format_4_with_sha256_objects_decides_its_open_proposal() {
+    decide_open_proposal(&unpack("5059ef47", "sha256"));
+}
+
+#[test]
 #[ignore = "takes long"]
 fn every_older_ledger_goes_on_in_format_3() {
     for release in ["64ee9b3", "0efa4c36"] {

@@ -6,15 +6,17 @@
 
 mod commands;
 mod deprecated;
+mod export;
 mod ledgers;
 mod orchestrator;
 mod panel;
+mod requests;
 mod schema;
 
 use std::path::PathBuf;
 
 /// The commits that were released, the oldest first.
-const RELEASES: [&str; 4] = ["64ee9b3", "0efa4c36", "50304846", "2ced8cca"];
+const RELEASES: [&str; 5] = ["64ee9b3", "0efa4c36", "50304846", "2ced8cca", "5059ef47"];
 
 /// Returns the path of a file that a release left.
 fn released(release: &str, name: &str) -> PathBuf {

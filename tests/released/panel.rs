@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 
 use super::released;
 use crate::e2e::solo::Solo;
@@ -28,7 +29,7 @@ exit
 
 /// Runs the calling test again in new namespaces, and there its body, for at most ten minutes. No
 /// process outlives it.
-fn in_namespaces(body: impl FnOnce()) {
+pub(super) fn in_namespaces(body: impl FnOnce()) {
     if std::env::var_os(INSIDE).is_some() {
         return body();
     }
@@ -48,12 +49,18 @@ fn in_namespaces(body: impl FnOnce()) {
     assert!(has_passed, "{}\n{out}{err}", output.status);
 }
 
-/// Unpacks the files of a release where they were written. The service does not run.
-fn unpack(release: &str) -> Solo {
+/// Unpacks an archive of a release where its files were written.
+pub(super) fn extract(release: &str, archive: &str) -> Arc<World> {
     let world = World::at(Path::new("/srv/solo"));
     let mut tar = world.command("tar", &world.path(""));
-    tar.arg("-xozf").arg(released(release, "panel.tgz"));
+    tar.arg("-xozf").arg(released(release, archive));
     assert!(tar.status().unwrap().success());
+    world
+}
+
+/// Unpacks a panel with its owner's clone. The service does not run.
+pub(super) fn unpack(release: &str, archive: &str) -> Solo {
+    let world = extract(release, archive);
     // The archive leaves the service's copy of the old program out.
     let program = env!("CARGO_BIN_EXE_git-quorum");
     let stand_in = format!("exec '{program}' \"$@\"");
@@ -73,7 +80,7 @@ fn unpack(release: &str) -> Solo {
 }
 
 /// Returns how often a reviewer has read a line, under the old program and the new one.
-fn readings(solo: &Solo, reviewer: &str, line: &str) -> usize {
+pub(super) fn readings(solo: &Solo, reviewer: &str, line: &str) -> usize {
     let read = fs::read_to_string(solo.panel().join("homes").join(reviewer).join("read")).unwrap();
     read.lines().filter(|each| *each == line).count()
 }
@@ -85,7 +92,7 @@ fn recorded_change(release: &str, name: &str) -> String {
     changes[name].clone()
 }
 
-fn signed_settings(solo: &Solo) -> Vec<u8> {
+pub(super) fn signed_settings(solo: &Solo) -> Vec<u8> {
     fs::read(solo.panel().join("panel.signed")).unwrap()
 }
 
@@ -142,7 +149,7 @@ fn change_settings_as_owner(solo: &Solo) {
 #[ignore = "takes long, and needs Landlock and namespaces"]
 fn an_old_panel_goes_on_with_its_open_change_without_the_owners_passphrase() {
     in_namespaces(|| {
-        let solo = unpack("50304846");
+        let solo = unpack("50304846", "panel.tgz");
         start_and_land(&solo, "50304846");
         revise_rejected_change(&solo);
         change_settings_as_owner(&solo);
@@ -178,7 +185,7 @@ fn new_texts(directory: &Path, old: &BTreeSet<PathBuf>) -> Vec<String> {
 #[ignore = "takes long, and needs Landlock and namespaces"]
 fn an_old_panel_keeps_its_findings_and_its_state_files_but_no_build_output() {
     in_namespaces(|| {
-        let mut solo = unpack("2ced8cca");
+        let mut solo = unpack("2ced8cca", "panel.tgz");
         // A warm state is valid only for the variables with which it was recorded.
         solo.app = solo.app.with("PATH", "/usr/local/bin:/usr/bin:/bin");
         let panel = solo.panel();
