@@ -7,10 +7,11 @@ use serde_json::json;
 
 use super::clone::{CloneState, OpenClone};
 use super::driver::{Driver, DriverSettings, Step};
+use super::follow::follow_forge;
 use super::intake::Intake;
 use super::publication::{Offer, Publisher, Selection};
 use super::task::Report;
-use super::{ForgeRemote, MirrorSettings, MirrorState, follow_forge, is_forge_ahead};
+use super::{ForgeRemote, MirrorSettings, MirrorState, is_forge_ahead};
 use crate::charter::{Charter, ProposedCharter, RefName};
 use crate::client::session::Session;
 use crate::client::{Code, Context, Result, WriteOptions};

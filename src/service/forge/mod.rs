@@ -6,7 +6,7 @@
 //! the driver threads, a real `clone` and the real `network`. The simulator gives it models.
 
 mod clone;
-mod condition;
+pub(super) mod condition;
 pub(super) mod connection;
 pub(super) mod direct;
 pub(super) mod driver;
@@ -28,12 +28,11 @@ pub(super) mod task;
 mod updates;
 
 pub(crate) use clone::CloneState;
-pub(crate) use condition::{ForgeResult, MirrorCondition};
+pub(crate) use condition::MirrorCondition;
 pub(crate) use connection::code_of_api_error;
 pub(crate) use direct::delivery::Delivery;
 pub(crate) use direct::dry_push::{DryPush, ForgeBranch, dry_push, is_forge_ahead};
 pub(crate) use direct::state::MirrorState;
-pub(crate) use follow::follow_forge;
 pub(crate) use remote::ForgeRemote;
 pub(crate) use rival::{find_rival, load_lanes, unknown_lanes};
 pub(crate) use running::{Alarms, RunningDriver};

@@ -13,10 +13,10 @@ use crate::client;
 use crate::id::Oid;
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{Expect, RefPush, RepoError};
+use crate::service::forge::condition::{ForgeResult, MirrorCondition};
 use crate::service::forge::connection::{Commits, Connection, Listing};
 use crate::service::forge::intake::Findings;
 use crate::service::forge::publication::{Offer, Updates};
-use crate::service::forge::{ForgeResult, MirrorCondition};
 use crate::service::simulator::panel::{Ledger, MAIN, millis};
 
 /// The ref that the relay deletes if it finds it.
