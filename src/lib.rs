@@ -87,8 +87,8 @@
 //!
 //! - No public path goes away, and no signature changes. A replaced name stays as deprecated.
 //! - A struct that callers build gains no field, and a trait gains no required method.
-//! - New JSON fields, new codes and new enum variants are no break. Give each `match` a default
-//!   arm, and each pattern of a view a `..`.
+//! - An enum gains a variant only if it is `#[non_exhaustive]`.
+//! - New JSON fields are no break. Give each pattern of a view a `..`.
 //!
 //! This promise also covers the public modules that these pages hide. They serve the program and
 //! its tests. New programs should use the items below.
