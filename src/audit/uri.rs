@@ -1,29 +1,33 @@
 //! URIs in attestations: the place of a repository in the form that SPDX and SLSA use, and the
 //! normal form that in-toto asks for (RFC 3986, section 6.2.2.1). Reads text only.
 
+use git_quorum_forge::GitAddress;
+
 /// Characters that a URI may contain as they are, beside letters and digits.
 const PLAIN: &[u8] = b"-._~:/?#[]@!$&'()*+,;=";
 
 /// Writes the address of a Git repository as a URI. Returns `None` for a relative path, and for an
 /// address that only a remote helper understands.
 pub fn repository_uri(address: &str) -> Option<String> {
-    if let Some((scheme, rest)) = address.split_once("://") {
+    match GitAddress::parse(address) {
+        GitAddress::Url(url) if url.is_ssh() => normal_uri(&format!("git+ssh://{}", url.rest)),
         // Two colons separate a remote helper from its address.
-        if scheme.contains(':') {
-            return None;
+        GitAddress::Url(url) if !url.scheme.contains(':') => normal_uri(&format!("git+{address}")),
+        GitAddress::Path(path) if path.starts_with('/') => {
+            normal_uri(&format!("git+file://{}", escaped_path(path)))
         }
-        let scheme = scheme.to_ascii_lowercase();
-        // Git knows these two old names of ssh.
-        let transport = match scheme.as_str() {
-            "git+ssh" | "ssh+git" => "ssh",
-            other => other,
-        };
-        return normal_uri(&format!("git+{transport}://{rest}"));
+        GitAddress::Scp { authority, path } => scp_uri(authority, path),
+        _ => None,
     }
-    if address.starts_with('/') {
-        return normal_uri(&format!("git+file://{}", escaped_path(address)));
-    }
-    let (host, path) = split_ssh(address)?;
+}
+
+fn scp_uri(authority: &str, path: &str) -> Option<String> {
+    let is_ipv6 = authority.matches(':').count() > 1;
+    let host = if is_ipv6 {
+        authority.to_owned()
+    } else {
+        authority.replace(['[', ']'], "")
+    };
     // ssh reads such a path from the home directory of the user. An address with a scheme says so
     // by a tilde.
     let directory = match path.chars().next()? {
@@ -61,27 +65,6 @@ pub fn normal_uri(text: &str) -> Option<String> {
     };
     let host = escaped(&host.to_lowercase());
     Some(format!("{scheme}://{user}{host}{}", escaped(path)))
-}
-
-/// Splits an address for ssh without a scheme, such as `user@host:path`. Returns `None` if it is a
-/// path: then a slash comes before the first colon.
-fn split_ssh(address: &str) -> Option<(String, &str)> {
-    // Brackets hold an IPv6 address, or a host with its port.
-    if let Some((before, bracketed)) = address.split_once('[')
-        && !before.contains([':', '/'])
-    {
-        let (inner, path) = bracketed.split_once("]:")?;
-        let is_ipv6 = inner.matches(':').count() > 1;
-        let host = if is_ipv6 {
-            format!("{before}[{inner}]")
-        } else {
-            format!("{before}{inner}")
-        };
-        return Some((host, path));
-    }
-    let (host, path) = address.split_once(':')?;
-    let is_host = !host.is_empty() && !host.contains('/') && !path.starts_with(':');
-    is_host.then(|| (host.to_owned(), path))
 }
 
 /// Escapes what a URI cannot contain. Keeps what is escaped already.

@@ -4,6 +4,8 @@
 
 use std::path::PathBuf;
 
+use git_quorum_forge::GitAddress;
+
 use super::{Failure, environment, shell};
 use crate::client::{Code, has_service, own_sign_state, usual_remote};
 use crate::quote;
@@ -77,8 +79,8 @@ fn service_address() -> Option<String> {
     let repo = shell::open_repo().ok().filter(has_service)?;
     let remote = usual_remote(&repo).ok()??;
     let url = repo.config(&format!("remote.{remote}.url")).ok()??;
-    let (address, _path) = url.strip_prefix("http://")?.split_once('/')?;
-    Some(quote::line(address))
+    let server = GitAddress::parse(&url).http()?.printable_server()?;
+    Some(quote::line(server))
 }
 
 /// Returns every directory that commands write to, so that one change of the setting is enough.

@@ -3,20 +3,19 @@
 //! The URL is a part of the setting `model`. So it is signed and moves with the panel, and whatever
 //! replaces the model also replaces its server.
 
+use git_quorum_forge::{GitAddress, UrlParts};
+
 use super::settings::ReviewerSettings;
 use crate::client::{Code, Error, Result};
-
-const SCHEMES: [&str; 2] = ["http://", "https://"];
 
 const EXAMPLE: &str = "llm:MODEL@http://127.0.0.1:8080/v1";
 
 /// The parts of `MODEL@URL`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) struct Endpoint<'a> {
     model: &'a str,
     url: &'a str,
-    /// The host and the port, with a user name and a password if the URL has them.
-    authority: &'a str,
+    parts: UrlParts<'a>,
 }
 
 impl<'a> Endpoint<'a> {
@@ -25,22 +24,17 @@ impl<'a> Endpoint<'a> {
         text.match_indices('@').find_map(|(index, _)| {
             let (model, rest) = text.split_at(index);
             let url = rest.strip_prefix('@')?;
-            let scheme = SCHEMES.iter().find(|it| starts_in_any_case(url, it))?;
-            let authority = url.get(scheme.len()..)?.split('/').next()?;
-            Some(Self {
-                model,
-                url,
-                authority,
-            })
+            let parts = GitAddress::parse(url).http()?;
+            Some(Self { model, url, parts })
         })
     }
 
     /// The errors do not repeat the URL, because it may contain a password.
     fn check(self) -> Result<()> {
-        if self.model.is_empty() || self.authority.is_empty() {
+        if self.model.is_empty() || self.parts.server.is_empty() {
             return Err(invalid("An endpoint needs a model and a host."));
         }
-        if self.authority.contains('@') {
+        if self.parts.login.is_some() {
             return Err(invalid(
                 "The URL of an endpoint must not contain a login, because other users of this \
                  machine can see it.",
@@ -71,11 +65,6 @@ impl ReviewerSettings {
             ..self
         })
     }
-}
-
-fn starts_in_any_case(text: &str, prefix: &str) -> bool {
-    let start = text.get(..prefix.len());
-    start.is_some_and(|it| it.eq_ignore_ascii_case(prefix))
 }
 
 fn invalid(why: &str) -> Error {
@@ -128,6 +117,7 @@ mod tests {
             ("llm", "@http://localhost/v1", "needs a model"),
             ("llm", "small@http:///localhost", "and a host"),
             ("llm", "small@http://ann:sesame@localhost/v1", "a login"),
+            ("llm", "small@http://ann:ses/ame@localhost/v1", "a login"),
         ] {
             let message = completed(preset, model).unwrap_err().message;
             assert!(message.contains(why), "{message}");

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::origin::Origin;
-use crate::{Error, Result};
+use crate::{Error, GitAddress, Result};
 
 /// Which API a forge has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,38 +126,25 @@ impl Remote {
 }
 
 /// Splits a remote's URL into the URL of the forge's web server, and the path.
-fn site_and_path(url: &str) -> Option<(String, &str)> {
-    let Some((scheme, rest)) = url.split_once("://") else {
-        let (authority, path) = url.split_once(':')?;
-        // These are local paths, the second with a drive of Windows.
-        if authority.contains('/') || authority.len() == 1 {
+fn site_and_path(text: &str) -> Option<(String, &str)> {
+    let address = GitAddress::parse(text);
+    let (server, path) = address.server_and_path()?;
+    let site = match address {
+        GitAddress::Url(url) if !url.has_plain_login() || server.contains(['#', '?']) => {
             return None;
         }
-        return Some((format!("https://{}", without_user(authority)), path));
-    };
-    let (authority, path) = rest.split_once('/')?;
-    // For Git the host ends at either character, even if an `@` follows.
-    if authority.contains(['#', '?']) {
-        return None;
-    }
-    let server = without_user(authority);
-    match scheme.to_ascii_lowercase().as_str() {
-        "http" | "https" => Some((format!("{scheme}://{server}"), path)),
-        "ssh" | "git+ssh" | "ssh+git" => {
-            let host = match server.rsplit_once(':') {
-                Some((host, _)) if !server.ends_with(']') => host,
-                _ => server,
-            };
-            Some((format!("https://{host}"), path))
+        GitAddress::Url(url) if address.is_http() => format!("{}://{server}", url.scheme),
+        GitAddress::Url(url) if url.is_ssh() => match server.rsplit_once(':') {
+            Some((host, _)) if !server.ends_with(']') => format!("https://{host}"),
+            _ => format!("https://{server}"),
+        },
+        // A single letter is a drive of Windows, and a port would be that of SSH.
+        GitAddress::Scp { authority, .. } if authority.len() > 1 && !server.contains(':') => {
+            format!("https://{server}")
         }
-        _ => None,
-    }
-}
-
-fn without_user(authority: &str) -> &str {
-    authority
-        .rsplit_once('@')
-        .map_or(authority, |(_, rest)| rest)
+        _ => return None,
+    };
+    Some((site, path))
 }
 
 fn is_name(name: &str) -> bool {
@@ -268,6 +255,7 @@ mod tests {
             "https://u:hunter2@git.test/ann/app?x",
             "https://u:hunter2@git.test:99999/ann/app",
             "https://git.test#@other.test/ann/app",
+            "https://u:hunter2/x@git.test/ann/app",
             "http://u:hunter2@git.test/ann/app",
             "http://127.0.0.1.test/ann/app",
         ] {

@@ -30,6 +30,7 @@ impl Origin {
     }
 
     fn parse(url: &str) -> Option<Self> {
+        // Only the parser that opens the connection can say which server gets the token.
         let uri: ureq::http::Uri = url.parse().ok()?;
         let is_https = match uri.scheme_str()? {
             "https" => true,

@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_forge::GitAddress;
+
 use super::forge;
 use super::forge_branch;
 use super::protected_list;
@@ -347,16 +349,19 @@ fn goes_to(repo: &Repo, target: &PushTarget, remote: &str) -> Result<bool, Refus
 }
 
 /// Returns the host and the path of an address, in one spelling.
-fn place_of(repo: &Repo, address: &str) -> String {
-    let rest = address.split_once("://").map_or(address, |it| it.1);
-    if let Ok(directory) = repo.work_dir().join(rest).canonicalize() {
+fn place_of(repo: &Repo, text: &str) -> String {
+    let address = GitAddress::parse(text);
+    if let Some(path) = address.local_path()
+        && let Ok(directory) = repo.work_dir().join(path).canonicalize()
+    {
         return directory.display().to_string();
     }
-    let place = rest
-        .split_once('@')
-        .map_or(rest, |it| it.1)
-        .trim_end_matches('/');
+    let place = match address.server_and_path() {
+        Some((server, path)) => format!("{server}/{}", path.trim_start_matches('/')),
+        None => text.to_owned(),
+    };
     place
+        .trim_end_matches('/')
         .trim_end_matches(".git")
         .replace(':', "/")
         .replace("//", "/")

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_forge::GitAddress;
+
 use crate::repo::{Repo, RepoError};
 
 /// The directory of Git's remote-tracking refs.
@@ -185,33 +187,21 @@ impl Repo {
 /// So the same place has one address, although tokens change.
 pub fn public_address(address: &str) -> String {
     let address = address.trim_end_matches('/');
-    let Some((scheme, rest)) = address.split_once("://") else {
-        return address.to_owned();
-    };
-    let host_end = rest.find('/').unwrap_or(rest.len());
-    let (authority, path) = rest.split_at(host_end);
-    let host = authority
-        .rsplit_once('@')
-        .map_or(authority, |(_, host)| host);
-    format!("{scheme}://{host}{path}")
+    match GitAddress::parse(address) {
+        GitAddress::Url(url) => format!("{}://{}{}", url.scheme, url.server, url.path),
+        _ => address.to_owned(),
+    }
 }
 
 /// Returns the name of a remote, or only the host of an address. User, password, path and query
 /// can all hold a token.
 pub(crate) fn remote_label(remote: &str) -> String {
-    if !remote.contains(':') {
-        return crate::quote::line(remote);
-    }
-    let Some((_, rest)) = remote.split_once("://") else {
-        return "the remote".to_owned();
+    let label = match GitAddress::parse(remote) {
+        GitAddress::Path(name) if !name.contains(':') => Some(name),
+        GitAddress::Url(url) => url.printable_server(),
+        _ => None,
     };
-    let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
-    let host = authority.rsplit('@').next().unwrap_or_default();
-    // With a slash in the password, a part of the password looks like the host.
-    if host.is_empty() || path.contains('@') {
-        return "the remote".to_owned();
-    }
-    crate::quote::line(host)
+    crate::quote::line(label.unwrap_or("the remote"))
 }
 
 /// Returns where a fetch refspec puts the ref `name` of the remote. Returns `None` if it does not
@@ -303,6 +293,8 @@ mod tests {
         for (address, public) in [
             ("https://user:pass@host/x.git/", "https://host/x.git"),
             ("https://t@k@host:8/x@y", "https://host:8/x@y"),
+            ("https://me:to/ken@host/x", "https://host/x"),
+            ("HTTPS://Host:443/a/../b c", "HTTPS://Host:443/a/../b c"),
             ("https://host", "https://host"),
             ("git@host:x.git", "git@host:x.git"),
             ("/srv/x.git", "/srv/x.git"),

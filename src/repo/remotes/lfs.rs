@@ -1,5 +1,7 @@
 //! Uploads the files of Git LFS to a remote. Starts `git lfs` only for commits that have some.
 
+use git_quorum_forge::GitAddress;
+
 use super::transport::checked;
 use crate::id::Oid;
 use crate::repo::{Repo, RepoError, TransportError};
@@ -9,7 +11,7 @@ const REMOTE: &str = "quorum-lfs";
 
 /// Returns the address at which Git LFS looks for the files of a repository by default.
 pub(crate) fn lfs_address(url: &str) -> String {
-    if url.starts_with("http://") || url.starts_with("https://") {
+    if GitAddress::parse(url).is_http() {
         let base = url.trim_end_matches('/').trim_end_matches(".git");
         format!("{base}.git/info/lfs")
     } else if url.starts_with('/') {

@@ -54,7 +54,7 @@ impl Repo {
         let address = self.fetch_address(remote).ok()?;
         let path = self
             .work_dir()
-            .join(address.strip_prefix("file://").unwrap_or(&address));
+            .join(git_quorum_forge::GitAddress::parse(&address).local_path()?);
         let mut with_suffix = path.clone().into_os_string();
         with_suffix.push(".git");
         let places = [path.join(".git"), path, with_suffix.into()];

@@ -1,5 +1,7 @@
 //! Finds out whether the commit of a submodule was pushed.
 
+use git_quorum_forge::GitAddress;
+
 use super::transport::{checked, fetch_options};
 use crate::id::Oid;
 use crate::repo::process::git;
@@ -57,11 +59,12 @@ pub(crate) fn submodule_url(address: &str, project: Option<&str>) -> Option<Stri
         return Some(address.to_owned());
     }
     let project = project?;
-    let path_start = match project.split_once("://") {
-        Some((scheme, rest)) => scheme.len() + "://".len() + rest.find('/')? + 1,
-        None => project.find([':', '/'])? + 1,
+    let path = match GitAddress::parse(project) {
+        GitAddress::Url(url) => url.path.strip_prefix('/')?,
+        GitAddress::Scp { path, .. } => path,
+        _ => project.split_once([':', '/'])?.1,
     };
-    let (site, path) = project.split_at_checked(path_start)?;
+    let site = project.strip_suffix(path)?;
     let mut names = Vec::from_iter(path.trim_end_matches('/').split('/'));
     for name in address.split('/') {
         match name {

@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use git_quorum_forge::GitAddress;
+
 use crate::fault;
 use crate::id::Oid;
 use crate::repo::process::cause::{
@@ -325,15 +327,7 @@ impl Repo {
             Ok(Some(url)) => url,
             Ok(None) | Err(_) => remote.to_owned(),
         };
-        let path = url.strip_prefix("file://").unwrap_or(&url);
-        // `host:path` is an address for ssh, unless a slash comes before the colon.
-        let start = path.split('/').next();
-        let is_address = start.is_some_and(|start| start.contains(':'));
-        if is_address {
-            None
-        } else {
-            Some(self.work_dir.join(path))
-        }
+        Some(self.work_dir.join(GitAddress::parse(&url).local_path()?))
     }
 }
 

@@ -4,10 +4,11 @@ use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use git_quorum_forge::GitAddress;
 use serde::Deserialize;
 
 use crate::charter::MemberName;
-use crate::repo::{Login, public_address};
+use crate::repo::Login;
 
 /// Seconds between two polls. A poll takes up to four HTTP requests, with a redirect and a login. So
 /// an idle hour takes at most 48.
@@ -45,13 +46,12 @@ pub(crate) struct MirrorSettings {
 impl MirrorSettings {
     /// Returns why the settings cannot work. The reason never repeats the address.
     pub fn check(&self) -> Result<(), &'static str> {
-        let url = self.url.to_ascii_lowercase();
-        let is_http = url.starts_with("http://") || url.starts_with("https://");
+        let url = &self.url;
+        let http = GitAddress::parse(url).http();
+        let is_http = http.is_some();
         if url.is_empty() || url.starts_with('-') || url.contains(char::is_control) {
             Err("The url of [mirror] is not the address of a repository.")
-        } else if is_http
-            && (public_address(&url) != url.trim_end_matches('/') || url.contains('?'))
-        {
+        } else if http.is_some_and(|it| it.login.is_some() || url.contains('?')) {
             Err("The url of [mirror] may hold a secret. Put a user and a token into token_file.")
         } else if is_http && self.ssh_key.is_some() {
             Err("The url of [mirror] is an HTTP address, so it takes token_file and no ssh_key.")

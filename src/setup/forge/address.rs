@@ -32,11 +32,6 @@ pub(crate) fn forge_address(repo: &Repo, branch: Option<&str>) -> Result<String>
     first.ok_or_else(|| usage("This clone has no remote origin.", next))
 }
 
-pub(crate) fn is_http(address: &str) -> bool {
-    let address = address.to_ascii_lowercase();
-    address.starts_with("http://") || address.starts_with("https://")
-}
-
 /// Returns an address without a password, as any directory would find it.
 pub(crate) fn lasting(repo: &Repo, address: &str) -> Result<String> {
     match repo.work_dir().join(address).canonicalize() {

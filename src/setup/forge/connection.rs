@@ -4,11 +4,11 @@
 
 use std::path::PathBuf;
 
-use git_quorum_forge::{self as api, Address, Forge};
+use git_quorum_forge::{self as api, Address, Forge, GitAddress};
 use tempfile::TempDir;
 
 use super::access::{Access, forge_error, token_advice};
-use super::address::{forge_address, is_http};
+use super::address::forge_address;
 use super::expected_ci::ExpectedCi;
 use super::token::{Credential, TOKEN_FILE};
 use crate::charter::RefName;
@@ -170,7 +170,7 @@ impl ForgeGit {
         let scratch = &site.host.options.scratch;
         let directory = tempfile::tempdir_in(scratch).map_err(|it| Error::file(scratch, it))?;
         let mut repo = site.repo.clone();
-        if is_http(&url) {
+        if GitAddress::parse(&url).is_http() {
             let file = directory.path().join(TOKEN_FILE);
             credential.write(&file)?;
             repo = repo.unattended(&url, Login::Token(&file))?;
@@ -213,7 +213,7 @@ impl ForgeGit {
     /// Fails if the token may only read. No read of the API shows that.
     fn check_push(&self, tip: Oid, address: &Address) -> Result<()> {
         // Over SSH the panel may get a key of its own, which the service tries.
-        if !is_http(&self.url) {
+        if !GitAddress::parse(&self.url).is_http() {
             return Ok(());
         }
         let unchanged = RefPush {

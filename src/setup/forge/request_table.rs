@@ -1,9 +1,8 @@
 //! Applies the options of `start` to `[pull_requests]` and `[mirror]` in a panel's settings.
 
-use git_quorum_forge::Kind;
+use git_quorum_forge::{GitAddress, Kind};
 use toml_edit::{Array, InlineTable, Table, value};
 
-use super::address::is_http;
 use super::connection::Connection;
 use super::expected_ci::ExpectedCi;
 use super::token::TOKEN_FILE;
@@ -56,7 +55,7 @@ pub(crate) fn apply(
 fn set_mirror(document: &mut Document, forge: &Connection) -> Result<()> {
     let remote = &forge.remote;
     let table = document.point_mirror_at(&remote.url, Some(remote.branch.short()))?;
-    if is_http(&remote.url) {
+    if GitAddress::parse(&remote.url).is_http() {
         table.insert("token_file", value(TOKEN_FILE));
         table.remove("ssh_key");
     } else {

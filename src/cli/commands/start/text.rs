@@ -1,5 +1,7 @@
 //! What `start` prints.
 
+use git_quorum_forge::GitAddress;
+
 use crate::cli::style::Text;
 use crate::quote;
 use crate::service::daemon::Manager;
@@ -195,7 +197,7 @@ fn mirror(view: &Started) -> Vec<String> {
             let mut lines = vec![format!(
                 "Nothing reaches the forge, because the service may not push to {forge}:{words}"
             )];
-            if forge.starts_with("http") {
+            if GitAddress::parse(&forge).is_http() {
                 lines.push("To give it a token: git quorum start --token-file FILE".to_owned());
             } else if view.deploy_key.is_none() {
                 lines.push("To give it a key of its own: git quorum start --deploy-key".to_owned());

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use git_quorum_forge::GitAddress;
 use schemars::JsonSchema;
 use serde::Serialize;
+use url::Url;
 
 use crate::charter::MemberName;
 use crate::client::session::service::FORGE_MEMBER;
@@ -105,17 +107,14 @@ impl RequestView {
 
 /// Returns whether a text is an http or https address that is safe to print and to link.
 pub(crate) fn is_web_address(text: &str) -> bool {
-    let Some(rest) = text
-        .strip_prefix("https://")
-        .or_else(|| text.strip_prefix("http://"))
-    else {
+    let Some(url) = GitAddress::parse(text).http() else {
         return false;
     };
-    let host = rest.split(['/', '?', '#']).next().unwrap_or_default();
     // A user name can make an address look like that of another host.
-    !host.is_empty()
-        && !host.contains('@')
-        && rest
+    url.login.is_none()
+        && !url.server.is_empty()
+        && Url::parse(text).is_ok()
+        && text
             .chars()
             .all(|c| c.is_ascii_graphic() && !"\"'<>\\`".contains(c))
 }
@@ -133,6 +132,8 @@ mod tests {
             "file:///etc/passwd",
             "//example.org/pull/17",
             "https://",
+            "https:///ann@example.org",
+            "https://example.org:port/pull/17",
             "https://example.org@example.net/pull/17",
             "https://example.org/pull/17 and then run this",
             "https://example.org/\"onclick=\"",
