@@ -58,8 +58,17 @@ pub trait Forge: Send + Sync {
 
     /// Returns the oldest request, in any state, from this repository's branch `branch`.
     ///
-    /// On Gitea, an adapter's first search takes one call for every 50 requests.
+    /// Gitea cannot search by branch alone. There, a closed request that is not among the newest
+    /// four pages is found only if it targets the default branch. If you know the target, call
+    /// [`Forge::existing_request`].
     fn request_from(&self, branch: &str) -> Result<Option<Request>>;
+
+    /// Returns the request, in any state, that an earlier [`Forge::open_request`] may have opened.
+    ///
+    /// Works like [`Forge::request_from`], with the target of `new` in place of the default branch.
+    fn existing_request(&self, new: &NewRequest) -> Result<Option<Request>> {
+        self.request_from(&new.branch)
+    }
 
     /// Returns up to `limit` requests that were recently merged into `target`, the newest first.
     fn merged_requests(&self, target: &str, limit: usize) -> Result<Vec<Request>>;

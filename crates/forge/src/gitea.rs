@@ -146,8 +146,11 @@ impl Forge for Gitea {
     }
 
     fn request_from(&self, branch: &str) -> Result<Option<Request>> {
-        let number = self.oldest_from(branch)?;
-        number.map(|number| self.request(number)).transpose()
+        self.oldest_from(branch, None)
+    }
+
+    fn existing_request(&self, new: &NewRequest) -> Result<Option<Request>> {
+        self.oldest_from(&new.branch, Some(&new.target))
     }
 
     fn merged_requests(&self, target: &str, limit: usize) -> Result<Vec<Request>> {

@@ -2,11 +2,19 @@
 
 use std::time::Instant;
 
+use serde::Deserialize;
+
 use crate::http::{Client, Response};
 use crate::{Changes, Cursor, Request, Result, wire};
 
 /// How many seconds may pass between the time of a change and its appearance in the list.
 const LAG: u64 = 2;
+
+/// An item of the list, on either forge.
+#[derive(Deserialize)]
+struct Listed {
+    updated_at: String,
+}
 
 /// Polls the list at `path`, which has requests in all states, with the newest change first.
 ///
@@ -20,6 +28,8 @@ pub(crate) fn changes(
 ) -> Result<Changes> {
     let mut requests: Vec<Request> = Vec::new();
     let mut began = None;
+    let mut newest = None;
+    let is_old = |time: &str| Some(time) < cursor.since.as_deref();
     let start = Instant::now();
     for page in client.pages(path) {
         let page = page?;
@@ -27,10 +37,17 @@ pub(crate) fn changes(
         let elapsed = start.elapsed().as_secs();
         began = began.or(page.date().map(|date| date.saturating_sub(elapsed)));
         let mut is_complete = cursor.since.is_none();
-        for request in parse(&page)? {
-            if Some(&request.updated) < cursor.since.as_ref() {
+        // The items that `parse` leaves out count too. After a migration, that can be all old ones.
+        for item in page.json::<Vec<Option<Listed>>>()?.into_iter().flatten() {
+            let updated = wire::utc(&item.updated_at)?;
+            if is_old(&updated) {
                 is_complete = true;
-            } else if !requests.iter().any(|seen| seen.number == request.number) {
+            } else {
+                newest = newest.max(wire::seconds(&updated));
+            }
+        }
+        for request in parse(&page)? {
+            if !is_old(&request.updated) && !requests.iter().any(|it| it.number == request.number) {
                 requests.push(request);
             }
         }
@@ -38,8 +55,6 @@ pub(crate) fn changes(
             break;
         }
     }
-    let times = requests.iter().map(|request| &request.updated);
-    let newest = times.filter_map(|time| wire::seconds(time)).max();
     let reported = match (newest, began) {
         (Some(newest), Some(began)) => (newest + 1).min(began.saturating_sub(LAG)),
         (Some(newest), None) => newest,

@@ -5,7 +5,7 @@ use std::sync::PoisonError;
 
 use super::{Gitea, json};
 use crate::http::{Method, Response};
-use crate::wire::{commit_id, encode, seconds};
+use crate::wire::{commit_id, encode, encode_branch, seconds};
 use crate::{
     Answer, Changes, Cursor, Error, Forge, MergeMethod, MergeOutcome, Request, RequestState,
     Result, UpdateOutcome, poll,
@@ -14,12 +14,17 @@ use crate::{
 /// How many pages of closed requests are searched for merged ones.
 const MERGED_PAGES: usize = 4;
 
-/// The oldest request of each branch. Gitea cannot filter by branch, so the list is read once.
+/// How many pages of the newest requests one search for a branch reads.
+const NEWEST_PAGES: usize = 4;
+
+/// The oldest request of each branch, among those that were listed. Gitea cannot filter by branch.
 #[derive(Default)]
 pub(super) struct Branches {
     oldest: HashMap<String, u64>,
-    /// All requests up to this number have been read.
+    /// The newest request that has been read.
     read_up_to: u64,
+    /// Whether a search has stopped at [`NEWEST_PAGES`], so that older requests may be missing.
+    is_partial: bool,
 }
 
 impl Gitea {
@@ -91,13 +96,49 @@ impl Gitea {
             .collect()
     }
 
-    /// Returns the number of the oldest request from a branch of this repository.
-    pub(super) fn oldest_from(&self, branch: &str) -> Result<Option<u64>> {
+    /// Returns the oldest request from a branch of this repository. Old closed requests are found
+    /// only for `target`, where `None` means the default branch.
+    pub(super) fn oldest_from(
+        &self,
+        branch: &str,
+        target: Option<&str>,
+    ) -> Result<Option<Request>> {
         // An interrupted search leaves `read_up_to` as it was, so poison does not matter.
         let mut known = self.branches.lock().unwrap_or_else(PoisonError::into_inner);
+        self.read_newest(&mut known)?;
+        let mut numbers = Vec::from_iter(known.oldest.get(branch).copied());
+        if known.is_partial {
+            numbers.extend(match target {
+                Some(target) => self.number_between(branch, target)?,
+                None => self.number_between(branch, &self.repository()?.default_branch)?,
+            });
+            // Somebody may have given the request another target.
+            for open in self.list_open()? {
+                if !open.is_fork && open.branch == branch {
+                    numbers.push(open.number);
+                }
+            }
+        }
+        let oldest = numbers.into_iter().min();
+        oldest.map(|number| self.request(number)).transpose()
+    }
+
+    /// Returns a request from `branch` to `target`, in any state and of any age.
+    fn number_between(&self, branch: &str, target: &str) -> Result<Option<u64>> {
+        let path = format!("/pulls/{}/{}", encode(target), encode_branch(branch)?);
+        match self.get::<json::Pull>(&path) {
+            Ok(pull) if pull.own_branch() == Some(branch) => Ok(Some(pull.number)),
+            Ok(_) | Err(Error::NotFound) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Adds the requests that were opened since the last search.
+    fn read_newest(&self, known: &mut Branches) -> Result<()> {
         let mut newest = known.read_up_to;
         // Without `sort`, the newest request is first.
-        for page in self.client.pages(&self.path("/pulls?state=all&limit=50")) {
+        let pages = self.client.pages(&self.path("/pulls?state=all&limit=50"));
+        for (page, count) in pages.zip(1..) {
             let mut is_complete = false;
             for pull in pulls(&page?)? {
                 is_complete |= pull.number <= known.read_up_to;
@@ -110,9 +151,13 @@ impl Gitea {
             if is_complete {
                 break;
             }
+            if count == NEWEST_PAGES {
+                known.is_partial = true;
+                break;
+            }
         }
         known.read_up_to = newest;
-        Ok(known.oldest.get(branch).copied())
+        Ok(())
     }
 
     pub(super) fn merge_once(

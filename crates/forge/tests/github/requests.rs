@@ -182,3 +182,16 @@ fn merged_requests_are_ordered_by_their_merge() {
     assert_eq!(numbers(&merged), [2, 1]);
     assert_eq!(mock.forge.merged_requests("main", 9).unwrap().len(), 3);
 }
+
+#[test]
+fn old_requests_add_no_call_to_a_search_for_a_branch_or_for_merges() {
+    let mock = with_open_requests(101);
+    for number in 1..=101 {
+        mock.state().merge(number);
+    }
+    let found = mock.forge.request_from("topic-101").unwrap();
+    assert_eq!(found.unwrap().number, 101);
+    assert_eq!(mock.forge.calls(), 2);
+    assert_eq!(mock.forge.merged_requests("main", 30).unwrap().len(), 30);
+    assert_eq!(mock.forge.calls(), 3);
+}

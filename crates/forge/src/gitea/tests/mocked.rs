@@ -202,3 +202,100 @@ fn finished_runs_and_the_log_of_the_failed_job_are_read_from_all_pages() {
     let log = forge.failure_log(&runs[1], 8).unwrap().unwrap();
     assert_eq!([log.job, log.tail], ["test", "1 failed"]);
 }
+
+/// Returns request `number` of a long history. Only request 3 is open, and requests 2, 3 and 19,999
+/// target the branch `v/1`.
+fn old_pull(number: u64) -> Value {
+    let mut old = pull(number, 0);
+    old["head"]["label"] = json!(format!("topic/{number}"));
+    if number != 3 {
+        old["state"] = json!("closed");
+    }
+    if matches!(number, 2 | 3 | 19_999) {
+        old["base"]["label"] = json!("v/1");
+    }
+    old
+}
+
+/// Serves 20,000 requests, which is more than an adapter reads of any list.
+fn long_history(request: fn(u64) -> Value) -> Mock {
+    Mock::start(move |call| {
+        let path = call.path.strip_prefix("/api/v1/repos/ann/app").unwrap();
+        let last_number = || {
+            path.rsplit(['/', '='])
+                .next()
+                .unwrap()
+                .parse::<u64>()
+                .unwrap()
+        };
+        match path {
+            "" => reply(200, &[], json!({"html_url": "", "default_branch": "main"})),
+            "/pulls/main/topic/1" | "/pulls/v%2F1/topic/2" => {
+                reply(200, &[], request(last_number()))
+            }
+            "/pulls/main/topic/4" => reply(500, &[], ""),
+            _ if path.contains("/topic/") => reply(404, &[], ""),
+            _ if path.contains("state=open") => {
+                reply(200, &["x-total-count: 1"], json!([request(3)]))
+            }
+            _ if path.contains("page=") => {
+                let newest = 20_000 - (last_number() - 1) * 50;
+                let page = Value::from_iter((0..50).map(|index| request(newest - index)));
+                let date = "date: Thu, 01 Jan 2026 00:01:00 GMT";
+                reply(200, &[date, "x-total-count: 20000"], page)
+            }
+            _ => reply(200, &[], request(last_number())),
+        }
+    })
+}
+
+#[test]
+fn a_new_adapter_finds_a_branch_among_20_000_requests_in_eight_calls() {
+    let mock = long_history(old_pull);
+    for (branch, number) in [
+        ("topic/new", None),
+        ("topic/1", Some(1)),
+        ("topic/3", Some(3)),
+        ("topic/19999", Some(19_999)),
+    ] {
+        let forge = adapter(&mock);
+        let search = || forge.request_from(branch).unwrap().map(|it| it.number);
+        assert_eq!(search(), number);
+        assert!(forge.calls() <= 8, "{}", forge.calls());
+        assert_eq!(search(), number);
+    }
+}
+
+#[test]
+fn an_old_closed_request_is_found_by_its_target() {
+    let mock = long_history(old_pull);
+    let new = NewRequest {
+        title: String::new(),
+        body: String::new(),
+        branch: "topic/2".to_owned(),
+        target: "v/1".to_owned(),
+    };
+    let found = adapter(&mock).existing_request(&new).unwrap();
+    assert_eq!(found.unwrap().number, 2);
+}
+
+#[test]
+fn a_failed_search_does_not_report_that_a_branch_has_no_request() {
+    let mock = long_history(old_pull);
+    assert!(adapter(&mock).request_from("topic/4").is_err());
+}
+
+#[test]
+fn old_requests_without_commits_lengthen_neither_a_poll_nor_the_search_for_merges() {
+    let mock = long_history(|number| {
+        let mut migrated = old_pull(number);
+        migrated["head"]["sha"] = json!("");
+        migrated
+    });
+    let forge = adapter(&mock);
+    let cursor = forge.changed_requests(&Cursor::default()).unwrap().cursor;
+    assert_eq!(forge.changed_requests(&cursor).unwrap().requests, []);
+    assert_eq!(forge.calls(), 2);
+    assert_eq!(forge.merged_requests("main", 30).unwrap(), []);
+    assert_eq!(forge.calls(), 6);
+}
