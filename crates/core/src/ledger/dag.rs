@@ -93,6 +93,32 @@ pub(super) struct Genesis {
     pub(super) member: MemberName,
 }
 
+/// The entries of a ledger. Unlike a `map` over indices, it decodes no entry that a caller skips.
+struct Entries<'a> {
+    dag: &'a Dag,
+    left: std::ops::Range<usize>,
+}
+
+impl<'a> Iterator for Entries<'a> {
+    type Item = (EntryIndex, &'a Entry);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let index = EntryIndex::at(self.left.next()?);
+        Some((index, self.dag.entry(index)))
+    }
+
+    fn nth(&mut self, skipped: usize) -> Option<Self::Item> {
+        self.left.start = self.left.start.saturating_add(skipped);
+        self.next()
+    }
+
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        self.left.size_hint()
+    }
+}
+
+impl ExactSizeIterator for Entries<'_> {}
+
 impl Dag {
     /// Returns a ledger that contains only its genesis.
     pub(super) fn with_genesis(genesis: Genesis, charters: CharterTree) -> Self {
@@ -270,8 +296,10 @@ impl Dag {
 
     /// Returns all entries, the genesis first and parents before their children.
     pub fn entries(&self) -> impl ExactSizeIterator<Item = (EntryIndex, &Entry)> {
-        let indices = (0..self.entries.len()).map(EntryIndex::at);
-        indices.map(|index| (index, self.entry(index)))
+        Entries {
+            dag: self,
+            left: 0..self.entries.len(),
+        }
     }
 
     /// Returns the entry with this id.
