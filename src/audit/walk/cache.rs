@@ -26,11 +26,18 @@ use crate::store::Trust;
 /// the end when the rules or the layout change between two versions.
 const HEADER: &str = concat!("git-quorum walk ", env!("CARGO_PKG_VERSION"), " form 1");
 
+/// The file with the state may lack one proposal for each this many that it has, up to
+/// [`MOST_UNSAVED`]. Writing it takes longer as the branch grows, and a reader checks what it lacks.
+const SAVED_PER_UNSAVED: usize = 128;
+const MOST_UNSAVED: usize = 32;
+
 /// The last walk of each forge branch. A process that walks often keeps one of these.
 #[derive(Debug)]
 pub struct WalkCache {
     trust: Trust,
     walks: BTreeMap<RefName, Walk>,
+    /// How many proposals the state of each branch had when this cache last wrote it.
+    saved: BTreeMap<RefName, usize>,
 }
 
 impl WalkCache {
@@ -39,6 +46,7 @@ impl WalkCache {
         Self {
             trust,
             walks: BTreeMap::new(),
+            saved: BTreeMap::new(),
         }
     }
 
@@ -66,11 +74,45 @@ impl WalkCache {
             state,
         };
         if has_changed {
-            file.write(&walk.state);
+            let proposals = walk.state.proposals.len();
+            let saved = self.saved.entry(period.name.clone()).or_default();
+            if proposals.abs_diff(*saved) >= MOST_UNSAVED.min(*saved / SAVED_PER_UNSAVED) {
+                file.write(&walk.state);
+                *saved = proposals;
+            }
             let file = CacheFile::new(sources, "summary", self.trust);
             file.write(&StoredSummary::of(tally, &walk));
         }
         Ok(self.walks.entry(period.name.clone()).or_insert(walk))
+    }
+
+    /// Returns the same as [`cached_summary`], and keeps the walk if it needs one.
+    pub(crate) fn summary(
+        &mut self,
+        tally: &Tally,
+        objects: &Objects,
+        period: &Period,
+        value: Option<Oid>,
+    ) -> Result<Summary, RepoError> {
+        let sources = Sources {
+            tally,
+            objects,
+            period,
+        };
+        let file = CacheFile::new(sources, "summary", self.trust);
+        let entries = EntriesRead::of(tally);
+        let stored = match file.read::<StoredSummary>() {
+            Some(stored) if stored.is_current(sources, value) => {
+                if stored.entries == entries {
+                    return Ok(stored.summary);
+                }
+                // The next call need not look at the same new entries again.
+                StoredSummary { entries, ..stored }
+            }
+            _ => StoredSummary::of(tally, self.walk(tally, objects, period, value)?),
+        };
+        file.write(&stored);
+        Ok(stored.summary)
     }
 
     /// Returns the last walk of a branch, without looking for news.
@@ -88,28 +130,7 @@ pub fn cached_summary(
     value: Option<Oid>,
     trust: Trust,
 ) -> Result<Summary, RepoError> {
-    let sources = Sources {
-        tally,
-        objects,
-        period,
-    };
-    let file = CacheFile::new(sources, "summary", trust);
-    let entries = EntriesRead::of(tally);
-    let stored = match file.read::<StoredSummary>() {
-        Some(stored) if stored.is_current(sources, value) => {
-            if stored.entries == entries {
-                return Ok(stored.summary);
-            }
-            // The next call need not look at the same new entries again.
-            StoredSummary { entries, ..stored }
-        }
-        _ => {
-            let mut cache = WalkCache::new(trust);
-            StoredSummary::of(tally, cache.walk(tally, objects, period, value)?)
-        }
-    };
-    file.write(&stored);
-    Ok(stored.summary)
+    WalkCache::new(trust).summary(tally, objects, period, value)
 }
 
 /// A summary, and what it rests on.

@@ -32,6 +32,30 @@ pub(super) fn choose(mut fitting: Vec<Merge>, last: usize) -> Vec<Merge> {
     chosen
 }
 
+/// Returns whether more fitting receipts leave an earlier choice as it is, so that [`choose`] needs
+/// to see only them.
+///
+/// That holds if they begin after the chosen ranges. The gaps up to there stay the same, and later
+/// gaps only get fewer, so no range that was passed over becomes a best one.
+pub(super) fn only_extend(chosen: &[Merge], added: &[Merge]) -> bool {
+    let end = chosen.last().map_or(0, |merge| merge.after);
+    added.iter().all(|merge| merge.before >= end)
+}
+
+/// Returns the positions up to `last` that are in no range. `merges` is a result of [`choose`].
+pub(super) fn gap_positions(merges: &[Merge], last: usize) -> Vec<usize> {
+    let mut gaps = Vec::new();
+    let mut end = 0;
+    for merge in merges {
+        if merge.before > end {
+            gaps.extend(end + 1..=merge.before.min(last));
+        }
+        end = merge.after;
+    }
+    gaps.extend(end + 1..=last);
+    gaps
+}
+
 /// Returns the fewest gaps up to each position. `fitting` is sorted by `after`.
 fn fewest_gaps(fitting: &[Merge], last: usize) -> Vec<usize> {
     let mut fitting = fitting.iter().peekable();
@@ -119,6 +143,18 @@ mod tests {
             let fitting = inputs.new_tree(&mut runner).unwrap().current();
             let chosen = choose(fitting.clone(), LAST);
             assert_eq!(chosen, brute_force(&fitting), "of {fitting:?}");
+            for last in 0..=LAST {
+                let gaps = (1..=last).filter(|position| merge_at(&chosen, *position).is_none());
+                assert_eq!(gap_positions(&chosen, last), Vec::from_iter(gaps));
+            }
+            for known in 0..=fitting.len() {
+                let (old, added) = fitting.split_at(known);
+                let mut in_steps = choose(old.to_vec(), LAST);
+                if only_extend(&in_steps, added) {
+                    in_steps.extend(choose(added.to_vec(), LAST));
+                    assert_eq!(in_steps, chosen, "of {old:?} and {added:?}");
+                }
+            }
         }
     }
 }

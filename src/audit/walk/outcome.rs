@@ -1,6 +1,6 @@
 //! The finished walk of a branch, and the questions that it answers.
 
-use super::choice::merge_at;
+use super::choice::{gap_positions, merge_at};
 use super::coverage::find_cover;
 use super::findings::{
     CommitResult, Counts, Merge, Obstacle, ReceiptCode, Rewrite, StartingPoint, Summary,
@@ -137,8 +137,10 @@ impl Walk {
 
     /// Returns the gaps that no acknowledgement covers, oldest first.
     pub fn open_gaps(&self) -> impl DoubleEndedIterator<Item = Oid> {
-        let open = self.commits().filter(WalkedCommit::is_open_gap);
-        open.map(|gap| gap.commit)
+        gap_positions(self.merges(), self.state.line.last())
+            .into_iter()
+            .filter_map(|position| self.commit_at(position))
+            .filter(|gap| self.state.cover_of(*gap).is_none())
     }
 
     /// Returns the open gaps that these acknowledgements would cover, oldest first. Their commits
@@ -188,7 +190,19 @@ impl Walk {
 
     /// Returns how many commits have each result.
     pub fn counts(&self) -> Counts {
-        Counts::of(self.commits())
+        let mut counts = Counts {
+            gaps: gap_positions(self.merges(), self.state.line.last()).len(),
+            open_gaps: self.open_gaps().count(),
+            ..Counts::default()
+        };
+        for merge in self.merges() {
+            counts.intermediate += merge.after - merge.before - 1;
+            match merge.follow_up {
+                Some(_) => counts.merged_differently += 1,
+                None => counts.backed += 1,
+            }
+        }
+        counts
     }
 
     /// Returns the part of the walk that a status needs.

@@ -102,6 +102,8 @@ impl<'a> Checker<'a> {
             }
             checked.receipts.push(found);
         }
+        // A walk keeps one of these for each merge, and most have a single receipt.
+        checked.receipts.shrink_to_fit();
         Ok(checked)
     }
 

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 use super::absent::{Absent, Reach, may_any_have_arrived};
-use super::choice::{choose, merge_at};
+use super::choice::{choose, gap_positions, only_extend};
 use super::coverage::{Coverage, acknowledgements_to_read, describe};
 use super::findings::{Acknowledgement, Merge, ReceiptCode};
 use super::handover::{Handover, Inherited};
@@ -85,10 +85,11 @@ impl State {
 
         let removed = self.line.move_to(objects, value)?;
         let bounds = self.bounds();
-        self.update_inherited(sources, &removed)?;
+        let has_new_inherited = self.update_inherited(sources, &removed)?;
         if self.bounds() != bounds {
             news = None;
         }
+        let has_only_grown = news.is_some() && removed.commits.is_empty() && !has_new_inherited;
         let vetoes = Vetoes::of(tally, period, &self.line);
         let stale = match news {
             Some(news) => {
@@ -106,9 +107,16 @@ impl State {
         self.unplaced_tips.retain(|commit| {
             self.line.position(*commit).is_none() && !tally.tips_at(period, *commit).is_empty()
         });
-        self.check_receipts(sources, stale, &vetoes)?;
+        let ledger = tally.dag().ledger();
+        let fitted = has_only_grown.then(|| self.fitting(&stale, ledger));
+        self.check_receipts(sources, &stale, &vetoes)?;
         self.vetoes = vetoes.placed;
-        self.choose_receipts(tally.dag().ledger());
+        match fitted.and_then(|old| added_to(&old, self.fitting(&stale, ledger))) {
+            Some(added) if only_extend(&self.merges, &added) => {
+                self.merges.extend(choose(added, self.line.last()));
+            }
+            _ => self.choose_receipts(ledger),
+        }
         self.read_acknowledgements(sources)?;
         Ok(true)
     }
@@ -133,13 +141,14 @@ impl State {
         handover.unwrap_or(0)..=self.limit.unwrap_or(usize::MAX)
     }
 
+    /// Returns whether the old ledger was walked again.
     fn update_inherited(
         &mut self,
         sources: Sources<'_>,
         removed: &Removed,
-    ) -> Result<(), RepoError> {
+    ) -> Result<bool, RepoError> {
         let Some(handover) = Handover::of(sources.tally, sources.objects, sources.period)? else {
-            return Ok(());
+            return Ok(false);
         };
         let is_current = self.inherited.as_ref().is_some_and(|it| {
             !it.positions.have_changed(&self.line, removed)
@@ -148,7 +157,7 @@ impl State {
         if !is_current {
             self.inherited = Some(self.walk_inherited(sources, &handover)?);
         }
-        Ok(())
+        Ok(!is_current)
     }
 
     fn walk_inherited(
@@ -228,10 +237,11 @@ impl State {
             earliest_veto.is_some_and(|veto| needs_follow_up || veto < Some(after))
                 || newly_seen.range(before + 1..after).next().is_some()
         };
+        let may_be_affected = earliest_veto.is_some() || !newly_seen.is_empty();
         let mut stale = news.proposals;
         for (id, checked) in &self.proposals {
             if checked.positions.have_changed(line, removed)
-                || checked.receipts.iter().any(is_affected)
+                || (may_be_affected && checked.receipts.iter().any(is_affected))
                 || may_any_have_arrived(&checked.absent, objects)
             {
                 stale.insert(*id);
@@ -243,12 +253,12 @@ impl State {
     fn check_receipts(
         &mut self,
         sources: Sources<'_>,
-        stale: BTreeSet<EntryId>,
+        stale: &BTreeSet<EntryId>,
         vetoes: &Vetoes,
     ) -> Result<(), RepoError> {
         let bounds = self.bounds();
         let reach = Reach::of(sources.objects, self.line.value());
-        in_parts(sources.tally, Vec::from_iter(stale), |tally, id| {
+        in_parts(sources.tally, Vec::from_iter(stale), |tally, &id| {
             let checker = Checker {
                 tally,
                 objects: sources.objects,
@@ -264,9 +274,15 @@ impl State {
         })
     }
 
-    fn choose_receipts(&mut self, ledger: EntryId) {
+    /// Returns the receipts of these proposals that fit, in the order of the proposals.
+    fn fitting<'a>(
+        &self,
+        ids: impl IntoIterator<Item = &'a EntryId>,
+        ledger: EntryId,
+    ) -> Vec<Merge> {
         let mut fitting = Vec::new();
-        for checked in self.proposals.values().flat_map(|it| &it.receipts) {
+        let proposals = ids.into_iter().filter_map(|id| self.proposals.get(id));
+        for checked in proposals.flat_map(|it| &it.receipts) {
             let receipt = checked.receipt;
             if checked.code == ReceiptCode::Fits
                 && let Some((before, after)) = self.line.range(receipt.before, receipt.after)
@@ -281,6 +297,11 @@ impl State {
                 });
             }
         }
+        fitting
+    }
+
+    fn choose_receipts(&mut self, ledger: EntryId) {
+        let fitting = self.fitting(self.proposals.keys(), ledger);
         // No range reaches across the handover, so each ledger can choose on its own.
         let inherited = self.inherited.iter().flat_map(|it| &it.merges).cloned();
         self.merges = inherited.chain(choose(fitting, self.line.last())).collect();
@@ -297,7 +318,7 @@ impl State {
         let read = acknowledgements_to_read(tally, period, line);
         let described = read.iter().map(|it| describe(tally, *it)).collect();
         let last = line.last().min(*self.bounds().end());
-        let gaps = (1..=last).filter(|position| merge_at(&self.merges, *position).is_none());
+        let gaps = gap_positions(&self.merges, last).into_iter();
         self.coverage.update(objects, line, described, gaps)?;
         self.losses = Losses::find(tally, period, line, &self.unplaced_tips, &read);
         if let Some(inherited) = &self.inherited {
@@ -305,6 +326,19 @@ impl State {
         }
         Ok(())
     }
+}
+
+/// Returns what `new` has in addition. `None` unless it has all of `old`, in the same order.
+fn added_to(old: &[Merge], new: Vec<Merge>) -> Option<Vec<Merge>> {
+    let mut unmatched = old;
+    let mut added = Vec::new();
+    for merge in new {
+        match unmatched {
+            [first, rest @ ..] if *first == merge => unmatched = rest,
+            _ => added.push(merge),
+        }
+    }
+    unmatched.is_empty().then_some(added)
 }
 
 fn proposals_with_receipts(sources: Sources<'_>) -> Result<BTreeSet<EntryId>, RepoError> {
