@@ -47,7 +47,7 @@ mod spill;
 mod stamps;
 mod synthetic_commit;
 #[cfg(test)]
-mod testing;
+pub(crate) mod testing;
 mod tracking;
 mod upgrade;
 mod walk;

@@ -1,4 +1,4 @@
-//! Builds ledgers in repositories for the tests of `store`.
+//! Builds ledgers in repositories for unit tests.
 
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
@@ -8,7 +8,7 @@ use crate::repo::{Expect, RefEdit, Repo};
 
 /// Stores a ledger of one member with a lane of `entries` entries. The entry with the sequence
 /// number `forged` has a false signature.
-pub(super) fn line(entries: u64, forged: Option<u64>) -> (Sandbox, Repo, EntryId) {
+pub(crate) fn line(entries: u64, forged: Option<u64>) -> (Sandbox, Repo, EntryId) {
     let sandbox = Sandbox::new();
     let repo = sandbox.bare("r");
     let objects = repo.objects().unwrap();

@@ -6,6 +6,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::jobs::{CheckNews, CheckStage};
+use super::lane_ends::LaneEnds;
+use crate::audit::walk::WalkCache;
 use crate::charter::MemberName;
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::request::Requests;
@@ -17,6 +19,8 @@ use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::EntryId;
+use crate::ledger::{Entry, Statement};
+use crate::store::Trust;
 
 /// Something that happened.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -158,26 +162,28 @@ impl Event {
 
 /// The changes at one moment.
 pub(crate) struct Moment {
-    /// All proposals.
-    known: BTreeSet<EntryId>,
-    /// All questions and comments, by entry.
-    remarks: BTreeMap<EntryId, Event>,
-    /// Those that are not settled, or that have not landed, by change id.
+    lanes: LaneEnds,
+    /// The proposals that are not settled, or that have not landed, by change id.
     pub open: BTreeMap<EntryId, ProposalView>,
     /// The pull requests of the changes that the last [`Moment::advance`] has looked at.
     pub requests: Requests,
     /// The branches that a forge merges.
     branches: Vec<ForgeBranchView>,
+    walks: WalkCache,
 }
 
 impl Moment {
     pub fn of(session: &Session) -> Result<Self> {
+        Self::with_walks(session, WalkCache::new(Trust::Cache))
+    }
+
+    fn with_walks(session: &Session, mut walks: WalkCache) -> Result<Self> {
         let open = session.open_proposals(usize::MAX)?.shown.into_iter();
         Ok(Self {
-            remarks: remarks(session),
+            lanes: LaneEnds::of(session.loaded.tally.dag()),
             requests: Requests::new(),
-            branches: session.forge_branches()?,
-            known: session.loaded.tally.proposals().map(|it| it.id).collect(),
+            branches: session.forge_branches_with(&mut walks)?,
+            walks,
             open: open.map(|view| (view.change_id, view)).collect(),
         })
     }
@@ -189,8 +195,11 @@ impl Moment {
         session: &Session,
         member: Option<&MemberName>,
     ) -> Result<Vec<Event>> {
-        let before = std::mem::replace(self, Self::of(session)?);
-        let new = self.known.difference(&before.known);
+        let walks = std::mem::replace(&mut self.walks, WalkCache::new(Trust::Cache));
+        let before = std::mem::replace(self, Self::with_walks(session, walks)?);
+        let tally = &session.loaded.tally;
+        let added = before.lanes.added(tally.dag());
+        let new = added.keys().filter(|id| tally.proposal(**id).is_some());
         let ids = new
             .chain(before.open.keys())
             .map(|id| session.change_id(*id));
@@ -209,9 +218,7 @@ impl Moment {
                 events.extend(setback(session, old, view));
             }
         }
-        let remarks = self.remarks.iter();
-        let new = remarks.filter(|(entry, _)| !before.remarks.contains_key(entry));
-        events.extend(new.map(|(_, event)| event.clone()));
+        events.extend(remarks(session, &added).into_values());
         for branch in &mut self.branches {
             let earlier = before.branches.iter().find(|it| it.name == branch.name);
             if let (Some(earlier), Some(_)) = (earlier, &branch.error) {
@@ -230,23 +237,33 @@ fn gap_event(branch: &ForgeBranchView) -> Option<Event> {
     Some(Event::of_remote(EventKind::NeedsPerson, reason))
 }
 
-/// Returns an event for each question and comment, by entry.
-fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
+/// Returns an event for each question and comment in these entries, by entry.
+fn remarks(session: &Session, entries: &BTreeMap<EntryId, &Entry>) -> BTreeMap<EntryId, Event> {
     let tally = &session.loaded.tally;
     let mut events = BTreeMap::new();
-    for (id, asked) in tally.questions().filter(|(_, it)| !is_topic(it)) {
-        let event = Event {
-            title: asked.title.clone(),
-            ..Event::of_proposal(session, id, EventKind::Asked, String::new())
-        };
-        events.insert(id, event.by(session.asker(id)));
+    let mut commented = BTreeSet::new();
+    for (&id, entry) in entries {
+        if let Some(asked) = tally.question(id)
+            && !is_topic(asked)
+        {
+            let event = Event {
+                title: asked.title.clone(),
+                ..Event::of_proposal(session, id, EventKind::Asked, String::new())
+            };
+            events.insert(id, event.by(session.asker(id)));
+        }
+        for statement in &entry.statements {
+            if let Statement::Comment(comment) = statement {
+                commented.insert(comment.proposal);
+            }
+        }
     }
-    for proposal in tally
-        .proposals()
-        .filter(|it| !tally.comments(it.id).is_empty())
-    {
+    for proposal in commented.into_iter().filter_map(|id| tally.proposal(id)) {
         let latest = session.latest_version(proposal.id);
         for comment in session.comments_on(proposal.id) {
+            if !entries.contains_key(&comment.entry.id) {
+                continue;
+            }
             let event = match Notice::parse(&comment.start) {
                 Some(Notice::NeedsPerson(why))
                     if may_ask_for_person(tally, proposal.id, &comment.entry.member) =>

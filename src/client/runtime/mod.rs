@@ -8,6 +8,7 @@ pub(crate) mod follow;
 pub mod inbox;
 pub mod jobs;
 pub(crate) mod landing;
+mod lane_ends;
 pub(crate) mod member_loop;
 pub(crate) mod propose_wait;
 pub(crate) mod seen_tasks;

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::walk::{Counts, Summary, cached_summary};
+use crate::audit::walk::{Counts, Summary, WalkCache};
 use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::{Bounded, Result};
@@ -84,6 +84,14 @@ impl Session {
     /// Returns the branches that a forge merges. Reads the summary of the last walk, so the time does
     /// not grow with their history.
     pub(crate) fn forge_branches(&self) -> Result<Vec<ForgeBranchView>> {
+        self.forge_branches_with(&mut WalkCache::new(Trust::Cache))
+    }
+
+    /// Returns the same for a caller that asks again and again, and keeps the walks in memory.
+    pub(crate) fn forge_branches_with(
+        &self,
+        walks: &mut WalkCache,
+    ) -> Result<Vec<ForgeBranchView>> {
         let mut views = Vec::new();
         for period in self.loaded.tally.periods() {
             let mut view = ForgeBranchView {
@@ -97,7 +105,7 @@ impl Session {
                 error: None,
             };
             // Missing commits must not take the rest of a status away.
-            if let Err(error) = self.add_walk(&mut view, &period) {
+            if let Err(error) = self.add_walk(&mut view, &period, walks) {
                 view.error = Some(error.message);
             }
             views.push(view);
@@ -105,10 +113,15 @@ impl Session {
         Ok(views)
     }
 
-    fn add_walk(&self, view: &mut ForgeBranchView, period: &Period) -> Result<()> {
+    fn add_walk(
+        &self,
+        view: &mut ForgeBranchView,
+        period: &Period,
+        walks: &mut WalkCache,
+    ) -> Result<()> {
         let tally = &self.loaded.tally;
         let objects = self.loaded.objects();
-        let summary = cached_summary(tally, objects, period, view.value, Trust::Cache)?;
+        let summary = walks.summary(tally, objects, period, view.value)?;
         let unconfirmed = self.unconfirmed_gaps(period, &summary)?;
         let mut confirmed = summary.open_gaps;
         confirmed.truncate(confirmed.len() - unconfirmed);
