@@ -1,8 +1,8 @@
 //! Chooses when the layers of a snapshot are read: whole when the ledger opens, or block by block.
 //!
 //! A lazy reader can meet damage at any moment, and must then unwind the stack. Only the program's
-//! own commands and hooks are prepared for that. So every other caller gets layers that were
-//! checked whole, and that no longer depend on their files.
+//! own commands, hooks and panels are prepared for that. So every other caller gets layers that
+//! were checked whole, and that no longer depend on their files.
 
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -67,6 +67,12 @@ pub fn despite_damage<T>(work: impl Fn() -> T) -> T {
     with_access(Access::WholeAfterDamage, work)
 }
 
+/// Runs `work` with lazy reading, and runs it again if it meets a damaged snapshot.
+pub(crate) fn lazily_despite_damage<T>(work: impl FnMut() -> T) -> T {
+    let work = RefCell::new(work);
+    despite_damage(|| reading_lazily(&mut *work.borrow_mut()))
+}
+
 /// Returns the bytes of each layer of a snapshot. Returns `None` if it finds a damaged layer.
 pub(super) fn sources(files: Vec<LayerFile>) -> Option<Vec<Arc<dyn Source>>> {
     let mut sources: Vec<Arc<dyn Source>> = Vec::new();
@@ -98,13 +104,11 @@ mod tests {
     #[test]
     fn work_that_meets_damage_again_and_again_ends_with_whole_layers() {
         let attempts = Cell::new(0);
-        despite_damage(|| {
-            reading_lazily(|| {
-                attempts.set(attempts.get() + 1);
-                if ACCESS.get() == Access::Lazy {
-                    resume_unwind(Box::new(SnapshotDamaged));
-                }
-            });
+        lazily_despite_damage(|| {
+            attempts.set(attempts.get() + 1);
+            if ACCESS.get() == Access::Lazy {
+                resume_unwind(Box::new(SnapshotDamaged));
+            }
         });
         assert_eq!(attempts.get(), LAZY_ATTEMPTS + 1);
         assert_eq!(ACCESS.get(), Access::Whole);

@@ -167,8 +167,9 @@ impl LayerFile {
 
     /// Deletes the snapshot, and unwinds the stack.
     fn give_up(&self) -> ! {
+        // Another reader may have deleted the head. A panel must still use the next snapshot.
         if let Some(head) = &self.head
-            && fs::remove_file(head).is_err()
+            && fs::remove_file(head).is_err_and(|it| it.kind() != io::ErrorKind::NotFound)
         {
             let mut undeletable = UNDELETABLE.lock().unwrap_or_else(PoisonError::into_inner);
             undeletable.insert(head.clone());

@@ -76,7 +76,7 @@ pub(crate) use kept_chain::{KeptChain, KeptError};
 pub(crate) use kept_refs::{keeper_of, kept_on_remote};
 pub use lane_events::{LaneEvent, LaneRegression, lane_regressions};
 pub use layer_access::despite_damage;
-pub(crate) use layer_access::reading_lazily;
+pub(crate) use layer_access::{lazily_despite_damage, reading_lazily};
 pub use layer_file::SnapshotDamaged;
 pub use lineage::NamedCommit;
 pub use load::{LoadError, Refreshed, find_ledgers, load, load_from_genesis, load_from_tips};

@@ -18,7 +18,7 @@ use crate::http::{Request, Response, Server, Token};
 use crate::interrupt;
 use crate::repo::Repo;
 use crate::setup::dashboard_of;
-use crate::store::{despite_damage, reading_lazily};
+use crate::store::lazily_despite_damage;
 
 /// Show changes, and what needs you, in a browser.
 ///
@@ -135,8 +135,7 @@ fn fetch_while_open(site: &Site, repo: &Repo, interval: Duration) {
     };
     loop {
         site.live.wait_for_page();
-        let followed =
-            despite_damage(|| reading_lazily(|| follow(repo, &context, interval, report)));
+        let followed = lazily_despite_damage(|| follow(repo, &context, interval, report));
         if let Err(error) = followed {
             site.live.set_outage(Some(error.message));
             std::thread::sleep(interval);

@@ -7,7 +7,7 @@ use crate::client::{Context, Result};
 use crate::id::Digest;
 use crate::repo::Repo;
 use crate::service::dashboard::Reader;
-use crate::store::{despite_damage, reading_lazily};
+use crate::store::lazily_despite_damage;
 
 /// A ledger that the dashboard shows. Somebody else keeps its clone fresh.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,6 +33,6 @@ impl Source {
         };
         let repo = Repo::discover(&self.clone)?;
         let panel = self.panel_directory.as_deref();
-        despite_damage(|| reading_lazily(|| work(Reader::open(repo.clone(), panel, &context)?)))
+        lazily_despite_damage(|| work(Reader::open(repo.clone(), panel, &context)?))
     }
 }

@@ -24,6 +24,7 @@ use crate::service::panel::{
 use crate::service::restore::ensure_may_sign;
 use crate::service::state::signed::{SignedSettings, unsigned};
 use crate::service::state::{PanelHome, StateFile};
+use crate::store::lazily_despite_damage;
 
 /// How often the service looks for new panels and requests.
 const POLL: Duration = Duration::from_secs(1);
@@ -106,7 +107,7 @@ impl Keeper<'_> {
         }
         let (mut pause, mut told) = (RETRY.0, None);
         while !self.has_ended()
-            && let Err(error) = self.run(&mut report)
+            && let Err(error) = lazily_despite_damage(|| self.run(&mut report))
             && !self.has_ended()
         {
             report.failure = Some(error.message);

@@ -7,6 +7,7 @@ use super::executor::{Panel, Polling};
 use super::runner::{PanelNews, Runner, Serve, Wakers};
 use super::settings::Settings;
 use crate::client::{Context, Result};
+use crate::store::lazily_despite_damage;
 
 /// How often the main thread looks whether the process was asked to end.
 const LOOK: Duration = Duration::from_millis(100);
@@ -26,13 +27,24 @@ pub(crate) fn serve(
         for file in &request.files {
             let settings = Settings::read(file, &request.host)?;
             let panel = Panel::open(&settings, context, request, &runner.link());
-            panels.push((file, panel.map_err(|error| settings.blame(error))?));
+            panels.push((
+                file,
+                panel.map_err(|error| settings.blame(error))?,
+                settings,
+            ));
         }
-        for (file, panel) in panels {
+        for (file, panel, settings) in panels {
             let link = runner.link();
             let waker = link.queue.waker.clone();
             runner.spawn(file, waker, move || {
-                panel.run(&link, Polling::Every(request.interval), None)
+                let mut opened = Some(panel);
+                lazily_despite_damage(|| {
+                    let panel = match opened.take() {
+                        Some(panel) => panel,
+                        None => Panel::open(&settings, context, request, &link)?,
+                    };
+                    panel.run(&link, Polling::Every(request.interval), None)
+                })
             });
         }
         while request.files.iter().any(|file| runner.is_running(file))
