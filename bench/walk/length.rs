@@ -1,6 +1,7 @@
 //! Measures `verify` and `status` on forge branches of different lengths.
 
 use std::io::Write as _;
+use std::ops::RangeInclusive;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -36,19 +37,25 @@ pub fn run(form: Form) {
     }
 }
 
-fn measure(size: usize) -> [Cost; 3] {
+/// Creates a bare repository with this many merged requests, and pins its ledger.
+pub fn write_history(git_dir: &Path, size: usize) -> ForgeLab {
     let mut forge = ForgeLab::under(ObjectFormat::Sha1, |start| team(&["alice"], Some(start)));
     for number in 0..size {
         merge_next(&mut forge, number);
     }
-    let directory = scratch();
-    let git_dir = directory.path();
     create_repository(git_dir, ObjectFormat::Sha1);
     forge.write_to(git_dir);
     pack(git_dir, &forge);
 
     let pin = ["config", "quorum.ledger", &forge.lab.ledger.to_string()];
     assert!(git(git_dir, &pin).status().unwrap().success());
+    forge
+}
+
+fn measure(size: usize) -> [Cost; 3] {
+    let directory = scratch();
+    let git_dir = directory.path();
+    let mut forge = write_history(git_dir, size);
     let source = concat!(env!("CARGO_MANIFEST_DIR"), "/bench/peak.c");
     let mut compiler = Command::new("cc");
     compiler.args([source, "-o"]).arg(git_dir.join("peak"));
@@ -129,11 +136,19 @@ fn cost_of(command: &str, git_dir: &Path) -> Cost {
     Cost(time_of_children() - before, memory)
 }
 
-/// Returns the processor time of all child processes that have ended. Linux counts it in 10 ms.
+/// Returns the processor time of all child processes that have ended.
 fn time_of_children() -> Duration {
-    let stat = std::fs::read_to_string("/proc/self/stat").unwrap();
-    let (_, fields) = stat.rsplit_once(") ").unwrap();
-    let user_and_system = fields.split(' ').skip(13).take(2);
-    let ticks: u64 = user_and_system.map(|it| it.parse::<u64>().unwrap()).sum();
+    time_in_stat("self", 16..=17)
+}
+
+/// Adds up fields of a process's `stat`, numbered as in proc(5). Linux counts them in 10 ms.
+pub fn time_in_stat(process: &str, numbers: RangeInclusive<usize>) -> Duration {
+    let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap();
+    let (_, from_third) = stat.rsplit_once(") ").unwrap();
+    let fields = from_third
+        .split(' ')
+        .skip(numbers.start() - 3)
+        .take(numbers.count());
+    let ticks: u64 = fields.map(|it| it.parse::<u64>().unwrap()).sum();
     Duration::from_millis(10 * ticks)
 }

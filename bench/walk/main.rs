@@ -7,11 +7,17 @@
     missing_docs
 )]
 
+#[path = "../team/crew.rs"]
+mod crew;
 #[path = "../../tests/common/forge_lab.rs"]
 mod forge_lab;
 #[path = "../../tests/common/lab.rs"]
 mod lab;
 mod length;
+#[allow(dead_code, reason = "the benchmark uses a part of it")]
+#[path = "../../crates/forge/src/mock.rs"]
+mod mock;
+mod panel;
 mod replay;
 #[path = "../timing.rs"]
 mod timing;
@@ -28,6 +34,7 @@ fn main() {
                 replay::run(Path::new(git_dir));
             }
         }
+        [part] if part == "panel" => panel::run(timing::Form::of_process()),
         _ => length::run(timing::Form::of_process()),
     }
 }
