@@ -86,6 +86,7 @@ pub(crate) use merge_cache::{Carrying, Claim};
 pub use other_copy::{OtherCopy, read_other_copy};
 pub use portable::portable_refs;
 pub(crate) use probe::{GateProbe, probe_gate};
+pub(crate) use proposal_refs::kept_versions;
 pub(crate) use proposal_refs::{
     Purpose, holds_first_versions, is_exempt_from_ref, picked_versions, purpose_of_ref,
 };

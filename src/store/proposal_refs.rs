@@ -97,7 +97,7 @@ pub(crate) fn picked_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
 
 /// Returns the proposals whose commits `kept/` must reach once this proposal is decided. A forge
 /// proposal is its own first version.
-pub(super) fn kept_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
+pub(crate) fn kept_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
     match tally.proposal(id) {
         Some(proposal) if proposal.is_for_forge() => std::slice::from_ref(&proposal.id),
         _ => picked_versions(tally, id),

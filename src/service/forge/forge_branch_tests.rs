@@ -438,10 +438,17 @@ fn the_chain_on_the_forge_goes_on_without_a_held_back_commit_and_gets_it_later()
         assert!(is_on_forge(commit) && !is_on_forge(held_back));
     }
     assert_eq!(
+        panel.publish_selected(Selection::Unlinked(refused)),
+        [refused]
+    );
+    assert_eq!(
+        forge.read(&panel.refs.proposal(refused)).unwrap(),
+        Some(held_back)
+    );
+    assert_eq!(
         panel.publish_selected(Selection::Only([refused].into())),
         [refused]
     );
-    assert!(is_on_forge(held_back));
     let complete = forge.list(&[]).unwrap();
     assert_eq!(panel.publish(), complete);
 }

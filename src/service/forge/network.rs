@@ -19,6 +19,7 @@ use crate::client::{Context, Error, Result};
 use crate::id::Oid;
 use crate::repo::{RefPush, Repo};
 use crate::service::state::Rival;
+use crate::store::lazily_despite_damage;
 
 /// The connection of one thread.
 pub(super) struct Network {
@@ -108,7 +109,7 @@ impl Connection for Network {
         if *self.settled.borrow() == compared {
             return Ok(Updates::default());
         }
-        let updates = offer.updates(&self.remote, listed)?;
+        let updates = lazily_despite_damage(|| offer.updates(&self.remote, listed))?;
         if updates.refs.is_empty() && !updates.is_partial {
             self.settled.replace(compared);
         }
@@ -119,9 +120,10 @@ impl Connection for Network {
         let Some(home) = &self.home else {
             return Err(Error::internal("The relay has no gate."));
         };
-        let session = Session::open(self.clone.clone(), &self.context)?;
-        let mut findings =
-            Intake::new(session, &self.remote, home, listed)?.run(&self.settings.members)?;
+        let mut findings = lazily_despite_damage(|| {
+            let session = Session::open(self.clone.clone(), &self.context)?;
+            Intake::new(session, &self.remote, home, listed)?.run(&self.settings.members)
+        })?;
         if let Some(rival) = &findings.rival
             && self.is_at_home(rival, home)?
         {

@@ -56,6 +56,8 @@ pub(crate) struct Offer {
 pub(crate) enum Selection {
     Except(BTreeSet<EntryId>),
     Only(BTreeSet<EntryId>),
+    /// Only this one, under `proposal/` in place of its link in `kept/`.
+    Unlinked(EntryId),
 }
 
 impl Selection {
@@ -63,6 +65,7 @@ impl Selection {
         match self {
             Self::Except(ids) => !ids.contains(&proposal),
             Self::Only(ids) => ids.contains(&proposal),
+            Self::Unlinked(id) => *id == proposal,
         }
     }
 }

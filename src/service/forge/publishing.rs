@@ -4,7 +4,7 @@
 //! A forge need not say why it refuses a push. So the proposed commits of a refused push become
 //! suspects, and get pushes of their own, in ever smaller groups.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::condition::{ForgeResult, MirrorCondition};
@@ -46,6 +46,16 @@ impl Reception {
     }
 }
 
+/// Why a single proposal is held back.
+enum Hold {
+    /// The forge refuses its commit, with these words.
+    Refused(String),
+    /// The forge has its commit under `proposal/`, and has not been offered its link since.
+    Unlinked,
+    /// The forge refuses only its link. A writer may delete its ref, so that is checked next.
+    LinkRefused,
+}
+
 /// How far the ledger is on its way to the forge.
 #[derive(Default)]
 pub(crate) struct Publishing {
@@ -54,8 +64,8 @@ pub(crate) struct Publishing {
     lacking_since: Option<i64>,
     /// The groups that wait for a push of their own.
     suspects: VecDeque<BTreeSet<EntryId>>,
-    /// The proposals whose commit the forge has refused in a push of its own, each with its words.
-    refused: VecDeque<(EntryId, String)>,
+    /// The single proposals that are held back. They take turns, with growing pauses.
+    held: VecDeque<(EntryId, Hold)>,
     /// Whether the last offer was without held-back commits, and the forge took it. Only then does
     /// a refusal point to a commit.
     is_trial_next: bool,
@@ -79,7 +89,7 @@ impl Publishing {
         if !self.suspects.is_empty() {
             pauses.push(Duration::ZERO);
         }
-        if !self.refused.is_empty() {
+        if !self.held.is_empty() {
             pauses.push(schedule.until_refused_commit(now));
         }
         let pause = pauses.into_iter().min()?;
@@ -90,10 +100,14 @@ impl Publishing {
     pub fn offer(&self, schedule: &Schedule, now: i64) -> Offer {
         let may_push = schedule.until_publishing(now).is_zero();
         let selection = match self.due_trial(schedule, now) {
-            Some(group) if self.is_trial_next && may_push => Selection::Only(group),
+            Some(trial) if self.is_trial_next && may_push => trial,
             _ => {
                 let suspects = self.suspects.iter().flatten().copied();
-                Selection::Except(suspects.chain(self.refused_proposals()).collect())
+                Selection::Except(
+                    suspects
+                        .chain(self.held.iter().map(|(id, _)| *id))
+                        .collect(),
+                )
             }
         };
         Offer {
@@ -103,13 +117,17 @@ impl Publishing {
         }
     }
 
-    fn due_trial(&self, schedule: &Schedule, now: i64) -> Option<BTreeSet<EntryId>> {
-        if let Some(group) = self.suspects.front() {
-            return Some(group.clone());
+    fn due_trial(&self, schedule: &Schedule, now: i64) -> Option<Selection> {
+        match self.suspects.front() {
+            Some(group) if group.len() > 1 => return Some(Selection::Only(group.clone())),
+            Some(group) => return group.first().copied().map(Selection::Unlinked),
+            None if !schedule.until_refused_commit(now).is_zero() => return None,
+            None => {}
         }
-        let first = self.refused_proposals().next()?;
-        let is_due = schedule.until_refused_commit(now).is_zero();
-        is_due.then(|| BTreeSet::from([first]))
+        Some(match self.held.front()? {
+            (id, Hold::Unlinked) => Selection::Only(BTreeSet::from([*id])),
+            (id, Hold::Refused(_) | Hold::LinkRefused) => Selection::Unlinked(*id),
+        })
     }
 
     pub fn record(
@@ -130,20 +148,26 @@ impl Publishing {
                 schedule.forget_refused_commits();
                 self.release(group);
             }
+            (Reception::Complete, Selection::Unlinked(id)) => self.hold(*id, Hold::Unlinked),
             (Reception::CommitsRefused { proposals, .. }, Selection::Except(_)) => {
-                self.suspects.push_back(proposals);
+                // A new proof does not wait for the search among old ones.
+                self.suspects.push_front(proposals);
             }
-            (Reception::CommitsRefused { proposals, words }, Selection::Only(group)) => {
-                self.release(group);
-                let all = Vec::from_iter(proposals);
+            (Reception::CommitsRefused { .. }, Selection::Only(group)) => {
+                let all = Vec::from_iter(group.iter().copied());
                 if let [only] = all[..] {
-                    self.refused.push_back((only, words));
+                    self.hold(only, Hold::LinkRefused);
                     schedule.refuse_commit(now);
                 } else {
-                    let halves = all.chunks(all.len().div_ceil(2));
-                    self.suspects
-                        .extend(halves.map(|half| half.iter().copied().collect()));
+                    self.release(group);
+                    for half in all.chunks(all.len().div_ceil(2)) {
+                        self.suspects.push_back(half.iter().copied().collect());
+                    }
                 }
+            }
+            (Reception::CommitsRefused { words, .. }, Selection::Unlinked(id)) => {
+                self.hold(*id, Hold::Refused(words));
+                schedule.refuse_commit(now);
             }
             (Reception::Incomplete, _) => {
                 self.lacking_since.get_or_insert(now);
@@ -154,17 +178,24 @@ impl Publishing {
 
     fn release(&mut self, group: &BTreeSet<EntryId>) {
         self.suspects.retain(|it| it != group);
-        self.refused.retain(|(id, _)| !group.contains(id));
+        self.held.retain(|(id, _)| !group.contains(id));
     }
 
-    fn refused_proposals(&self) -> impl Iterator<Item = EntryId> {
-        self.refused.iter().map(|(id, _)| *id)
+    fn hold(&mut self, id: EntryId, hold: Hold) {
+        self.release(&BTreeSet::from([id]));
+        self.held.push_back((id, hold));
     }
 
     /// Says which commits the forge refuses. Its untrusted words follow the first line.
     pub fn describe_refused(&self) -> Option<String> {
-        let (_, words) = self.refused.back()?;
-        let ids = quote::first_few(self.refused.iter().map(|(id, _)| id.short()), NAMED);
+        let mut refused = BTreeMap::new();
+        for (id, hold) in &self.held {
+            if let Hold::Refused(words) = hold {
+                refused.insert(id.short(), words);
+            }
+        }
+        let words = *refused.values().next()?;
+        let ids = quote::first_few(refused.into_keys(), NAMED);
         Some(format!(
             "Other clones cannot verify {ids}, because the forge refuses the reviewed commit. Let \
              the panel's account push it. The panel keeps trying, and publishes all else.\n{words}"

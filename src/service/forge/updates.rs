@@ -8,10 +8,10 @@ use super::condition::{ForgeResult, MirrorCondition};
 use super::publication::{LedgerCopy, Offer, Selection, Updates};
 use super::remote::{ForgeRemote, forward};
 use crate::charter::MemberName;
-use crate::id::Oid;
+use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{Expect, RefPush, RepoError};
-use crate::store::{Budget, KeptChain, KeptError, Loaded, load};
+use crate::store::{Budget, KeptChain, KeptError, Loaded, kept_versions, load};
 
 /// Below how many commits of rubbish the panel still looks for an entry.
 pub(super) const SEARCHED_COMMITS: usize = 100;
@@ -129,7 +129,7 @@ impl Comparison<'_> {
     }
 
     /// Returns the forge's chain with the selected links of the panel added. Begins a new chain if
-    /// the forge has something else than links. Returns `None` for an empty chain.
+    /// the forge has something else than links. Returns `None` if the ref stays as it is.
     fn kept_value(
         &mut self,
         loaded: &Loaded,
@@ -140,6 +140,12 @@ impl Comparison<'_> {
         let mut chain = KeptChain::new(loaded, member, &mut budget);
         for base in [found.theirs, None] {
             match chain.join_selected(base, Some(found.ours), |id| self.selection.allows(id)) {
+                Ok(joined) if matches!(self.selection, Selection::Unlinked(_)) => {
+                    for decision in joined.added {
+                        self.set_own_refs(loaded, decision);
+                    }
+                    return Ok(None);
+                }
                 Ok(joined) => {
                     self.updates.proposals.extend(joined.added);
                     return Ok(joined.tip);
@@ -149,6 +155,20 @@ impl Comparison<'_> {
             }
         }
         Ok(Some(found.ours))
+    }
+
+    /// Gives each commit that the link for a decision would keep a ref of its own.
+    fn set_own_refs(&mut self, loaded: &Loaded, decision: EntryId) {
+        for first in kept_versions(&loaded.tally, decision) {
+            let name = loaded.refs.proposal(*first);
+            // The relay deletes such a ref if it has a wrong value.
+            if let Some(commit) = loaded.tally.ref_change(*first).and_then(|it| it.to)
+                && !self.listed.contains_key(&name)
+            {
+                self.updates.refs.push(forward(&name, commit));
+                self.updates.proposals.insert(decision);
+            }
+        }
     }
 
     fn set(&mut self, found: &Difference<'_>, value: Oid) {

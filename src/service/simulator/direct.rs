@@ -163,15 +163,10 @@ fn a_refused_commit_holds_no_later_proof_back() {
     let mut world = Mirrored::new();
     let first = world.land();
     let refused = world.refs().proposal(first);
-    world.site.refuses = Box::new(move |_, update| update.name == refused);
+    world.site.refuses = Box::new(move |_, update| update.name.starts_with(&refused));
     let later = world.land();
     world.run_for(minutes(4));
-    assert!(
-        world
-            .site
-            .ledger_refs
-            .contains_key(&world.refs().proposal(later))
-    );
+    assert!(world.site.has_commit_of(later));
     assert_eq!(world.state().condition, MirrorCondition::Current);
     assert!(
         world

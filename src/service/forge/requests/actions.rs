@@ -85,7 +85,7 @@ impl<'a> Writes<'a> {
     }
 
     fn open(&mut self, new: &NewRequest) -> Result<()> {
-        let request = match self.poll.forge.request_from(&new.branch)? {
+        let request = match self.poll.forge.existing_request(new)? {
             Some(request) => request,
             None => self.poll.forge.open_request(new)?,
         };

@@ -46,7 +46,7 @@ impl PanelClone for ModelClone<'_> {
         Ok(MAIN.parse().unwrap())
     }
 
-    /// In place of a link in `kept/`, each decided commit has a ref of its own.
+    /// The `proposal/` ref of each decided commit stands for its link in `kept/`.
     fn publication(&mut self) -> Result<&Publication> {
         let ledger = &self.machine.disk.ledger;
         if self.files.entries.replace(ledger.len()) != Some(ledger.len()) {

@@ -16,11 +16,14 @@ use crate::repo::{Expect, RefPush, RepoError};
 use crate::service::forge::condition::{ForgeResult, MirrorCondition};
 use crate::service::forge::connection::{Commits, Connection, Listing};
 use crate::service::forge::intake::Findings;
-use crate::service::forge::publication::{Offer, Updates};
+use crate::service::forge::publication::{Offer, Selection, Updates};
 use crate::service::simulator::panel::{Ledger, MAIN, millis};
 
 /// The ref that the relay deletes if it finds it.
 pub const RUBBISH: &str = "rubbish";
+
+/// How the name of a ref ends that has a commit without its link.
+pub const UNLINKED: &str = "-unlinked";
 
 pub struct ModelConnection<'a> {
     pub api: Arc<Api<'a>>,
@@ -124,6 +127,14 @@ impl Connection for ModelConnection<'_> {
             match (names.read(name), listed.get(name)) {
                 (_, Some(theirs)) if theirs == ours => continue,
                 (Some(LaneRef::Proposal(id)), _) if !offer.selection.allows(id) => continue,
+                (Some(LaneRef::Proposal(id)), _) if offer.selection == Selection::Unlinked(id) => {
+                    let own = format!("{name}{UNLINKED}");
+                    if !listed.contains_key(&own) {
+                        updates.proposals.insert(id);
+                        updates.refs.push(update(&own, Some(*ours)));
+                    }
+                    continue;
+                }
                 (Some(LaneRef::Proposal(id)), _) => {
                     updates.proposals.insert(id);
                 }

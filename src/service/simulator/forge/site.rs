@@ -11,7 +11,7 @@ use git_quorum_forge::{
 
 use super::git::{Files, Git};
 use crate::charter::MemberName;
-use crate::id::Oid;
+use crate::id::{EntryId, Oid};
 use crate::repo::RefPush;
 use crate::service::forge::MirrorCondition;
 use crate::service::forge::requests::view::LABEL;
@@ -343,6 +343,13 @@ impl Site {
             }
         }
         Some(value)
+    }
+
+    /// Returns whether it has the commit of a proposal, with or without its link.
+    pub fn has_commit_of(&self, proposal: EntryId) -> bool {
+        self.ledger_refs
+            .keys()
+            .any(|it| it.contains(&proposal.to_string()))
     }
 
     pub fn minutes_between_pushes(&self) -> Vec<i64> {

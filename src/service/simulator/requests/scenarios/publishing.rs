@@ -7,17 +7,13 @@ use git_quorum_forge::CheckState::Pending;
 use super::super::world::{Setup, World};
 use super::{world, world_with};
 use crate::client::Code;
-use crate::ledger::{LedgerRefs, Verdict};
+use crate::ledger::Verdict;
+use crate::service::simulator::forge::connection::UNLINKED;
 use crate::service::simulator::panel::{minutes, name};
 
 impl World {
-    fn refs(&self) -> LedgerRefs {
-        LedgerRefs::of(self.tally().dag().ledger())
-    }
-
     fn has_published_commit(&self, number: u64) -> bool {
-        let name = self.refs().proposal(self.only_proposal(number));
-        self.site.ledger_refs.contains_key(&name)
+        self.site.has_commit_of(self.only_proposal(number))
     }
 }
 
@@ -65,6 +61,20 @@ fn a_refused_commit_holds_no_other_back_and_is_published_once_the_forge_takes_it
     world.site.refuses = Box::new(|_, _| false);
     world.run_for(minutes(25));
     assert!(world.has_published_commit(refused));
+    assert_eq!(world.panel().tasks().driver.unpublished(), None);
+}
+
+#[test]
+fn a_forge_that_refuses_only_links_gets_each_commit_under_a_ref_of_its_own() {
+    let mut world = world();
+    world.site.refuses =
+        Box::new(|_, it| it.name.contains("/proposal/") && !it.name.ends_with(UNLINKED));
+    for line in ["a:1", "b:1", "c:1"] {
+        let number = world.cleared(line);
+        assert!(world.has_published_commit(number));
+    }
+    world.run_for(minutes(40));
+    assert!(world.site.minutes_between_pushes().ends_with(&[8, 16]));
     assert_eq!(world.panel().tasks().driver.unpublished(), None);
 }
 
