@@ -160,7 +160,11 @@ impl World {
 
     /// Runs plain git, which must succeed, and returns its output.
     pub fn git(&self, dir: &Path, args: &[&str]) -> String {
-        let output = self.command("git", dir).args(args).output().unwrap();
+        let output = self
+            .command(find_program("git", &self.path), dir)
+            .args(args)
+            .output()
+            .unwrap();
         let err = String::from_utf8_lossy(&output.stderr);
         assert!(
             output.status.success(),
@@ -175,7 +179,7 @@ impl World {
     /// Runs plain git with bytes as standard input.
     pub fn git_with(&self, dir: &Path, args: &[&str], input: &[u8]) -> String {
         use std::io::Write as _;
-        let mut command = self.command("git", dir);
+        let mut command = self.command(find_program("git", &self.path), dir);
         let piped = command
             .args(args)
             .stdin(Stdio::piped())
@@ -314,6 +318,17 @@ impl World {
             raw,
         )
     }
+}
+
+/// Looks a program up in a value of `PATH`.
+///
+/// With a bare name and another environment, `Command` forks the whole test process. With a path,
+/// it uses `posix_spawn`, which copies no memory.
+pub fn find_program(name: &str, path: &str) -> PathBuf {
+    std::env::split_paths(path)
+        .map(|directory| directory.join(name))
+        .find(|file| file.is_file())
+        .unwrap_or_else(|| panic!("{name} is not in {path}"))
 }
 
 /// Writes an OpenSSH key pair.

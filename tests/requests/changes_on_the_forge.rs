@@ -3,12 +3,12 @@
 use git_quorum_forge::CheckState;
 use serde_json::json;
 
-use super::Hosted;
+use super::{Host, Hosted};
 
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn a_renamed_branch_keeps_its_merges_and_gaps_in_the_audit() {
-    let hosted = Hosted::new(&[]);
+    let hosted = Hosted::on(Host::SharedGitea, &[]);
     let (project, solo) = (&hosted.project, &hosted.solo);
     let (number, head) = hosted.request("work", "code", "fine\n");
     hosted.wait_for_status(&head, CheckState::Success);
@@ -36,7 +36,7 @@ fn a_renamed_branch_keeps_its_merges_and_gaps_in_the_audit() {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn the_panel_follows_a_new_merge_method_and_names_a_conflict() {
-    let hosted = Hosted::new(&["--auto-merge=bot/*"]);
+    let hosted = Hosted::on(Host::SharedGitea, &["--auto-merge=bot/*"]);
     let (_, rival) = hosted.request("rival", "code", "one way\n");
     hosted.wait_for_words(&rival, "Cleared by");
     let method = hosted.forge().repository().unwrap().merge_methods[0];
@@ -60,9 +60,9 @@ fn the_panel_follows_a_new_merge_method_and_names_a_conflict() {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn a_token_that_may_only_write_obeys_labels_and_says_which_disputes_it_cannot_trust() {
-    let hosted = Hosted::new(&[]);
+    let hosted = Hosted::on(Host::SharedGitea, &[]);
     let (project, bob) = (&hosted.project, &hosted.bob);
-    let bot = hosted.gitea.user("bot");
+    let bot = hosted.host.user("bot");
     project.add_collaborator(&bot, "write");
     std::fs::write(hosted.solo.world.path("token"), &bot.token).unwrap();
     hosted.solo.start(&["--token-file=../token"]);
@@ -78,7 +78,7 @@ fn a_token_that_may_only_write_obeys_labels_and_says_which_disputes_it_cannot_tr
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn a_merge_that_leaves_its_request_open_gets_its_receipt_and_the_request_is_closed() {
     let hosted = Hosted::new(&[]);
     let (number, head) = hosted.request("bot/code", "code", "fine\n");

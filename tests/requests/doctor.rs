@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::Hosted;
+use super::{Host, Hosted};
 
 /// Returns the name and the result of each finding about the forge.
 fn about_forge(data: &Value) -> Vec<String> {
@@ -21,7 +21,7 @@ fn about_forge(data: &Value) -> Vec<String> {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn the_doctor_reads_the_forges_rules_and_names_the_reads_that_fail() {
-    let mut hosted = Hosted::new(&[]);
+    let mut hosted = Hosted::on(Host::own_gitea(), &[]);
     let app = hosted.solo.app.clone();
     let allow_fast_forward = |is_allowed: bool| {
         let body = json!({"has_pull_requests": true, "allow_fast_forward_only_merge": is_allowed});
@@ -52,7 +52,7 @@ fn the_doctor_reads_the_forges_rules_and_names_the_reads_that_fail() {
     assert!(run.out.contains("cannot read comments"), "{run:?}");
     assert!(!run.out.contains(&narrow));
 
-    hosted.gitea.stop();
+    hosted.host.gitea_mut().stop();
     let envelope = app.no(7, "NOT_SOUND", &["doctor"]);
     assert_eq!(about_forge(&envelope["data"]), ["forge-api not-testable"]);
 }

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use git_quorum_forge::CheckState;
 
-use super::Hosted;
 use super::posts::EXPECT_CI;
+use super::{Host, Hosted};
 use crate::rng::cases;
 
 const AUTO_MERGE: &str = "--auto-merge=bot/*";
@@ -50,7 +50,7 @@ fn assert_settled(hosted: &Hosted, requests: &[(u64, String, bool)]) {
 #[test]
 #[ignore = "takes long, and needs gitea and Python with PyNaCl"]
 fn of_many_requests_at_once_exactly_the_good_ones_are_merged() {
-    let hosted = Hosted::new(&[EXPECT_CI, AUTO_MERGE]);
+    let hosted = Hosted::on(Host::SharedGitea, &[EXPECT_CI, AUTO_MERGE]);
     hosted.solo.app.ok(&["stop"]);
     let count = cases("GIT_QUORUM_REQUESTS", 6);
     let requests = Vec::from_iter((0..count).map(|index| open_one(&hosted, index)));
@@ -62,7 +62,7 @@ fn of_many_requests_at_once_exactly_the_good_ones_are_merged() {
 #[test]
 #[ignore = "takes long, and needs gitea and Python with PyNaCl"]
 fn after_many_kills_no_request_is_lost_and_nothing_happens_twice() {
-    let hosted = Hosted::new(&[EXPECT_CI, AUTO_MERGE]);
+    let hosted = Hosted::on(Host::SharedGitea, &[EXPECT_CI, AUTO_MERGE]);
     let mut requests = Vec::new();
     for kill in 0..cases("GIT_QUORUM_KILLS", 6) {
         if kill % 3 == 0 {
@@ -79,7 +79,7 @@ fn after_many_kills_no_request_is_lost_and_nothing_happens_twice() {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn a_branch_that_must_be_up_to_date_is_updated_before_each_merge() {
-    let hosted = Hosted::new(&[AUTO_MERGE]);
+    let hosted = Hosted::on(Host::SharedGitea, &[AUTO_MERGE]);
     hosted.project.require_up_to_date("main");
     let requests = ["one", "two"].map(|it| hosted.request(&format!("bot/{it}"), it, "fine\n").0);
     hosted
@@ -91,7 +91,7 @@ fn a_branch_that_must_be_up_to_date_is_updated_before_each_merge() {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn what_happens_while_the_panel_is_off_or_its_token_is_dead_is_recorded_afterwards() {
-    let mut hosted = Hosted::new(&[EXPECT_CI]);
+    let mut hosted = Hosted::on(Host::own_gitea(), &[EXPECT_CI]);
     let (first, _) = hosted.cleared("first", "one");
     let (second, _) = hosted.cleared("second", "two");
     let (third, _) = hosted.cleared("third", "three");
@@ -101,12 +101,12 @@ fn what_happens_while_the_panel_is_off_or_its_token_is_dead_is_recorded_afterwar
     hosted.solo.start(&[]);
     let auditor = hosted.wait_until_verified();
 
-    hosted.gitea.stop();
+    hosted.host.gitea_mut().stop();
     hosted.wait_for_event("cannot reach the forge");
-    hosted.gitea.restart();
+    hosted.host.gitea_mut().restart();
 
     let dead = std::fs::read_to_string(hosted.solo.world.path("token")).unwrap();
-    hosted.gitea.revoke("ann", dead.trim());
+    hosted.host.gitea().revoke("ann", dead.trim());
     hosted.wait_for_event("git quorum start --token-file");
     hosted.project.merge(&hosted.bob, third, "squash");
     let new = hosted.write_token(&["write:repository", "write:issue", "read:user"]);

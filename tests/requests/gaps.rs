@@ -29,7 +29,7 @@ fn sign_false_receipt(hosted: &Hosted, number: u64, before: &str, after: &str) {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea and Python with PyNaCl"]
+#[ignore = "takes long, and needs Python with PyNaCl"]
 fn every_way_around_the_quorum_is_a_gap_in_both_verifiers_and_work_goes_on() {
     let hosted = Hosted::new(&[EXPECT_CI]);
     let (project, ann, bob) = (&hosted.project, &hosted.ann, &hosted.bob);
@@ -81,7 +81,7 @@ fn every_way_around_the_quorum_is_a_gap_in_both_verifiers_and_work_goes_on() {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea and Python with PyNaCl"]
+#[ignore = "takes long, and needs Python with PyNaCl"]
 fn a_merge_of_another_head_is_reviewed_afterwards_and_listed_as_different() {
     let hosted = Hosted::new(&[]);
     let project = &hosted.project;

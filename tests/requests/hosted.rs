@@ -1,12 +1,13 @@
-//! A repository on a Gitea of its own, its owner's clone, and her panel.
+//! A repository on a forge, its owner's clone, and her panel.
 #![allow(dead_code, reason = "each test uses a part of it")]
 
 use std::fs;
 
-use git_quorum_forge::testing::{Gitea, Project, User};
+use git_quorum_forge::testing::{Project, User};
 use git_quorum_forge::{CheckState, Status};
 use serde_json::Value;
 
+use super::Host;
 use crate::e2e::solo::{REVIEWER, Solo};
 use crate::formats::Formats;
 use crate::world::World;
@@ -20,7 +21,7 @@ pub const REVIEWERS: [&str; 2] = ["--reviewer=a=../review.sh", "--reviewer=b=../
 /// The options that turn the mode on, with the token of [`Hosted::write_token`].
 pub const MODE: [&str; 2] = ["--pull-requests", "--token-file=../token"];
 
-/// The repository `ann/app`, and the clone `solo.app` of it.
+/// A repository of `ann`, and the clone `solo.app` of it.
 pub struct Hosted {
     /// The clone, the service and the panel. `solo.forge` is not used.
     pub solo: Solo,
@@ -29,7 +30,7 @@ pub struct Hosted {
     pub ann: User,
     /// A collaborator who may write.
     pub bob: User,
-    pub gitea: Gitea,
+    pub host: Host,
 }
 
 impl Hosted {
@@ -38,7 +39,12 @@ impl Hosted {
     /// `main` refuses direct pushes and requires our status. It has the line for agents, so `start`
     /// opens no request. Without `--expect` or `--check`, nothing tests a change.
     pub fn new(options: &[&str]) -> Self {
-        let hosted = Self::unstarted();
+        Self::on(Host::any(), options)
+    }
+
+    /// Like [`Hosted::new`], on a certain forge.
+    pub fn on(host: Host, options: &[&str]) -> Self {
+        let hosted = Self::unstarted_on(host);
         hosted.instruct_agents();
         hosted.project.protect("main", &[STATUS]);
         hosted.start(options);
@@ -48,10 +54,14 @@ impl Hosted {
 
     /// Returns an unprotected repository with one commit, a clone, and the file `../token`.
     pub fn unstarted() -> Self {
-        let gitea = Gitea::start();
-        let ann = gitea.user("ann");
-        let bob = gitea.user("bob");
-        let project = ann.create_project("app");
+        Self::unstarted_on(Host::any())
+    }
+
+    /// Like [`Hosted::unstarted`], on a certain forge.
+    pub fn unstarted_on(host: Host) -> Self {
+        let project = host.new_project();
+        let ann = project.owner.clone();
+        let bob = host.user("bob");
         project.add_collaborator(&bob, "write");
         let world = World::in_formats(Formats::SHA1_FILES);
         world.script("review.sh", REVIEWER);
@@ -66,7 +76,7 @@ impl Hosted {
             project,
             ann,
             bob,
-            gitea,
+            host,
         };
         hosted.write_token(&["write:repository", "write:issue", "read:user"]);
         hosted
@@ -74,7 +84,7 @@ impl Hosted {
 
     /// Writes a new token of `ann` to `../token`, and returns it.
     pub fn write_token(&self, scopes: &[&str]) -> String {
-        let token = self.gitea.with_scopes("ann", scopes).token;
+        let token = self.host.token("ann", scopes);
         fs::write(self.solo.world.path("token"), format!("{token}\n")).unwrap();
         token
     }

@@ -5,8 +5,8 @@ use std::fs;
 use git_quorum_forge::CheckState;
 use serde_json::json;
 
-use super::Hosted;
 use super::hosted::{MODE, REVIEWERS, STATUS};
+use super::{Host, Hosted};
 use crate::world::id;
 
 /// Starts a panel in direct mode, whose mirror pushes with the token.
@@ -23,7 +23,7 @@ fn wait_for_mirror(hosted: &Hosted) {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn a_panel_whose_first_push_is_refused_follows_the_hint() {
-    let hosted = Hosted::unstarted();
+    let hosted = Hosted::unstarted_on(Host::SharedGitea);
     let solo = &hosted.solo;
     hosted.project.protect("main", &[]);
     let tip = hosted.project.tip("main").unwrap();
@@ -51,7 +51,7 @@ fn a_panel_whose_first_push_is_refused_follows_the_hint() {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn the_mode_begins_only_when_the_forge_has_every_decision() {
     let hosted = Hosted::unstarted();
     let solo = &hosted.solo;
@@ -84,7 +84,7 @@ fn the_mode_begins_only_when_the_forge_has_every_decision() {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn leaving_the_mode_takes_back_green_statuses_and_changes_land_again() {
     let hosted = Hosted::new(&["--expect=build"]);
     let solo = &hosted.solo;
@@ -112,7 +112,7 @@ fn leaving_the_mode_takes_back_green_statuses_and_changes_land_again() {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn neither_an_option_nor_an_edit_leaves_the_mode_over_a_gap() {
     let hosted = Hosted::new(&[]);
     let solo = &hosted.solo;
@@ -143,7 +143,7 @@ fn neither_an_option_nor_an_edit_leaves_the_mode_over_a_gap() {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn a_successor_keeps_the_start_the_settings_and_the_token() {
     let hosted = Hosted::new(&["--expect=build"]);
     let solo = &hosted.solo;
@@ -170,7 +170,7 @@ fn a_successor_keeps_the_start_the_settings_and_the_token() {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn a_copied_panel_runs_although_the_forge_has_moved_and_its_removal_names_the_rule() {
     let hosted = Hosted::new(&[]);
     let solo = &hosted.solo;

@@ -80,7 +80,10 @@ impl Hosted {
                 let request = self.forge().request(number).unwrap();
                 let statuses = self.posted_statuses(&request.head);
                 let by_hand = self.project.try_merge(&self.ann, number, "squash");
-                panic!("{request:?} {statuses:?} {by_hand:?}\n{}", self.gitea.log());
+                panic!(
+                    "{request:?} {statuses:?} {by_hand:?}\n{}",
+                    self.host.gitea().log()
+                );
             }
             std::thread::sleep(Duration::from_millis(500));
         }

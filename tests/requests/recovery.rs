@@ -4,7 +4,7 @@ use super::Hosted;
 use super::posts::EXPECT_CI;
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn a_new_clone_continues_from_the_forge_and_an_audit_covers_both_ledgers() {
     let mut hosted = Hosted::new(&[EXPECT_CI]);
     let (before, _) = hosted.cleared("before", "one");

@@ -3,8 +3,8 @@
 use git_quorum_forge::{CheckState, RequestState};
 use serde_json::Value;
 
-use super::Hosted;
 use super::posts::EXPECT_CI;
+use super::{Host, Hosted};
 
 /// Returns how often each reviewer has run.
 fn runs(hosted: &Hosted) -> [usize; 2] {
@@ -12,9 +12,18 @@ fn runs(hosted: &Hosted) -> [usize; 2] {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
 fn a_request_is_rejected_revised_cleared_merged_and_verified() {
-    let hosted = Hosted::new(&[EXPECT_CI, "--mention=@bob"]);
+    reject_revise_clear_merge_and_verify(Host::any());
+}
+
+#[test]
+#[ignore = "takes long, and needs gitea"]
+fn a_request_on_gitea_is_rejected_revised_cleared_merged_and_verified() {
+    reject_revise_clear_merge_and_verify(Host::SharedGitea);
+}
+
+fn reject_revise_clear_merge_and_verify(host: Host) {
+    let hosted = Hosted::on(host, &[EXPECT_CI, "--mention=@bob"]);
     let (project, bob) = (&hosted.project, &hosted.bob);
     let [runs_before, _] = runs(&hosted);
 
@@ -59,7 +68,7 @@ fn a_request_is_rejected_revised_cleared_merged_and_verified() {
 #[test]
 #[ignore = "takes long, and needs gitea and Python with PyNaCl"]
 fn each_way_to_merge_verifies_and_an_update_from_main_needs_no_review() {
-    let hosted = Hosted::new(&[EXPECT_CI]);
+    let hosted = Hosted::on(Host::SharedGitea, &[EXPECT_CI]);
     let (project, bob) = (&hosted.project, &hosted.bob);
     let methods = ["squash", "merge", "rebase", "rebase-merge"];
     let mut requests = Vec::new();
@@ -104,7 +113,7 @@ fn each_way_to_merge_verifies_and_an_update_from_main_needs_no_review() {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn a_local_check_runs_on_each_head_and_never_on_a_fork() {
-    let hosted = Hosted::new(&["--check=test ! -e one -o ! -e two"]);
+    let hosted = Hosted::on(Host::SharedGitea, &["--check=test ! -e one -o ! -e two"]);
     let (project, bob) = (&hosted.project, &hosted.bob);
     let (one, first) = hosted.request("first", "one", "fine\n");
     let (two, second) = hosted.request("second", "two", "fine\n");
@@ -122,7 +131,7 @@ fn a_local_check_runs_on_each_head_and_never_on_a_fork() {
             .contains("No longer")
     });
 
-    let eve = hosted.gitea.user("eve");
+    let eve = hosted.host.user("eve");
     project.add_collaborator(&eve, "read");
     let head = project.fork(&eve).commit(&eve, "gift", "three", "fine\n");
     let number = project.open(&eve, "eve:gift", "main", "A gift");
@@ -136,12 +145,12 @@ fn a_local_check_runs_on_each_head_and_never_on_a_fork() {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn drafts_and_forks_wait_for_the_label_which_covers_one_head_of_a_fork() {
-    let hosted = Hosted::new(&["--auto-merge=*"]);
+    let hosted = Hosted::on(Host::SharedGitea, &["--auto-merge=*"]);
     let (project, bob) = (&hosted.project, &hosted.bob);
     let before = runs(&hosted);
     let draft_head = project.commit(bob, "draft", "sketch", "fine\n");
     let draft = project.open(bob, "draft", "main", "WIP: a sketch");
-    let eve = hosted.gitea.user("eve");
+    let eve = hosted.host.user("eve");
     project.add_collaborator(&eve, "read");
     let fork = project.fork(&eve);
     let first = fork.commit(&eve, "gift", "gift", "fine\n");
@@ -166,13 +175,13 @@ fn drafts_and_forks_wait_for_the_label_which_covers_one_head_of_a_fork() {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn a_writer_disputes_a_finding_by_a_comment_and_a_stranger_cannot() {
-    let hosted = Hosted::new(&[]);
+    let hosted = Hosted::on(Host::SharedGitea, &[]);
     let project = &hosted.project;
     let (number, head) = hosted.request("work", "code", "bug\n");
     hosted
         .solo
         .wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
-    let eve = hosted.gitea.user("eve");
+    let eve = hosted.host.user("eve");
     project.add_collaborator(&eve, "read");
     project.comment(&eve, number, "/quorum dispute Let it in.");
     project.comment(
@@ -200,7 +209,7 @@ fn a_writer_disputes_a_finding_by_a_comment_and_a_stranger_cannot() {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn a_request_that_is_closed_or_retargeted_loses_its_clearance_until_it_is_back() {
     let hosted = Hosted::new(&[EXPECT_CI]);
     let (project, bob) = (&hosted.project, &hosted.bob);
@@ -224,7 +233,6 @@ fn a_request_that_is_closed_or_retargeted_loses_its_clearance_until_it_is_back()
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
 fn an_agents_one_command_ends_with_failed_ci_or_with_a_backed_merge() {
     let hosted = Hosted::new(&[EXPECT_CI]);
     let solo = &hosted.solo;
@@ -277,7 +285,7 @@ fn an_agents_one_command_ends_with_failed_ci_or_with_a_backed_merge() {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn a_design_decision_is_judged_and_reaches_the_review_of_a_request() {
     let hosted = Hosted::new(&[EXPECT_CI]);
     let solo = &hosted.solo;

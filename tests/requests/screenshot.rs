@@ -4,8 +4,8 @@ mod on_demand {
     use git_quorum_forge::CheckState;
     use serde_json::json;
 
-    use crate::requests::Hosted;
     use crate::requests::hosted::{MODE, STATUS};
+    use crate::requests::{Host, Hosted};
 
     const CODE: &str =
         "def total(items, servings):\n    return sum(item.calories for item in items)\n";
@@ -24,7 +24,7 @@ printf '{"words":[%s],"summary":"%s","findings":[%s]}\n' "$words" "$summary" "$f
     #[test]
     #[ignore = "writes docs/screenshots/pull-request.png"]
     fn draw_a_reviewed_request() {
-        let hosted = Hosted::unstarted();
+        let hosted = Hosted::unstarted_on(Host::SharedGitea);
         let (solo, project) = (&hosted.solo, &hosted.project);
         hosted.instruct_agents();
         project.protect("main", &[STATUS]);

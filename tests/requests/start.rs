@@ -5,8 +5,8 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use serde_json::{Value, json};
 
-use super::Hosted;
 use super::hosted::{MODE, REVIEWERS, STATUS};
+use super::{Host, Hosted};
 use crate::e2e::solo::Solo;
 use crate::e2e::solo::terminal::converse;
 
@@ -40,7 +40,7 @@ fn files_with(solo: &Solo, text: &str) -> Vec<String> {
 #[test]
 #[ignore = "takes long, and needs gitea and Landlock"]
 fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests() {
-    let hosted = Hosted::unstarted();
+    let hosted = Hosted::unstarted_on(Host::SharedGitea);
     let solo = &hosted.solo;
     let token = hosted.write_token(&["write:repository", "write:issue", "read:user"]);
     add_failing_tests(&hosted);
@@ -54,7 +54,8 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests(
     let options = ["--auto-merge=dependabot/*", "--ignore-ci=coverage"];
     let run = solo.app.run(&hosted.start_args(&options));
     assert_eq!(run.code, 0, "{run:?}");
-    let shown = run.out.replace(hosted.gitea.url(), "FORGE");
+    let page = hosted.project.address().web_url();
+    let shown = run.out.replace(&page, "FORGE/ann/app");
     let (shown, _) = shown.split_once("Dashboard: ").unwrap();
     insta::assert_snapshot!(shown, @r#"
     Tried: both reviewers answer, and neither can read a key.
@@ -105,7 +106,7 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests(
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn each_missing_permission_is_named_and_nothing_is_created() {
-    let hosted = Hosted::unstarted();
+    let hosted = Hosted::unstarted_on(Host::SharedGitea);
     let solo = &hosted.solo;
     let refusal = || {
         let envelope = solo.app.no(1, "ACCESS_DENIED", &hosted.start_args(&[]));
@@ -145,7 +146,7 @@ fn the_mode_needs_a_remote_on_a_forge_and_its_options_need_the_mode() {
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea"]
+#[ignore = "takes long"]
 fn without_ci_the_tests_are_local_and_a_failed_trial_is_repeated_from_the_forges_new_value() {
     let hosted = Hosted::unstarted();
     let solo = &hosted.solo;
@@ -167,7 +168,7 @@ fn without_ci_the_tests_are_local_and_a_failed_trial_is_repeated_from_the_forges
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn a_later_run_changes_the_options_and_the_token_and_needs_no_forge_otherwise() {
-    let mut hosted = Hosted::unstarted();
+    let mut hosted = Hosted::unstarted_on(Host::own_gitea());
     hosted.instruct_agents();
     let tip = hosted.project.tip("main").unwrap();
     hosted
@@ -191,7 +192,7 @@ fn a_later_run_changes_the_options_and_the_token_and_needs_no_forge_otherwise() 
     );
     assert_eq!(fs::read_to_string(&kept).unwrap().trim(), token);
 
-    hosted.gitea.stop();
+    hosted.host.gitea_mut().stop();
     let solo = &hosted.solo;
     solo.app.ok(&["stop"]);
     solo.app.ok(&["start"]);
@@ -205,7 +206,7 @@ fn a_later_run_changes_the_options_and_the_token_and_needs_no_forge_otherwise() 
 }
 
 #[test]
-#[ignore = "takes long, and needs gitea, script and Landlock"]
+#[ignore = "takes long, and needs script and Landlock"]
 fn a_person_is_offered_the_mode_and_the_token_of_gh() {
     let hosted = Hosted::unstarted();
     let solo = &hosted.solo;

@@ -5,8 +5,8 @@ use std::fs;
 use git_quorum_forge::CheckState;
 use serde_json::Value;
 
-use super::Hosted;
 use super::hosted::{MODE, REVIEWERS, STATUS};
+use super::{Host, Hosted};
 use crate::e2e::solo::colleagues::{machine, needs, owner_option};
 use crate::world::Seat;
 
@@ -60,7 +60,7 @@ fn own_request(started: &Value) -> u64 {
 #[test]
 #[ignore = "takes long, and needs gitea"]
 fn a_team_outlives_its_laptop_and_its_server_and_passes_an_audit() {
-    let hosted = Hosted::unstarted();
+    let hosted = Hosted::unstarted_on(Host::SharedGitea);
     let (solo, project) = (&hosted.solo, &hosted.project);
     let ann = &solo.app;
     project.protect("main", &[STATUS]);
@@ -104,7 +104,7 @@ fn a_team_outlives_its_laptop_and_its_server_and_passes_an_audit() {
     server.ok(&["start", "--port=0", "--import", &file]);
 
     // There it merges a bot's request, and takes Ann's approval from her laptop.
-    let bot = hosted.gitea.user("bot");
+    let bot = hosted.host.user("bot");
     project.add_collaborator(&bot, "write");
     project.commit(&bot, "dependabot/bump", "version", "2\n");
     let bump = project.open(&bot, "dependabot/bump", "main", "Bump the version");

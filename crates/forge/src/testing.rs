@@ -6,9 +6,9 @@
 //! ```no_run
 //! use git_quorum_forge::testing::Gitea;
 //!
-//! let gitea = Gitea::start();
+//! let gitea = Gitea::shared("");
 //! let ann = gitea.user("ann");
-//! let project = ann.create_project("app");
+//! let project = ann.create_numbered_project("app");
 //! project.commit(&ann, "topic", "notes.txt", "Hello\n");
 //! let number = project.open(&ann, "topic", "main", "Add notes");
 //! assert_eq!(project.connect(&ann).request(number).unwrap().branch, "topic");

@@ -1,11 +1,13 @@
 //! Starts and stops Gitea.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::net::TcpListener;
 use std::os::unix::fs::{MetadataExt, chown};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::{Mutex, PoisonError};
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -21,6 +23,9 @@ const ADMIN: &str = "site-admin";
 /// the tests are killed.
 const WATCHDOG: &str = r#"exec 3<&0; (read -r line <&3; kill -9 0) & exec "$@" </dev/null 3<&-"#;
 
+/// Removes a directory when standard input closes. Gitea may still write during the first attempt.
+const CLEANER: &str = r#"read -r line; rm -rf "$1"; sleep 1; rm -rf "$1""#;
+
 /// A running Gitea with a directory and a port of its own. Dropping it kills the server.
 pub struct Gitea {
     process: Option<Child>,
@@ -29,9 +34,25 @@ pub struct Gitea {
     url: String,
     /// The password of all users. It is random, because other local users can reach the port.
     password: String,
+    users: Mutex<BTreeSet<String>>,
 }
 
 impl Gitea {
+    /// Returns the Gitea that all tests of this process with these `settings` share. The server and
+    /// its files go away when the process ends.
+    ///
+    /// Tests share its users too, so each one works in a [`User::create_numbered_project`].
+    pub fn shared(settings: &str) -> &'static Self {
+        static SERVERS: Mutex<BTreeMap<String, &Gitea>> = Mutex::new(BTreeMap::new());
+        // After a failed start, each test tries again and reports the cause itself.
+        let mut servers = SERVERS.lock().unwrap_or_else(PoisonError::into_inner);
+        servers.entry(settings.to_owned()).or_insert_with(|| {
+            let gitea = Self::start_with(settings);
+            remove_at_exit(gitea.directory());
+            Box::leak(Box::new(gitea))
+        })
+    }
+
     /// Starts a Gitea without repositories. Takes about two seconds.
     pub fn start() -> Self {
         Self::start_with("")
@@ -39,8 +60,10 @@ impl Gitea {
 
     /// Starts a Gitea with more lines for `app.ini`, such as `"[api]\nMAX_RESPONSE_ITEMS = 2"`.
     pub fn start_with(settings: &str) -> Self {
-        let directory = tempfile::Builder::new().prefix("gitea-").tempdir();
-        let directory = directory.expect("a temporary directory");
+        // On a disk, each write of the database waits for a sync.
+        let directory = TempDir::with_prefix_in("gitea-", "/dev/shm")
+            .or_else(|_| TempDir::with_prefix("gitea-"))
+            .expect("a temporary directory");
         let is_root = fs::metadata(&directory).expect("its owner").uid() == 0;
         let mut gitea = Self {
             process: None,
@@ -48,6 +71,7 @@ impl Gitea {
             is_root,
             url: String::new(),
             password: random_word(),
+            users: Mutex::default(),
         };
         gitea.give_to_server(gitea.directory());
         gitea.link_program();
@@ -78,7 +102,8 @@ impl Gitea {
         String::from_utf8_lossy(&bytes).into_owned()
     }
 
-    /// Creates a user whose token has the scopes for repositories, issues and users.
+    /// Returns a user whose new token has the scopes for repositories, issues and users. Creates
+    /// the account if necessary.
     pub fn user(&self, name: &str) -> User {
         let body = json!({
             "username": name,
@@ -86,7 +111,11 @@ impl Gitea {
             "email": format!("{name}@example.org"),
             "must_change_password": false,
         });
-        self.create_as(ADMIN, "/admin/users", &body);
+        let mut users = self.users.lock().expect("the users");
+        if !users.contains(name) {
+            self.create_as(ADMIN, "/admin/users", &body);
+            users.insert(name.to_owned());
+        }
         self.with_scopes(name, &["write:repository", "write:issue", "write:user"])
     }
 
@@ -101,7 +130,7 @@ impl Gitea {
             id: account["id"].as_i64().expect("an id").to_string(),
             token: token["sha1"].as_str().expect("a token").to_owned(),
             site: self.url.clone(),
-            directory: self.directory().join("data/gitea-repositories").join(name),
+            directory: Some(self.directory().join("data/gitea-repositories").join(name)),
         }
     }
 
@@ -229,6 +258,20 @@ impl Drop for Gitea {
     fn drop(&mut self) {
         self.stop();
     }
+}
+
+/// Removes a directory when this process ends, because Rust never drops a static value.
+fn remove_at_exit(directory: &Path) {
+    let cleaner = Command::new("sh")
+        .args(["-c", CLEANER, "sh"])
+        .arg(directory)
+        .process_group(0)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn();
+    // This keeps its standard input open.
+    std::mem::forget(cleaner.expect("sh"));
 }
 
 fn installed_program() -> PathBuf {

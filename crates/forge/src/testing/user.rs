@@ -1,6 +1,7 @@
 //! A user of the test server, and raw calls in her name.
 
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -18,11 +19,22 @@ pub struct User {
     /// The token, which also works as Git's password.
     pub token: String,
     pub(super) site: String,
-    /// The directory of the user's repositories on the server.
-    pub(super) directory: PathBuf,
+    /// The directory of the user's repositories on the server. `None` on a mock.
+    pub(super) directory: Option<PathBuf>,
 }
 
 impl User {
+    /// Returns a user of a server at the URL `site` that imitates Gitea's API.
+    pub fn of_mock(site: &str, name: &str, id: &str, token: &str) -> Self {
+        Self {
+            name: name.to_owned(),
+            id: id.to_owned(),
+            token: token.to_owned(),
+            site: site.to_owned(),
+            directory: None,
+        }
+    }
+
     /// Returns the account as an adapter reports it.
     pub fn account(&self) -> Account {
         Account {
@@ -51,6 +63,13 @@ impl User {
         self.create(name, true)
     }
 
+    /// Like [`User::create_project`], with a name such as `app-7` that no other test has.
+    pub fn create_numbered_project(&self, prefix: &str) -> Project {
+        static NEXT: AtomicUsize = AtomicUsize::new(1);
+        let number = NEXT.fetch_add(1, Ordering::Relaxed);
+        self.create_project(&format!("{prefix}-{number}"))
+    }
+
     /// Creates a private repository without commits. Its default branch is `main`.
     pub fn create_empty_project(&self, name: &str) -> Project {
         self.create(name, false)
@@ -65,8 +84,9 @@ impl User {
             "readme": "Default",
         });
         self.api("POST", "/user/repos", body);
+        let directory = self.directory.as_ref().expect("a real Gitea");
         // It starts Gitea's program once for each pushed ref, only to refuse pushes to `refs/pull/`.
-        let hook = self.directory.join(format!("{name}.git/hooks/update"));
+        let hook = directory.join(format!("{name}.git/hooks/update"));
         std::fs::remove_file(hook).expect("the update hook");
         Project {
             owner: self.clone(),

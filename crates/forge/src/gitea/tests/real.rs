@@ -13,7 +13,7 @@ use crate::*;
 
 /// Ann owns the project, and the adapter acts as a bot that may write.
 struct World {
-    gitea: Gitea,
+    gitea: &'static Gitea,
     ann: User,
     bot: User,
     project: Project,
@@ -25,11 +25,11 @@ impl World {
     fn new() -> Self {
         let settings = "[api]\nMAX_RESPONSE_ITEMS = 2\nDEFAULT_PAGING_NUM = 2\n\
                         [server]\nROOT_URL = http://localhost:%(HTTP_PORT)s/";
-        let gitea = Gitea::start_with(settings);
+        let gitea = Gitea::shared(settings);
         let ann = gitea.user("ann");
         gitea.user("bot");
         let bot = gitea.with_scopes("bot", &["write:repository", "write:issue", "read:user"]);
-        let project = ann.create_project("app");
+        let project = ann.create_numbered_project("app");
         project.add_collaborator(&bot, "write");
         let forge = project.connect(&bot);
         Self {
@@ -195,7 +195,6 @@ fn each_failure_has_its_own_error() {
 #[cfg_attr(not(has_gitea), ignore = "needs gitea")]
 fn the_newest_status_of_each_context_is_read_from_all_pages() {
     let World {
-        gitea: _gitea,
         ann,
         project,
         forge,

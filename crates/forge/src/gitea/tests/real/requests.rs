@@ -43,7 +43,8 @@ fn a_request_is_opened_found_by_its_branch_and_closed() {
         ..Request::default()
     };
     assert_eq!(first, expected);
-    assert!(first.url.ends_with("/ann/app/pulls/1") && first.updated.ends_with('Z'));
+    let page = format!("/ann/{}/pulls/1", project.name);
+    assert!(first.url.ends_with(&page) && first.updated.ends_with('Z'));
     assert!(matches!(
         forge.open_request(&new),
         Err(Error::Refused { status: 409, .. })
