@@ -9,7 +9,6 @@ use crate::session::{compare, session_of_readme};
 const AS_CODEX: &str = r#"while [ "$1" != -o ]; do shift; done; printf %s "$answer" >"$2""#;
 
 #[test]
-#[ignore = "takes long"]
 fn the_preview_of_the_readme_runs_as_written() {
     let project = Project::new();
     // Codex gets no files, so its stand-in knows the line.
@@ -34,7 +33,6 @@ fn the_preview_of_the_readme_runs_as_written() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_range_shows_who_stopped_what_and_which_lines_changed_later() {
     let project = Project::new();
     let seat = &project.seat;
@@ -68,7 +66,6 @@ next: git quorum start --reviewer claude --reviewer b=bea
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_reviewer_without_a_result_approves_nothing_and_a_used_up_quota_is_tried_once() {
     let project = Project::new();
     project.seat.commit("a", "1\n");
@@ -92,7 +89,6 @@ fn a_reviewer_without_a_result_approves_nothing_and_a_used_up_quota_is_tried_onc
 }
 
 #[test]
-#[ignore = "takes long"]
 fn presets_get_the_login_of_the_user_and_codex_keeps_its_sandbox_and_has_no_shell() {
     let project = Project::new();
     project.reviewer("codex", "BUG", AS_CODEX);
@@ -122,7 +118,6 @@ fn presets_get_the_login_of_the_user_and_codex_keeps_its_sandbox_and_has_no_shel
 }
 
 #[test]
-#[ignore = "takes long"]
 fn an_export_serves_the_next_commit_unless_a_reviewer_has_written_it() {
     let project = Project::new();
     project.seat.commit("a", "1\n");
@@ -144,7 +139,6 @@ fn an_export_serves_the_next_commit_unless_a_reviewer_has_written_it() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn the_instructions_of_the_project_may_be_a_link() {
     let project = Project::new();
     let directory = project.seat.dir.join(".quorum");

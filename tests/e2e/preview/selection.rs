@@ -7,7 +7,6 @@ use crate::formats::Formats;
 use crate::world::World;
 
 #[test]
-#[ignore = "takes long"]
 fn a_branch_is_one_change_with_all_edits_and_without_ignored_files() {
     for formats in [Formats::SHA1_FILES, Formats::SHA256_FILES] {
         let project = Project::within(World::in_formats(formats));
@@ -39,7 +38,6 @@ fn a_branch_is_one_change_with_all_edits_and_without_ignored_files() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_branch_cannot_uncover_the_files_that_the_default_branch_ignores() {
     let project = Project::new();
     let seat = &project.seat;
@@ -60,7 +58,6 @@ fn a_branch_cannot_uncover_the_files_that_the_default_branch_ignores() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn without_edits_it_reviews_what_the_forge_lacks_or_else_the_last_commit() {
     let project = Project::new();
     let seat = &project.seat;
@@ -83,7 +80,6 @@ fn without_edits_it_reviews_what_the_forge_lacks_or_else_the_last_commit() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_repository_without_commits_has_only_its_files() {
     let project = Project::new();
     project.seat.git(&["init", "-q", "../new"]);
@@ -94,7 +90,6 @@ fn a_repository_without_commits_has_only_its_files() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_merge_stands_for_what_it_brings_unless_that_is_the_base() {
     let project = Project::new();
     let seat = &project.seat;
@@ -123,7 +118,6 @@ fn a_merge_stands_for_what_it_brings_unless_that_is_the_base() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn the_end_of_a_shallow_clone_is_never_taken_for_a_first_commit() {
     let project = Project::new();
     let parent = project.seat.commit("a", "1\n");
@@ -136,7 +130,6 @@ fn the_end_of_a_shallow_clone_is_never_taken_for_a_first_commit() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn too_many_reviews_or_untracked_files_are_refused_before_any_review() {
     let project = Project::new();
     let seat = &project.seat;
@@ -161,7 +154,6 @@ fn too_many_reviews_or_untracked_files_are_refused_before_any_review() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn commits_of_the_default_branch_stay_out_in_a_fork_and_during_a_merge() {
     let project = Project::new();
     let seat = &project.seat;
@@ -178,7 +170,6 @@ fn commits_of_the_default_branch_stay_out_in_a_fork_and_during_a_merge() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_note_says_when_less_than_the_branch_may_be_reviewed() {
     let project = Project::new();
     let seat = &project.seat;

@@ -45,7 +45,6 @@ fn touch(path: &Path) {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn edits_are_read_without_a_write_to_an_index_or_a_run_of_a_hook() {
     let project = Project::new();
     let seat = &project.seat;
@@ -82,7 +81,6 @@ fn the_filter_of_git_lfs_stores_nothing_in_the_repository() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_partial_clone_fetches_nothing_and_is_told_how_to_get_its_files() {
     let project = Project::new();
     project
@@ -100,7 +98,6 @@ fn a_partial_clone_fetches_nothing_and_is_told_how_to_get_its_files() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn an_interrupted_preview_prints_what_it_has_and_leaves_nothing() {
     let project = Project::new();
     let seat = &project.seat;

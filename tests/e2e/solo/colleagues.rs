@@ -169,7 +169,6 @@ fn the_owners_next_start_names_the_ledger_and_so_does_a_successor() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_second_owner_approves_proposes_and_changes_the_panel() {
     let (solo, bea) = with_bea();
     let (_, notes) = bea.noted(&["status"]);

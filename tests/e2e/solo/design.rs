@@ -62,7 +62,6 @@ impl Solo {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_design_decision_reaches_other_agents_their_reviews_and_the_owner() {
     let solo = Solo::with_judges();
     let first = solo.worktree("w1");

@@ -96,7 +96,6 @@ fn it_cannot_approve_as_a_reviewer_or_throw_the_dice_again() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_charter_and_the_instructions_of_reviewers_wait_for_the_owner() {
     let solo = Solo::new();
     for file in [

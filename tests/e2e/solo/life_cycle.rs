@@ -44,7 +44,6 @@ fn a_stopped_service_is_named_at_once_and_an_agent_may_start_it_on_another_port(
 }
 
 #[test]
-#[ignore = "takes long"]
 fn removal_undoes_start_and_keeps_the_ledger() {
     let solo = Solo::unstarted();
     let settings = || solo.app.git(&["config", "--local", "--list"]);

@@ -117,7 +117,6 @@ fn has_keys(solo: &Solo) -> bool {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_panel_moves_without_the_owners_key_and_the_logins_and_can_return() {
     let solo = hurried();
     solo.lands("one");

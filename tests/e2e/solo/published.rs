@@ -92,7 +92,6 @@ fn assert_verifies(auditor: &Seat, ledger: &str) -> Value {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn an_auditor_needs_one_command_and_is_told_what_is_missing() {
     let solo = Solo::with_quick_mirror(&[]);
     let ledger = solo.ledger();

@@ -68,7 +68,6 @@ fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn nothing_is_called_protected_while_a_trial_fails() {
     let solo = Solo::unstarted();
     solo.world.script("mute.sh", "echo 'No issues found.'");
@@ -97,7 +96,6 @@ fn nothing_is_called_protected_while_a_trial_fails() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn an_agents_file_that_is_not_committed_stays_and_the_owner_gets_the_line() {
     for ignored in ["AGENTS.md\n", "other\n"] {
         let solo = Solo::unstarted();
@@ -189,7 +187,6 @@ fn a_further_author_signs_in_a_worktree_of_its_own() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn in_the_clone_of_a_team_it_proposes_the_reviewers_as_members() {
     let team = Team::new(&["alice", "bob"]);
     let [alice, bob] = [&team.seats[0], &team.seats[1]];

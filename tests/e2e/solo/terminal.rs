@@ -69,7 +69,10 @@ fn install_codex(solo: &Solo, reviewer: &str) {
 }
 
 #[test]
-#[ignore = "takes long, and needs script, make and Landlock"]
+#[cfg_attr(
+    not(all(has_script, has_make, has_landlock)),
+    ignore = "needs script, make and Landlock"
+)]
 fn the_session_of_the_readme_runs_as_written() {
     let solo = Solo::unstarted();
     solo.app.commit("Makefile", ".PHONY: test\ntest:\n\ttrue\n");
