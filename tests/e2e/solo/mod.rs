@@ -132,9 +132,13 @@ impl Solo {
 
     /// Returns the directory of the panel.
     pub fn panel(&self) -> PathBuf {
+        // Waits call this again and again, so it starts no process.
+        let config = git2::Config::open(&self.app.dir.join(".git/config")).unwrap();
         // A clone is pinned only after a trial has passed.
-        let ledger = self.works("git config quorum.ledger || git config quorum.panel");
-        let ledger = ledger.trim_end();
+        let ledger = config
+            .get_string("quorum.ledger")
+            .or_else(|_| config.get_string("quorum.panel"))
+            .unwrap();
         self.home().join("panels").join(ledger)
     }
 
