@@ -33,6 +33,15 @@ begin() {
     running[$1]=$!
 }
 
+# begin_when_idle NAME COMMAND...: like begin, with the lowest priority. The command stays in this
+# session, because Linux may give each session an equal share whatever its priority.
+begin_when_idle() {
+    set -m
+    nice -n 19 "${@:2}" >"$logs/$1" 2>&1 </dev/null &
+    running[$1]=$!
+    set +m
+}
+
 # finish NAME TITLE: waits for a command that has begun, prints its output, and fails if it failed.
 finish() {
     local status=0
