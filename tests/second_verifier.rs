@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use git_quorum::charter::{Charter, CharterRules, ProposedCharter, Threshold};
-use git_quorum::id::EntryId;
+use git_quorum::id::{Digest, EntryId};
 use git_quorum::ledger::{CharterProposal, Statement};
 use serde_json::{Value, json};
 
@@ -31,6 +31,12 @@ use crate::world::{Seat, Team, World, id};
 use crate::{ledger_form, random_ledgers};
 
 const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/ledger-spec/vectors");
+
+/// Names a vector that notices each missing rule, which saves the search through all of them.
+const HINTS: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/tests/second_verifier_hints.txt"
+);
 
 /// The directory beside `verify.py` that has its modules.
 const MODULES: &str = "second_verifier";
@@ -349,7 +355,8 @@ fn assert_noticed(rules: &[(&str, &str)], vectors: &[PathBuf]) {
     // One vector that notices a missing rule is enough, so each run ends at its first difference.
     let report = r#"print(f"{path}: {difference}")"#;
     let sources = sources();
-    let directory = TestDir::on_disk();
+    let hints = std::fs::read_to_string(HINTS).unwrap();
+    let directory = TestDir::new();
     std::fs::create_dir(directory.path().join(MODULES)).unwrap();
     let verifier = directory.path().join("verify.py");
     for (rule, instead) in rules {
@@ -362,13 +369,25 @@ fn assert_noticed(rules: &[(&str, &str)], vectors: &[PathBuf]) {
             std::fs::write(directory.path().join(path), broken).unwrap();
         }
         assert_eq!(places, 1, "{rule}");
-        let (agrees, text) = check(&python, &verifier, vectors);
-        assert!(
-            !agrees && text.contains(" differ"),
-            "nothing showed that this is gone: {rule}"
-        );
-        println!("{rule}: {}", text.lines().next_back().unwrap());
+        let digest = Digest::of(format!("{rule}\n{instead}").as_bytes());
+        let key = format!("{:.8} ", digest.to_string());
+        if let Some(hint) = hints.lines().find_map(|line| line.strip_prefix(&key))
+            && first_difference(&python, &verifier, &[Path::new(VECTORS).join(hint)]).is_some()
+        {
+            continue;
+        }
+        let Some(vector) = first_difference(&python, &verifier, vectors) else {
+            panic!("nothing showed that this is gone: {rule}");
+        };
+        println!("new hint: {key}{vector}");
     }
+}
+
+/// Returns the first vector that a verifier judges otherwise, as a path below [`VECTORS`].
+fn first_difference(python: &str, verifier: &Path, vectors: &[PathBuf]) -> Option<String> {
+    let (_, text) = check(python, verifier, vectors);
+    let (vector, _) = text.strip_prefix(VECTORS)?.split_once(": ")?;
+    Some(vector.trim_start_matches('/').to_owned())
 }
 
 /// The program loses one rule and judges the ledgers of the vectors. The second verifier must
@@ -403,7 +422,7 @@ fn the_second_verifier_notices_each_rule_that_the_program_lacks() {
         Mutation::OverrideUnderBoth,
     ] {
         let active = mutation.activate();
-        let place = TestDir::on_disk();
+        let place = TestDir::new();
         let directory = place.path().join("ledgers");
         std::fs::create_dir(&directory).unwrap();
         let judged = ledgers
@@ -733,7 +752,7 @@ fn it_agrees_on_random_ledgers() {
     let (mut broken, mut decided, mut discounted, mut convicted, mut upgrades) = (0, 0, 0, 0, 0);
     let batches = (first..first + count).collect::<Vec<_>>();
     for seeds in batches.chunks(100) {
-        let directory = TestDir::on_disk();
+        let directory = TestDir::new();
         for seed in seeds {
             let lie = save(directory.path(), &format!("liars-{seed}"), liars(*seed));
             let random = save(
