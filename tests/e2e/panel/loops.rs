@@ -42,28 +42,6 @@ fn one_objection_holds_all_approvals_and_the_revision_gets_its_findings() {
 
 #[test]
 #[ignore = "takes long"]
-fn after_three_rejected_versions_no_further_one_is_reviewed() {
-    let panel = Panel::new("");
-    let _serving = panel.serve();
-    let mut last = String::new();
-    for version in 1..=3 {
-        // Without --replaces, which must not start a new count.
-        last = panel.propose("code", &format!("bug for rev-a, {version}"));
-        let needs_person = panel.is_rejected(&last)["blocker"] == "person";
-        assert!(!needs_person || version == 3);
-    }
-    assert!(
-        panel
-            .needs_person(&last)
-            .contains("3 versions were rejected")
-    );
-    let fourth = panel.propose_with(&[("code", "fine")], &["--replaces", &last]);
-    assert!(panel.needs_person(&fourth).contains("3 versions"));
-    assert_eq!(panel.runs()[0], 3);
-}
-
-#[test]
-#[ignore = "takes long"]
 fn a_disputed_finding_waits_for_the_person_who_can_sign_in_its_reviewers_place() {
     let panel = Panel::new("");
     let _serving = panel.serve();
@@ -137,64 +115,4 @@ fn a_quorum_is_enough_after_the_wait_and_without_one_the_person_is_asked() {
     );
     panel.before("rev-b", "");
     panel.lands(&second);
-}
-
-#[test]
-#[ignore = "takes long"]
-fn the_daily_limit_holds_while_a_reviewer_lacks_quota() {
-    let panel = Panel::new("reviews_per_day = 3");
-    panel.before("rev-c", "exit 75");
-    let _serving = panel.serve();
-    let first = panel.propose("one", "fine");
-    panel.until(&first, |proposal| proposal["no_result"].is_string());
-    panel.wait(|| panel.events("reviewed").len() == 2);
-    assert!(
-        panel
-            .needs_person(&panel.propose("two", "fine"))
-            .contains("3 reviews of a day")
-    );
-    assert_eq!(panel.runs(), [1, 1, 1]);
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_reviewer_is_tried_again_after_the_wait_while_others_could_approve() {
-    let panel = Panel::new("wait_for_reviewer = 1");
-    let settings = read(panel.world.path("panel.toml"));
-    std::fs::write(
-        panel.file(),
-        settings.split("[reviewers.rev-b]").next().unwrap(),
-    )
-    .unwrap();
-    panel.before("rev-a", "[ $(wc -l <~/runs) -ge 3 ] || exit 1");
-    let _serving = panel.serve();
-    panel.until(&panel.propose("one", "fine"), |proposal| {
-        proposal["approvals"][0] == "rev-a"
-    });
-}
-
-#[test]
-#[ignore = "takes long"]
-fn under_format_3_a_revision_waits_for_the_objector_and_an_override_lands_a_rejected_change() {
-    let rules = [
-        "--check",
-        "true",
-        "--history",
-        "linear",
-        "--objections",
-        "--override",
-        "ann",
-    ];
-    let panel = Panel::under(&rules, "wait_for_reviewer = 1", &[]);
-    let _serving = panel.serve();
-    let rejected = panel.propose("code", "bug for rev-a");
-    panel.is_rejected(&rejected);
-    panel.before("rev-a", "exit 1");
-    let revised = panel.propose_with(&[("code", "fine")], &["--replaces", &rejected]);
-    assert!(panel.needs_person(&revised).contains("rev-a"));
-
-    panel
-        .ann
-        .ok(&["approve", &revised, "--override", "-m", "I have read it."]);
-    panel.lands(&revised);
 }

@@ -595,21 +595,6 @@ fn a_bare_name_finds_the_one_changed_file_that_has_it() {
 
 #[test]
 #[ignore = "takes long"]
-fn a_change_that_waits_holds_no_other_one_up() {
-    let solo = Solo::new();
-    solo.put("a", "before", "case $prompt in *+first*) sleep 600; esac");
-    for (name, files) in [("first", "x"), ("second", "x y"), ("third", "y")] {
-        solo.works(&format!(
-            "git switch -qc {name} quorum/main && echo {name} | tee {files} && git add . && git commit -qm {name}"
-        ));
-        solo.sh("git quorum propose --wait --timeout 2");
-    }
-    solo.works("git quorum propose --wait");
-    assert!(solo.has("y") && !solo.has("x"));
-}
-
-#[test]
-#[ignore = "takes long"]
 fn changes_of_one_second_wait_for_the_first_and_status_names_it() {
     let solo = Solo::new();
     solo.put("a", "before", "sleep 600");

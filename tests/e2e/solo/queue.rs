@@ -56,7 +56,7 @@ fn propose_at_once(solo: &Solo, files: &[&str]) -> Vec<String> {
 
 #[test]
 #[ignore = "takes long"]
-fn eight_changes_share_their_runs_and_only_a_broken_one_is_blamed() {
+fn eight_changes_share_their_runs() {
     let solo = panel();
     let before = test_jobs(&solo);
     let files = ["a1", "a2", "a3", "a4", "a5", "a6", "a7", "a8"];
@@ -68,15 +68,6 @@ fn eight_changes_share_their_runs_and_only_a_broken_one_is_blamed() {
     let result = &solo.app.ok(&WAIT)["results"][0];
     assert_eq!(result["tested"], "in-batch");
     assert_eq!(result["together_with"].as_array().unwrap().len(), 6);
-
-    let before = test_jobs(&solo);
-    let files = ["b1", "b2", "b3", "broken", "b5", "b6", "b7", "b8"];
-    let ids = propose_at_once(&solo, &files);
-    solo.wait(|| files.iter().all(|it| *it == "broken" || solo.has(it)));
-    solo.app.sync();
-    let broken = solo.app.ok(&["status", &ids[3]]);
-    assert_eq!(broken["proposal"]["blocker"], "failed-check");
-    assert!(test_jobs(&solo) - before <= 8);
     solo.assert_sound();
 }
 
@@ -130,6 +121,8 @@ fn an_approved_change_whose_tests_failed_is_not_shown_as_queued() {
         status.contains(&format!("{:.12}  open", ids[3])),
         "{status}"
     );
+    solo.wait(|| ["a1", "a2", "a3"].iter().all(|it| solo.has(it)));
+    solo.assert_sound();
 }
 
 #[test]

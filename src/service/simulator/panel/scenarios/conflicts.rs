@@ -77,6 +77,16 @@ fn a_change_that_would_conflict_is_read_after_the_outcome_of_the_older_one_or_af
 }
 
 #[test]
+fn a_change_that_waits_holds_no_other_one_up() {
+    let mut world = panel_without_tests(2);
+    world.set_habit("r2", Habit::Slow);
+    // The last change conflicts only with the four before it, and these wait for the first.
+    let ids = [(); 6].map(|()| propose_in(&mut world, "ann", CONTESTED, Quality::Good));
+    world.run_for(minutes(1));
+    assert_eq!(ids.map(|id| world.reviews(id).len()), [2, 0, 0, 0, 0, 2]);
+}
+
+#[test]
 fn a_change_that_was_sent_back_twice_keeps_its_turn() {
     for (times, seconds) in [(1, 0), (2, 300)] {
         let mut world = usual_panel();

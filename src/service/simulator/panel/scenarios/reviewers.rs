@@ -87,6 +87,44 @@ fn a_revision_does_not_land_past_an_objector_that_has_no_quota() {
         world.fate(second),
         owner("r3: no quorum without r3 (no quota)")
     );
+    world.approve_with_override(second);
+    assert_eq!(world.settle(second), Fate::Landed);
+}
+
+#[test]
+fn the_daily_limit_holds_while_a_reviewer_lacks_quota() {
+    let mut world = panel(Setup {
+        has_check: false,
+        reviews_per_day: 3,
+        ..Setup::default()
+    });
+    world.set_habit("r3", Habit::NoQuota);
+    let first = world.propose("ann", Quality::Good);
+    world.run_for(minutes(1));
+    let second = world.propose("ann", Quality::Good);
+    world.run_for(minutes(1));
+    assert_eq!(
+        world.fate(second),
+        owner("r1: ann has had the 3 reviews of a day")
+    );
+    assert_eq!([first, second].map(|id| world.reviews(id).len()), [3, 0]);
+}
+
+#[test]
+fn a_reviewer_is_tried_again_after_the_wait_while_others_could_approve() {
+    let mut world = panel_without_tests(3);
+    world.setup.reviewers = 1;
+    world.restart();
+    world.set_habit("r1", Habit::Crashes);
+    let id = world.propose("ann", Quality::Good);
+    world.run_for(minutes(15));
+    assert_eq!(world.tally().opinion(&name("r1"), id), None);
+    world.set_habit("r1", Habit::Honest);
+    world.run_for(minutes(30));
+    assert_eq!(
+        world.tally().opinion(&name("r1"), id),
+        Some(Verdict::Approve)
+    );
 }
 
 #[test]
