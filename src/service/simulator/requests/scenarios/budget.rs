@@ -4,34 +4,28 @@ use std::time::Duration;
 
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
 
-use super::super::panel::BUG;
 use super::super::world::{PROPOSER, World};
 use super::world;
+use crate::client::Code;
 use crate::service::simulator::panel::minutes;
 
 #[test]
 #[ignore = "takes long"]
-fn a_burst_of_250_requests_and_an_idle_hour_after_it_keep_the_hourly_limits() {
+fn a_burst_of_510_drafts_and_an_idle_hour_after_it_keep_the_hourly_limits() {
     let mut world = world();
-    for index in 0..250 {
-        let text = if index % 5 == 0 { BUG } else { "good" };
-        let number = world.site.open(&format!("a{index}:1"), text);
-        match index % 5 {
-            1 => world.site.run_ci(number, Failure),
-            2 => world.site.edit(number).request.is_draft = true,
-            _ => {}
-        }
+    for number in open_many(&mut world, 510) {
+        world.site.edit(number).request.is_draft = true;
     }
-    world.run_for(minutes(85));
+    world.run_for(minutes(30));
+    assert_eq!(world.error_codes(), [Code::RateLimited]);
+    world.run_for(minutes(50));
     let writes = &world.site.writes;
-    assert!(writes.len() > 500, "{} writes", writes.len());
+    assert_eq!(writes.len(), 510);
     assert!(writes.windows(501).all(|it| it[500] - it[0] >= 3_600_000));
-    let heads = world.site.statuses.keys();
-    assert_eq!(heads.filter(|it| world.site.is_green(**it)).count(), 100);
     let first_calls = world.site.calls;
     world.run_for(minutes(60));
     let calls = world.site.calls - first_calls;
-    eprintln!("250 requests: {first_calls} calls until idle, and {calls} in an idle hour");
+    eprintln!("510 drafts: {first_calls} calls until idle, and {calls} in an idle hour");
     assert!(calls <= 3000, "{calls} calls");
 }
 
