@@ -254,7 +254,10 @@ fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
         // What waits for the owner is among her needs.
         let requests = panel.work.requests.iter();
         let held_up = requests.filter(|it| it.state.actor().is_some_and(|who| who != Actor::Owner));
-        lines.extend(texts::request::states(held_up));
+        lines.extend(texts::request::states(
+            "pull requests that wait for somebody:",
+            held_up,
+        ));
         let jobs = texts::health::jobs(panel, panel_health::now());
         lines.extend(jobs.into_iter().map(Text::from));
     }

@@ -67,7 +67,8 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
         lines.push(text);
     }
     if let Some(panel) = panel {
-        lines.extend(super::request::states(panel.work.unproposed_requests()));
+        let requests = panel.work.unproposed_requests();
+        lines.extend(super::request::states("not under review:", requests));
     }
     if view.proposals.more + view.waiting_for_authors.more + view.lost.more > 0 {
         lines.push(Text::from("… and more: git quorum status --all"));

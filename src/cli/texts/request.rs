@@ -15,9 +15,15 @@ use crate::wording::{counted, with_and};
 const LISTED: usize = 5;
 
 /// Lists the first requests, each with the words of its commit status.
-pub(crate) fn states<'a>(requests: impl Iterator<Item = &'a OpenRequest>) -> Vec<Text> {
+pub(crate) fn states<'a>(
+    heading: &str,
+    requests: impl Iterator<Item = &'a OpenRequest>,
+) -> Vec<Text> {
     let Bounded { shown, more } = Bounded::first(Vec::from_iter(requests), LISTED);
-    let mut lines = Vec::new();
+    if shown.is_empty() {
+        return Vec::new();
+    }
+    let mut lines = vec![Text::from(heading.to_owned())];
     for request in shown {
         let title = quote::line(&request.title);
         let state = quote::line(&request.sentence());

@@ -20,7 +20,7 @@ use crate::service::dashboard::progress::Progress;
 /// How many needs are unfolded.
 const CARDS: usize = 4;
 
-/// How many pull requests the page has.
+/// How many pull requests without a proposal the page has.
 const REQUESTS: usize = 50;
 
 /// How many landed changes the page has.
@@ -71,7 +71,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
                     } @else if rows.is_empty() {
                         p.card.empty { "No other change is open." }
                     } @else {
-                        ul.card.rows { @for change in &rows { (row(change, &board.needs, place)) } }
+                        ul.card.rows { @for change in &rows { (row(change, &board, place)) } }
                     }
                     @if changes.more > 0 {
                         p.more { (changes.more) " more: " code { "git quorum status --all" } }
@@ -95,13 +95,18 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     })
 }
 
-/// Lists the open pull requests, each with the words of its commit status.
+/// Lists the pull requests that have no proposal, each with the words of its commit status.
 fn requests(board: &Board) -> Markup {
-    let open = Vec::from_iter(board.health.iter().flat_map(|it| &it.work.requests));
+    let open = Vec::from_iter(
+        board
+            .health
+            .iter()
+            .flat_map(|it| it.work.unproposed_requests()),
+    );
     html! {
         @if !open.is_empty() {
             section #requests {
-                h2 { "Pull requests" span.count { (open.len()) } }
+                h2 { "Not under review" span.count { (open.len()) } }
                 ul.card.rows {
                     @for request in open.iter().rev().take(REQUESTS) {
                         li.row id={ "request-" (request.number) } {
@@ -133,10 +138,17 @@ fn waits_for_owner(change: &Progress, needs: &[Need]) -> bool {
     needs.iter().any(|it| it.change_id == id && !it.is_notice())
 }
 
-fn row(change: &Progress, needs: &[Need], place: &Place<'_>) -> Markup {
+fn row(change: &Progress, board: &Board, place: &Place<'_>) -> Markup {
     let view = &change.view;
     let (tone, words) = label(view);
-    let has_card = needs.iter().any(|it| it.change_id == Some(view.change_id));
+    let on_forge = board
+        .health
+        .as_ref()
+        .and_then(|it| it.work.request_of(view.id));
+    let has_card = board
+        .needs
+        .iter()
+        .any(|it| it.change_id == Some(view.change_id));
     html! {
         li.row id={ "open-" (view.id.short()) } {
             div.what {
@@ -147,7 +159,11 @@ fn row(change: &Progress, needs: &[Need], place: &Place<'_>) -> Markup {
                     (request(view.status.request.as_ref()))
                     span { (author(view)) }
                     @if let Some(time) = change.proposed { (ago(time, place.now)) }
-                    @if view.status.waits_for_author() && view.status.needs_person.is_none() { span { "waits for its author" } }
+                    @if let Some(open) = on_forge {
+                        span { (line(&open.sentence())) }
+                    } @else if view.status.waits_for_author() && view.status.needs_person.is_none() {
+                        span { "waits for its author" }
+                    }
                 }
             }
             (steps(&change.steps, STEPS))

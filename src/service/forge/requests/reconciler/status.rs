@@ -106,9 +106,15 @@ pub(super) fn set(
     state: HeadState,
 ) {
     proposals.retain(|id| planning.plan.live.contains_key(id));
+    // Agents read `next`, and any stranger can choose the title of a request from a fork.
+    let title = if seen.request.is_fork && proposals.is_empty() {
+        "From a fork".to_owned()
+    } else {
+        untrusted::title(&seen.request.title)
+    };
     planning.plan.open.push(OpenRequest {
         number: seen.request.number,
-        title: untrusted::title(&seen.request.title),
+        title,
         branch: seen.request.target.clone(),
         proposals,
         state: state.clone(),

@@ -105,7 +105,9 @@ fn more_revocations_than_one_visit_has_ordinary_writes_all_turn_red_first() {
     let numbers = open_many(&mut world, 12);
     world.run_for(minutes(3));
     let ids = Vec::from_iter(numbers.iter().map(|it| world.only_proposal(*it)));
-    world.change_charter();
+    for number in numbers {
+        world.site.retarget(number, "release");
+    }
     world.check();
     assert!(ids.iter().all(|it| world.is_revoked(*it)));
 }
