@@ -119,7 +119,11 @@ impl Driver {
         if self.settings.mirror.publish_ledger {
             match clone.publication() {
                 Ok(publication) => self.publishing.set(publication, now),
-                Err(error) => effects.errors.push(error),
+                Err(error) => {
+                    // The last one may have commits that a rewrite has removed since.
+                    self.publishing.set(&Publication::default(), now);
+                    effects.errors.push(error);
+                }
             }
         }
         effects.task = self.begin_writing(now);
@@ -183,9 +187,8 @@ impl Driver {
                 }
             }
             Report::Relay(polled) => {
-                self.schedule.end_relay(polled.is_err(), now);
                 if let Some(relay) = &mut self.relay {
-                    relay.record(polled);
+                    relay.record(polled, &mut self.schedule, now);
                 }
             }
         }
@@ -229,7 +232,11 @@ impl Driver {
     }
 
     fn update_mode(&mut self, clone: &mut impl PanelClone, step: Step<'_>) -> Result<SigningPlan> {
-        if let Err(error) = self.choose_mode(clone, &step) {
+        // A mirror stays, because it must learn what its running visit has pushed. It meets the same
+        // error itself.
+        if let Err(error) = self.choose_mode(clone, &step)
+            && !matches!(self.mode, Mode::Direct(_))
+        {
             self.mode = Mode::Unknown;
             return Err(error);
         }
@@ -303,6 +310,9 @@ impl Driver {
             return Some(Task::Delete(deletions));
         }
         let is_poll = self.schedule.begin_visit(self.poll_interval(now), now);
+        if matches!(&self.mode, Mode::Direct(mirror) if !mirror.is_delivered()) {
+            self.publishing.put_trial_off();
+        }
         let offer = self.publishing.offer(&self.schedule, now);
         let task = match &mut self.mode {
             Mode::Unknown => return None,

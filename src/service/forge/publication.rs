@@ -12,14 +12,12 @@ use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::LaneRef;
 use crate::repo::RefPush;
-use crate::store::{Loaded, Trust, picked_versions};
+use crate::store::{Loaded, picked_versions};
 
 /// What the forge should have of one ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LedgerCopy {
     pub ledger: EntryId,
-    /// How to read the ledger. Only the present one has a cache.
-    pub trust: Trust,
     /// The refs, by their names on the forge.
     pub refs: BTreeMap<String, Oid>,
 }
@@ -30,10 +28,6 @@ pub(crate) struct LedgerCopy {
 pub(crate) struct Publication(pub Vec<LedgerCopy>);
 
 impl Publication {
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
     /// Adds the commit that landed last.
     pub(super) fn add_landed(&mut self, commit: Oid) {
         if let Some(latest) = self.0.first_mut() {
@@ -103,7 +97,6 @@ impl Publisher {
         let has_rewrite = has_rewrite(&loaded.tally);
         let latest = LedgerCopy {
             ledger: session.ledger(),
-            trust: Trust::Cache,
             refs: present_refs(session)?,
         };
         self.tips = loaded.tips.clone();
@@ -170,7 +163,6 @@ fn earlier_copies(session: &Session, mut is_rewritten_later: bool) -> Result<Vec
     for loaded in geneses.fetch(repo, &home, succession.ledger)?.ledgers {
         copies.push(LedgerCopy {
             ledger: loaded.tally.dag().ledger(),
-            trust: Trust::Nothing,
             refs: refs_to_publish(&loaded, is_rewritten_later)?,
         });
         is_rewritten_later |= has_rewrite(&loaded.tally);

@@ -96,6 +96,11 @@ impl Publishing {
         Some(pause.max(schedule.until_publishing(now)))
     }
 
+    /// Keeps held-back commits out of the next offer, because its push must not be refused for them.
+    pub fn put_trial_off(&mut self) {
+        self.is_trial_next = false;
+    }
+
     /// Returns what a visit that begins now offers.
     pub fn offer(&self, schedule: &Schedule, now: i64) -> Offer {
         let may_push = schedule.until_publishing(now).is_zero();
@@ -172,6 +177,7 @@ impl Publishing {
             (Reception::Incomplete, _) => {
                 self.lacking_since.get_or_insert(now);
             }
+            (Reception::Failed(MirrorCondition::Unreachable { .. }), _) => schedule.lose_push(now),
             (Reception::Failed(_), _) => schedule.refuse(now),
         }
     }

@@ -72,8 +72,9 @@ impl Relay {
         self.poll.clone()
     }
 
-    pub fn record(&mut self, polled: Result<Option<RelayNews>>) {
+    pub fn record(&mut self, polled: Result<Option<RelayNews>>, schedule: &mut Schedule, now: i64) {
         self.is_polling = false;
+        schedule.end_relay(polled.is_err(), now);
         match polled {
             Ok(None) => {}
             Ok(Some(RelayNews { listed, findings })) => {
@@ -83,6 +84,10 @@ impl Relay {
             }
             // Visits reach the same forge, and report its outages.
             Err(error) => tracing::info!(%error, "the lanes on the forge were not read"),
+        }
+        // They rest on this listing, so a later poll must find them again.
+        if !schedule.is_deletion_near(now) {
+            self.findings.deletions.clear();
         }
     }
 }

@@ -205,6 +205,12 @@ impl Schedule {
         self.refusal = Some(self.after_refusal(self.refusal.unwrap_or_default(), now));
     }
 
+    /// Records a push that has not arrived, although polls do. It gets the pauses of an outage.
+    pub fn lose_push(&mut self, now: i64) {
+        let backoff = self.refusal.get_or_insert_default();
+        backoff.fail(now, self.push_interval, self.poll_interval);
+    }
+
     pub fn forget_refusals(&mut self) {
         self.refusal = None;
     }
@@ -232,6 +238,11 @@ impl Schedule {
         let least = self.push_interval.saturating_mul(DELETION_PAUSE);
         let pause = time_left(self.last_deletion, self.poll_interval.max(least), now);
         pause.max(self.until_push(now))
+    }
+
+    /// Returns whether a deletion would wait for no more than the limit on pushes.
+    pub fn is_deletion_near(&self, now: i64) -> bool {
+        self.until_deletion(now) <= self.push_interval
     }
 
     pub fn record_deletion(&mut self, now: i64) {

@@ -11,7 +11,7 @@ use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{Expect, RefPush, RepoError};
-use crate::store::{Budget, KeptChain, KeptError, Loaded, kept_versions, load};
+use crate::store::{Budget, KeptChain, KeptError, Loaded, Trust, kept_versions, load};
 
 /// Below how many commits of rubbish the panel still looks for an entry.
 pub(super) const SEARCHED_COMMITS: usize = 100;
@@ -47,8 +47,14 @@ impl Offer {
             selection: &self.selection,
             updates: Updates::default(),
         };
-        for copy in &self.publication.0 {
-            comparison.add_ledger(copy)?;
+        for (age, copy) in self.publication.0.iter().enumerate() {
+            // Only the present ledger has a cache.
+            let trust = if age == 0 {
+                Trust::Cache
+            } else {
+                Trust::Nothing
+            };
+            comparison.add_ledger(copy, trust)?;
         }
         // Two refs can have the same one in their way.
         let refs = &mut comparison.updates.refs;
@@ -59,7 +65,7 @@ impl Offer {
 }
 
 impl Comparison<'_> {
-    fn add_ledger(&mut self, copy: &LedgerCopy) -> ForgeResult<()> {
+    fn add_ledger(&mut self, copy: &LedgerCopy, trust: Trust) -> ForgeResult<()> {
         let objects = self.forge.repo.objects()?;
         let refs = LedgerRefs::of(copy.ledger);
         let mut to_judge = Vec::new();
@@ -85,7 +91,7 @@ impl Comparison<'_> {
             }
         }
         if !to_judge.is_empty() {
-            self.judge(copy, to_judge)?;
+            self.judge(copy, trust, to_judge)?;
         }
         Ok(())
     }
@@ -94,13 +100,14 @@ impl Comparison<'_> {
     fn judge(
         &mut self,
         copy: &LedgerCopy,
+        trust: Trust,
         mut differences: Vec<Difference<'_>>,
     ) -> ForgeResult<()> {
         let diverged = differences.iter().filter(|it| it.has_diverged);
         let unfetched = self
             .forge
             .fetch_each(&Vec::from_iter(diverged.map(|it| it.name.to_owned())));
-        let loaded = load(&self.forge.repo, copy.ledger, copy.trust);
+        let loaded = load(&self.forge.repo, copy.ledger, trust);
         let mut loaded = loaded.map_err(|error| MirrorCondition::Failed {
             words: error.to_string(),
         })?;

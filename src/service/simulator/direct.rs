@@ -179,6 +179,19 @@ fn a_refused_commit_holds_no_later_proof_back() {
 }
 
 #[test]
+fn a_landing_never_shares_its_push_with_a_refused_commit() {
+    let mut world = Mirrored::new();
+    let first = world.land();
+    let refused = world.refs().proposal(first);
+    world.site.refuses = Box::new(move |_, update| update.name.starts_with(&refused));
+    world.run_for(minutes(2));
+    for _ in 0..40 {
+        world.land();
+        assert_eq!(world.state().condition.words(), None);
+    }
+}
+
+#[test]
 fn nothing_is_pushed_before_the_state_is_saved() {
     let mut world = Mirrored::new();
     world.site.pushes.clear();

@@ -157,6 +157,11 @@ impl Mirror {
         self.landed.is_decided
     }
 
+    /// Returns whether the forge is known to have what has landed.
+    pub fn is_delivered(&self) -> bool {
+        self.state.mirrored == Some(self.landed.commit)
+    }
+
     /// Returns the time until a visit has something to push.
     pub fn until_work(
         &self,

@@ -159,12 +159,11 @@ impl RequestTracker {
         is_poll: bool,
         now: i64,
     ) -> RequestVisit {
-        let may_publish = offer.may_push && !offer.publication.is_empty();
-        let actions = self.due_actions(schedule, may_publish && self.is_ledger_next, now);
+        let actions = self.due_actions(schedule, offer.may_push && self.is_ledger_next, now);
         let mut offered = None;
         if actions.iter().any(Action::pushes) {
             self.is_ledger_next = true;
-        } else if may_publish {
+        } else if offer.may_push {
             self.is_ledger_next = false;
             offered = Some(offer.clone());
         }
@@ -219,9 +218,15 @@ impl RequestTracker {
     }
 
     fn due_actions(&self, schedule: &Schedule, mut is_push_taken: bool, now: i64) -> Vec<Action> {
+        let mut planned = Vec::from_iter(&self.plan.actions);
+        planned.sort_by_key(|it| it.urgency(&self.reader.view) != Urgency::Urgent);
         let mut due = Vec::new();
-        for action in &self.plan.actions {
-            if action.pushes() && is_push_taken {
+        for action in planned {
+            // A merge cannot be undone, so it must not follow pauses in which an owner may object.
+            let is_late_merge = matches!(action, Action::Merge { .. })
+                && !due.is_empty()
+                && !schedule.write_pause().is_zero();
+            if is_late_merge || (action.pushes() && is_push_taken) {
                 continue;
             }
             if self.pause_before(action, schedule, now).is_zero()

@@ -20,7 +20,6 @@ use crate::service::forge::requests::reconciler::{History, NewProposal};
 use crate::service::forge::requests::tracker::RequestClone;
 use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::simulator::panel::{MAIN, Machine};
-use crate::store::Trust;
 
 /// What a driver leaves on its machine.
 #[derive(Default)]
@@ -67,7 +66,6 @@ impl PanelClone for ModelClone<'_> {
             }
             self.files.publication = Publication(vec![LedgerCopy {
                 ledger: tally.dag().ledger(),
-                trust: Trust::Nothing,
                 refs,
             }]);
         }

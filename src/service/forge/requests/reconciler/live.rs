@@ -132,18 +132,21 @@ pub(super) fn awaits_owners_answer(input: &Input<'_>, id: EntryId) -> bool {
         .any(|objection| input.tally.owners_answers(id, *objection).is_empty())
 }
 
-/// Returns the owners whose rejection of this very change stands.
+/// Returns the owners whose last review of this very change is a rejection that stands.
 pub(super) fn rejecting_owners(input: &Input<'_>, id: EntryId) -> BTreeSet<MemberName> {
     let mut owners = BTreeSet::new();
     if !awaits_owners_answer(input, id) {
         return owners;
     }
     let same = input.tally.forge_proposals_of_same_change(id);
-    for proposal in same.into_iter().chain([id]) {
-        for opinion in input.tally.opinions(proposal) {
-            if opinion.verdict == Verdict::Reject && input.charter.may_override(&opinion.member) {
-                owners.insert(opinion.member);
-            }
+    let proposals = same.into_iter().chain([id]);
+    let mut opinions = Vec::from_iter(proposals.flat_map(|it| input.tally.opinions(it)));
+    opinions.sort_by_key(|it| input.tally.dag().find(it.entry));
+    for opinion in opinions {
+        if opinion.verdict == Verdict::Reject && input.charter.may_override(&opinion.member) {
+            owners.insert(opinion.member);
+        } else {
+            owners.remove(&opinion.member);
         }
     }
     owners

@@ -93,6 +93,20 @@ fn the_owner_is_asked_about_the_revision_of_a_request_that_she_has_rejected() {
 }
 
 #[test]
+fn an_owner_who_has_since_approved_the_change_is_asked_again_and_not_named_as_an_objector() {
+    let mut world = world();
+    let number = world.cleared("a:1");
+    world.owner_reviews(number, Verdict::Reject);
+    world.wait();
+    world.owner_reviews(number, Verdict::Approve);
+    world.expect_green(number);
+    world.site.retarget(number, "release");
+    world.wait();
+    world.site.retarget(number, "main");
+    world.expect(number, Pending, "The owner must act");
+}
+
+#[test]
 fn the_owners_rejection_is_revoked_while_the_api_does_not_answer() {
     let mut world = world();
     let number = world.cleared("a:1");
