@@ -101,11 +101,12 @@ pub(crate) fn budget_holder(tally: &Tally, change: EntryId, author: &MemberName)
 }
 
 /// Returns whether the forge has merged the same change before. It may have been reverted for a
-/// reason that its reviewers did not know.
+/// reason that its reviewers did not know. A faulty voter's receipt alone shows no merge.
 pub(crate) fn was_merged_before(tally: &Tally, id: EntryId) -> bool {
     let same = tally.forge_proposals_of_same_change(id).into_iter();
-    same.filter(|other| *other != id)
-        .any(|other| tally.is_follow_up(other) || !tally.receipts_for(other).is_empty())
+    same.filter(|other| *other != id).any(|other| {
+        tally.is_follow_up(other) || tally.are_from_more_than_f(tally.receipts_for(other))
+    })
 }
 
 /// A proposal that can still be decided.

@@ -8,9 +8,9 @@ use git_quorum_forge::{CheckState, Error, MergeMethod, RequestState};
 
 use super::panel::BUG;
 use super::world::{LIAR, Setup, World};
-use crate::ledger::Verdict;
+use crate::ledger::{Override, Statement, Verdict};
 use crate::service::simulator::forge::site::{BRANCH, Site, WORKFLOW, WRITER};
-use crate::service::simulator::panel::{Dice, commit, minutes, variable};
+use crate::service::simulator::panel::{Dice, OWNER, commit, minutes, variable};
 use crate::service::state::request::HeadState;
 
 const MOST_REQUESTS: usize = 6;
@@ -174,7 +174,22 @@ impl Schedule {
             ) => {
                 world.site.update(number);
             }
-            Some(HeadState::NeedsOwner { .. }) => world.owner_reviews(number, Verdict::Approve),
+            Some(HeadState::NeedsOwner { .. }) => {
+                world.owner_reviews(number, Verdict::Approve);
+                // After three rejections, no reviewer reads the next version.
+                let mut earlier = world.proposals(number);
+                let proposal = earlier.pop().unwrap();
+                earlier.retain(|id| {
+                    world
+                        .tally()
+                        .opinions(*id)
+                        .iter()
+                        .any(|it| it.verdict == Verdict::Reject)
+                });
+                if earlier.len() >= 3 && !world.site.git.adds(world.site.change_of(number), BUG) {
+                    world.say(OWNER, vec![Statement::Override(Override { proposal })]);
+                }
+            }
             _ if world.rejected.contains(&number) || world.site.is_merged(number) => {
                 world.owner_reviews(number, Verdict::Approve)
             }

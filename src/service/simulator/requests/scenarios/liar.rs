@@ -220,3 +220,15 @@ fn its_changing_reviews_do_not_use_up_the_statuses_of_a_green_head() {
     }
     assert_eq!(world.site.writes.len(), writes);
 }
+
+#[test]
+fn its_false_receipt_costs_no_second_review() {
+    let mut world = world_with_liar();
+    world.site.push_directly("b:1", "pushed");
+    let number = world.cleared("a:1");
+    let receipt = world.false_receipt(world.only_proposal(number)).unwrap();
+    world.say(LIAR, vec![receipt.into()]).unwrap();
+    world.change_charter();
+    world.expect_green(number);
+    world.check();
+}
