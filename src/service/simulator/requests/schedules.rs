@@ -8,9 +8,9 @@ use git_quorum_forge::{CheckState, Error, MergeMethod, RequestState};
 
 use super::panel::BUG;
 use super::world::{LIAR, Setup, World};
-use crate::ledger::{Override, Statement, Verdict};
+use crate::ledger::Verdict;
 use crate::service::simulator::forge::site::{BRANCH, Site, WORKFLOW, WRITER};
-use crate::service::simulator::panel::{Dice, OWNER, commit, minutes, variable};
+use crate::service::simulator::panel::{Dice, commit, minutes, variable};
 use crate::service::state::request::HeadState;
 
 const MOST_REQUESTS: usize = 6;
@@ -187,7 +187,7 @@ impl Schedule {
                         .any(|it| it.verdict == Verdict::Reject)
                 });
                 if earlier.len() >= 3 && !world.site.git.adds(world.site.change_of(number), BUG) {
-                    world.say(OWNER, vec![Statement::Override(Override { proposal })]);
+                    world.owner_overrides(proposal);
                 }
             }
             _ if world.rejected.contains(&number) || world.site.is_merged(number) => {

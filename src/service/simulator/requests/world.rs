@@ -362,6 +362,11 @@ impl World {
         };
         let statements = vec![Statement::ProposeCharter(proposal)];
         let proposal = self.say(OWNER, statements).unwrap();
+        self.owner_overrides(proposal);
+    }
+
+    /// The owner approves in the place of a quorum.
+    pub fn owner_overrides(&mut self, proposal: EntryId) {
         let approval = review(proposal, Verdict::Approve);
         let statements = vec![approval, Statement::Override(Override { proposal })];
         self.say(OWNER, statements).unwrap();
