@@ -4,12 +4,27 @@
 //! is a status, or the newest run of one workflow for one event. Its name is the status's context,
 //! or the workflow's file, such as `ci.yml`.
 
+mod jobs;
+mod log;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{CheckState, Run, Status};
+use jobs::is_job_of;
+pub use jobs::{event_of_job, runs_of_jobs};
+pub use log::error_excerpt;
+
+/// The events of reviews and comments, on GitHub and on Gitea. Their runs test nothing.
+const CONVERSATION_EVENTS: [&str; 6] = [
+    "issue_comment",
+    "pull_request_comment",
+    "pull_request_review",
+    "pull_request_review_approved",
+    "pull_request_review_comment",
+    "pull_request_review_rejected",
+];
 
 /// Which checks count.
 #[derive(Clone, Copy, Debug)]
@@ -29,6 +44,31 @@ pub struct Reports {
     pub runs: Vec<Run>,
     /// The newest status of each context.
     pub statuses: Vec<Status>,
+}
+
+impl Reports {
+    /// Returns every name that a [`Policy`] could match on this head, sorted.
+    pub fn names(&self, own_status: &str) -> Vec<String> {
+        sorted(checks(self, own_status).iter().map(|check| check.name))
+    }
+
+    /// Returns the files of the workflows that have a run which counts, sorted.
+    pub fn workflows(&self) -> Vec<String> {
+        sorted(
+            deciding_runs(&self.runs)
+                .iter()
+                .map(|run| run.workflow.as_str()),
+        )
+    }
+
+    /// Returns the names of the statuses from outside the forge's workflows, sorted.
+    pub fn outside_names(&self, own_status: &str) -> Vec<String> {
+        let outside = self
+            .statuses
+            .iter()
+            .filter(|it| it.context != own_status && jobs::run_link(it).is_none());
+        sorted(outside.map(|it| it.context.as_str()))
+    }
 }
 
 /// The state of the CI for one head. Lists are sorted by name, and names are untrusted text.
@@ -64,7 +104,9 @@ pub enum Verdict {
 /// Judges the CI of one head.
 ///
 /// A cancelled check fails even if it is not expected, because GitHub cancels a job that exceeds
-/// its time limit. A head on which no check has succeeded never passes.
+/// its time limit. But a cancelled run gives way to a real one of its workflow, and a skipped run
+/// to both. Runs that a review or a comment started do not count. A head on which no check has
+/// succeeded never passes.
 pub fn judge(policy: &Policy, reports: &Reports) -> Verdict {
     let mut checks = checks(reports, policy.own_status);
     checks.retain(|check| check.counts(policy));
@@ -92,7 +134,10 @@ pub fn judge(policy: &Policy, reports: &Reports) -> Verdict {
     let running = sorted(in_state(CheckState::Pending).map(|check| check.name));
     let needs_person = sorted(in_state(CheckState::NeedsPerson).map(|check| check.name));
     let is_complete = missing.is_empty() && running.is_empty() && needs_person.is_empty();
-    if is_complete && in_state(CheckState::Success).next().is_some() {
+    let has_skipped = in_state(CheckState::Skipped).any(|check| check.source == Source::Workflow);
+    let is_tested =
+        in_state(CheckState::Success).any(|check| !(has_skipped && check.is_chore(policy)));
+    if is_complete && is_tested {
         let links = sorted(in_state(CheckState::Success).filter_map(|check| check.link));
         return Verdict::Passed { links };
     }
@@ -122,9 +167,13 @@ fn names_that_ran<'a>(reports: &'a Reports, own_status: &str) -> BTreeSet<&'a st
         .filter(|check| check.source != Source::Job && check.is_named(check.name))
         .map(|check| check.name)
         .collect();
-    for check in &checks {
-        if check.state == CheckState::Skipped {
-            names.remove(check.name);
+    let runs = reports
+        .runs
+        .iter()
+        .map(|run| (run.workflow.as_str(), run.state));
+    for (name, state) in runs.chain(checks.iter().map(|check| (check.name, check.state))) {
+        if state == CheckState::Skipped {
+            names.remove(name);
         }
     }
     names
@@ -163,6 +212,14 @@ impl Check<'_> {
         self.is_expected(policy) || (self.source != Source::Job && !is_ignored)
     }
 
+    /// Workflows for this event run the target's code, usually to add labels or to check a title.
+    fn is_chore(&self, policy: &Policy) -> bool {
+        !self.is_expected(policy)
+            && self
+                .run
+                .is_some_and(|run| run.event == "pull_request_target")
+    }
+
     fn has_failed(&self, policy: &Policy) -> bool {
         match self.state {
             CheckState::Failure | CheckState::Cancelled => true,
@@ -174,15 +231,8 @@ impl Check<'_> {
 
 /// Returns the checks of a head, sorted by name.
 fn checks<'a>(reports: &'a Reports, own_status: &str) -> Vec<Check<'a>> {
-    let mut oldest_first: Vec<&Run> = reports.runs.iter().collect();
-    oldest_first.sort_by_key(|run| (run.id, run.attempt));
-    let mut newest = BTreeMap::new();
-    for run in oldest_first {
-        newest.insert((&run.workflow, &run.event), run);
-    }
-
     let mut checks = Vec::new();
-    for run in newest.into_values() {
+    for run in deciding_runs(&reports.runs) {
         checks.push(Check {
             name: &run.workflow,
             source: Source::Workflow,
@@ -208,17 +258,28 @@ fn checks<'a>(reports: &'a Reports, own_status: &str) -> Vec<Check<'a>> {
     checks
 }
 
-/// Only the link connects a job with its run, because the context lacks the workflow's file.
-fn is_job_of(status: &Status, run: &Run) -> bool {
-    let parts = status
-        .url
-        .as_ref()
-        .and_then(|url| url.rsplit_once("/jobs/"));
-    let Some((run_link, _)) = parts else {
-        return false;
+/// Returns the newest run of each workflow for each event, without those that give way.
+fn deciding_runs(runs: &[Run]) -> Vec<&Run> {
+    let mut tests = Vec::from_iter(runs);
+    tests.retain(|run| !CONVERSATION_EVENTS.contains(&run.event.as_str()));
+    tests.sort_by_key(|run| (run.id, run.attempt));
+    let weight = |run: &Run| match run.state {
+        CheckState::Skipped => 0,
+        CheckState::Cancelled => 1,
+        _ => 2,
     };
-    // Gitea's links in statuses can lack the scheme and the host.
-    run.url == run_link || (run_link.starts_with('/') && run.url.ends_with(run_link))
+    let mut heaviest = BTreeMap::new();
+    for run in &tests {
+        let most = heaviest.entry(&run.workflow).or_insert(0);
+        *most = weight(run).max(*most);
+    }
+    let mut newest = BTreeMap::new();
+    for run in tests {
+        if heaviest.get(&run.workflow) == Some(&weight(run)) {
+            newest.insert((&run.workflow, &run.event), run);
+        }
+    }
+    newest.into_values().collect()
 }
 
 fn is_workflow_file(name: &str) -> bool {

@@ -1,12 +1,14 @@
 //! Finds out which forge a remote is on, and chooses the adapter.
 
+use std::sync::Arc;
+
 use serde_json::Value;
 
 use crate::address::Remote;
 use crate::gitea::Gitea;
 use crate::github::GitHub;
 use crate::http::Client;
-use crate::{Address, Error, Forge, Kind, Network, Result, Token};
+use crate::{Address, App, Error, Forge, Kind, Network, Result, Token};
 
 /// Returns the adapter for a repository, with the proxy and certificates of this process. Sends nothing.
 pub fn connect(address: &Address, token: Token) -> Result<Box<dyn Forge>> {
@@ -20,9 +22,14 @@ pub fn connect_through(
     network: &Network,
 ) -> Result<Box<dyn Forge>> {
     match address.kind {
-        Kind::GitHub => Ok(Box::new(GitHub::new(address, token, network)?)),
+        Kind::GitHub => Ok(Box::new(GitHub::new(address, Arc::new(token), network)?)),
         Kind::Gitea => Ok(Box::new(Gitea::new(address, token, network)?)),
     }
+}
+
+/// Like [`connect_through`], as a GitHub App whose tokens renew themselves.
+pub fn connect_as_app(address: &Address, app: App, network: &Network) -> Result<Box<dyn Forge>> {
+    Ok(Box::new(GitHub::for_app(address, app, network)?))
 }
 
 /// Finds the kind and the API of the forge that a Git remote is on. Sends no token.

@@ -13,6 +13,16 @@ pub enum Error {
     /// The token is wrong, expired or revoked.
     #[error("the forge does not accept the token, which may have expired")]
     Unauthorized,
+    /// No permission would help, for example because an App is not installed, or a token lacks
+    /// single sign-on.
+    #[error("{reason}")]
+    #[non_exhaustive]
+    NotAdmitted {
+        /// What is in the way.
+        reason: String,
+        /// The page on which a person authorizes the token. It can differ in each response.
+        link: Option<String>,
+    },
     /// The token or its account lacks a permission.
     #[error("the token lacks a permission: {permission}")]
     Forbidden {
@@ -70,10 +80,12 @@ pub enum Error {
 impl Error {
     /// Returns whether every other call would fail in the same way for now.
     pub fn stops_all_calls(&self) -> bool {
-        matches!(
-            self,
-            Self::Unauthorized | Self::RateLimited { .. } | Self::Unreachable { .. }
-        )
+        self.refuses_login() || matches!(self, Self::RateLimited { .. } | Self::Unreachable { .. })
+    }
+
+    /// Returns whether the forge refuses the token or the App altogether.
+    pub fn refuses_login(&self) -> bool {
+        matches!(self, Self::Unauthorized | Self::NotAdmitted { .. })
     }
 
     pub(crate) fn malformed(reason: impl Into<String>) -> Self {
@@ -84,5 +96,13 @@ impl Error {
     pub(crate) fn invalid(reason: impl Into<String>) -> Self {
         let reason = reason.into();
         Self::Invalid { reason }
+    }
+}
+
+/// Turns [`Error::NotFound`] into `None`.
+pub(crate) fn unless_missing<T>(result: Result<T>) -> Result<Option<T>> {
+    match result {
+        Err(Error::NotFound) => Ok(None),
+        result => result.map(Some),
     }
 }

@@ -1,15 +1,16 @@
 //! The calls that every forge supports.
 
+use crate::error::unless_missing;
 use crate::{
-    Account, Address, Answer, Changes, Comment, Cursor, JobLog, Labelling, MergeMethod,
-    MergeOutcome, NewRequest, NewReview, Repository, Request, Result, Review, Rules, Run, Status,
-    UpdateOutcome,
+    Account, Address, Answer, Changes, Comment, Cursor, Error, JobLog, Labelling, MergeEvent,
+    MergeMethod, MergeOutcome, NewRequest, NewReview, Post, Push, Repository, Request, Result,
+    Review, Rules, Run, Status, Thread, UpdateOutcome,
 };
 
 /// One repository on a forge, seen with one token.
 ///
-/// Calls block, and no call is repeated. Lists are complete, or the call fails. Branches are named
-/// without `refs/heads/`.
+/// Calls block, and no write happens twice. Lists are complete, or the call fails. Branches are
+/// named without `refs/heads/`.
 pub trait Forge: Send + Sync {
     /// Returns where the repository is.
     fn address(&self) -> &Address;
@@ -20,14 +21,34 @@ pub trait Forge: Send + Sync {
     /// Returns the token's own account.
     fn account(&self) -> Result<Account>;
 
+    /// Returns the id of the GitHub App that makes the calls. `None` for a plain token.
+    fn app_id(&self) -> Option<u64> {
+        None
+    }
+
     /// Returns the settings of the repository.
     fn repository(&self) -> Result<Repository>;
 
     /// Returns what the forge demands before `branch` moves.
     fn rules(&self, branch: &str) -> Result<Rules>;
 
+    /// Returns the ids of the Apps from which the rules of `branch` demand the status `context`.
+    fn required_apps(&self, _branch: &str, _context: &str) -> Result<Vec<u64>> {
+        Ok(Vec::new())
+    }
+
+    /// Returns `false` if the repository's plan has no rules, as for a free private one on GitHub.
+    fn plan_has_rules(&self, _branch: &str) -> Result<bool> {
+        Ok(true)
+    }
+
     /// Returns the page on which an administrator requires a status.
     fn settings_url(&self) -> String;
+
+    /// Returns whether [`Forge::may_write`] has answers about other accounts than the token's.
+    fn tells_who_may_write(&self) -> Result<bool> {
+        Ok(self.may_write(&self.account()?)? != Answer::Unknown)
+    }
 
     /// Returns whether an account may push to the repository.
     fn may_write(&self, account: &Account) -> Result<Answer>;
@@ -40,6 +61,11 @@ pub trait Forge: Send + Sync {
         Vec::new()
     }
 
+    /// Returns whether the token may push and merge changes of workflow files.
+    fn may_change_workflows(&self) -> Result<Answer> {
+        Ok(Answer::Unknown)
+    }
+
     /// Returns all open requests, for any target.
     ///
     /// If one request closes between two pages, the list can miss another one. So confirm with
@@ -48,6 +74,20 @@ pub trait Forge: Send + Sync {
 
     /// Returns one request.
     fn request(&self, number: u64) -> Result<Request>;
+
+    /// Returns one request, or `None` if the forge has deleted it.
+    ///
+    /// One 404 does not prove that: a replica can lag, and a token can lose the whole repository.
+    fn find_request(&self, number: u64) -> Result<Option<Request>> {
+        if let Some(request) = unless_missing(self.request(number))? {
+            return Ok(Some(request));
+        }
+        let open = self.open_requests()?;
+        if let Some(request) = open.into_iter().find(|it| it.number == number) {
+            return Ok(Some(request));
+        }
+        unless_missing(self.request(number))
+    }
 
     /// Returns the requests that have changed since `cursor`. Takes one call if there are none.
     ///
@@ -81,6 +121,14 @@ pub trait Forge: Send + Sync {
     /// Returns the newest status of each context of a commit.
     fn statuses(&self, commit: &str) -> Result<Vec<Status>>;
 
+    /// Returns every status that a commit has had, the oldest first, with the account that set it.
+    ///
+    /// The default has only those of [`Forge::statuses`], with empty accounts.
+    fn status_history(&self, commit: &str) -> Result<Vec<(Account, Status)>> {
+        let newest = self.statuses(commit)?.into_iter();
+        Ok(newest.map(|it| (Account::default(), it)).collect())
+    }
+
     /// Sets a status of a commit.
     fn post_status(&self, commit: &str, status: &Status) -> Result<()>;
 
@@ -92,6 +140,18 @@ pub trait Forge: Send + Sync {
     /// Gitea shows runs only to the repository's owner. For other tokens the list is empty, and
     /// [`Forge::statuses`] has the result of each job.
     fn runs(&self, head: &str) -> Result<Vec<Run>>;
+
+    /// Does what [`Forge::runs`] does, but returns `None` if the forge hides runs from this token.
+    fn visible_runs(&self, head: &str) -> Result<Option<Vec<Run>>> {
+        self.runs(head).map(Some)
+    }
+
+    /// Returns the check runs of outside CI, as statuses. Only GitHub has any.
+    ///
+    /// Returns `None` if the token may not read them, as with a fine-grained one.
+    fn check_runs(&self, _commit: &str) -> Result<Option<Vec<Status>>> {
+        Ok(Some(Vec::new()))
+    }
 
     /// Returns at most the last `limit` bytes of the log of a run's first failed job.
     ///
@@ -109,6 +169,63 @@ pub trait Forge: Send + Sync {
 
     /// Adds a comment to the conversation of a request.
     fn post_comment(&self, number: u64, body: &str) -> Result<()>;
+
+    /// Returns all comments, submitted reviews and comments at lines, the oldest first.
+    fn posts(&self, _number: u64) -> Result<Vec<Post>> {
+        Err(unsupported("list posts"))
+    }
+
+    /// Returns whether anybody has changed the text of a post. If in doubt, the answer is yes.
+    ///
+    /// On Gitea, an edit within a post's first second shows only in about the first 200 characters
+    /// of a plain comment. Such a comment counts as edited if its author hides her activity.
+    fn is_edited(&self, _number: u64, post: &Post) -> Result<bool> {
+        Ok(post.may_be_edited)
+    }
+
+    /// Replaces the text of a plain comment, or of a comment at a line if the forge can do that.
+    fn edit_post(&self, _post: &Post, _body: &str) -> Result<()> {
+        Err(unsupported("edit posts"))
+    }
+
+    /// Returns the threads at lines. `None` if the forge's API cannot resolve them.
+    fn threads(&self, _number: u64) -> Result<Option<Vec<Thread>>> {
+        Ok(None)
+    }
+
+    /// Marks a thread as resolved, or opens it again.
+    fn resolve_thread(&self, _id: &str, _is_resolved: bool) -> Result<()> {
+        Err(unsupported("resolve threads"))
+    }
+
+    /// Returns the known moves of a request's branch, the oldest first.
+    ///
+    /// A forge records a push with a delay, so the last one need not end at the present head.
+    /// Each earlier hole in the record is a push whose [`Push::by`] is `None`. On Gitea, this takes
+    /// up to 20 calls.
+    fn pushes(&self, _request: &Request) -> Result<Vec<Push>> {
+        Ok(Vec::new())
+    }
+
+    /// Returns when a request last got another target, comparable with [`Post::at`].
+    fn retargeted_at(&self, _number: u64) -> Result<Option<String>> {
+        Ok(None)
+    }
+
+    /// Returns who has merged a request, and when.
+    fn merge_event(&self, _number: u64) -> Result<MergeEvent> {
+        Ok(MergeEvent::default())
+    }
+
+    /// Returns the account that has a login now, whatever the case of its letters.
+    fn account_named(&self, _login: &str) -> Result<Account> {
+        Err(unsupported("look up accounts"))
+    }
+
+    /// Returns whether the forge marks an account as a program's.
+    fn is_bot(&self, account: &Account) -> Result<bool> {
+        Ok(account.login.ends_with("[bot]"))
+    }
 
     /// Returns the event that last added `label`. `None` if it was never added, or removed since.
     fn labelling(&self, number: u64, label: &str) -> Result<Option<Labelling>>;
@@ -132,4 +249,8 @@ pub trait Forge: Send + Sync {
     ///
     /// A forge may close the open requests that target the branch, so check for those first.
     fn delete_branch(&self, branch: &str) -> Result<()>;
+}
+
+fn unsupported(what: &str) -> Error {
+    Error::invalid(format!("this forge cannot {what}"))
 }

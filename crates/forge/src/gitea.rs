@@ -3,22 +3,25 @@
 //! A token needs the scopes `write:repository`, `write:issue` and `read:user`.
 
 mod checks;
+mod feed;
 mod json;
+mod posts;
 mod requests;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+use crate::discussion::review_is_not_editable;
 use crate::http::{Client, Method};
-use crate::wire::{commit_argument, encode, encode_branch, forbidden, utc};
+use crate::wire::{commit_argument, encode, encode_branch, forbidden, segment, utc};
 use crate::{
     Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
-    MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Repository, Request, Result, Review,
-    Rules, Run, Status, Token, UpdateOutcome,
+    MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, PostKind, Push,
+    Repository, Request, Result, Review, Rules, Run, Status, Token, UpdateOutcome,
 };
 
 pub(crate) struct Gitea {
@@ -30,7 +33,7 @@ pub(crate) struct Gitea {
 impl Gitea {
     pub(crate) fn new(address: &Address, token: Token, network: &Network) -> Result<Self> {
         let headers = &[("accept", "application/json")];
-        let client = Client::new(&address.api, Some(token), headers, network)?;
+        let client = Client::new(&address.api, Some(Arc::new(token)), headers, network)?;
         Ok(Self {
             address: address.clone(),
             client: client.with_page_numbers(),
@@ -57,6 +60,26 @@ impl Gitea {
         match self.client.send(Method::DELETE, &self.path(rest), None) {
             Ok(_) | Err(Error::NotFound) => Ok(()),
             Err(error) => Err(error),
+        }
+    }
+
+    /// In a user's repository, the possible assignees are exactly the owner and the writers. An
+    /// organization also lists the teams that may only read, and never itself.
+    fn may_write_as_assignee(&self, account: &Account) -> Result<Answer> {
+        let users: Vec<Option<json::User>> = match self.get("/assignees") {
+            Err(Error::Forbidden { .. } | Error::NotFound) => return Ok(Answer::Unknown),
+            result => result?,
+        };
+        let assignees: Vec<Account> = users.into_iter().map(json::account).collect();
+        if !assignees.iter().any(|it| it.id == account.id) {
+            return Ok(Answer::No);
+        }
+        // After a transfer, the address still names the former owner.
+        let owner = json::account(self.get::<json::Repository>("")?.owner);
+        if assignees.contains(&owner) {
+            Ok(Answer::Yes)
+        } else {
+            Ok(Answer::Unknown)
         }
     }
 
@@ -108,6 +131,17 @@ impl Forge for Gitea {
         })
     }
 
+    fn tells_who_may_write(&self) -> Result<bool> {
+        // No account has this login. Gitea checks the right to ask before it looks for one.
+        match self.get::<Value>("/collaborators/-/permission") {
+            Ok(_) | Err(Error::NotFound) => Ok(true),
+            Err(Error::Forbidden { .. }) => {
+                Ok(self.may_write_as_assignee(&self.account()?)? != Answer::Unknown)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
     fn settings_url(&self) -> String {
         format!("{}/settings/branches", self.address.web_url())
     }
@@ -116,7 +150,8 @@ impl Forge for Gitea {
         let path = format!("/collaborators/{}/permission", encode(&account.login));
         let found: json::Permission = match self.get(&path) {
             // Only an administrator may ask about others.
-            Err(Error::Forbidden { .. } | Error::NotFound) => return Ok(Answer::Unknown),
+            Err(Error::Forbidden { .. }) => return self.may_write_as_assignee(account),
+            Err(Error::NotFound) => return Ok(Answer::Unknown),
             result => result?,
         };
         // The login may have passed to another account.
@@ -161,6 +196,10 @@ impl Forge for Gitea {
         self.newest_statuses(&commit_argument(commit)?)
     }
 
+    fn status_history(&self, commit: &str) -> Result<Vec<(Account, Status)>> {
+        self.all_statuses(&commit_argument(commit)?)
+    }
+
     fn post_status(&self, commit: &str, status: &Status) -> Result<()> {
         let body = json!({
             "context": status.context,
@@ -172,6 +211,10 @@ impl Forge for Gitea {
     }
 
     fn runs(&self, head: &str) -> Result<Vec<Run>> {
+        Ok(self.visible_runs(head)?.unwrap_or_default())
+    }
+
+    fn visible_runs(&self, head: &str) -> Result<Option<Vec<Run>>> {
         self.list_runs(&commit_argument(head)?)
     }
 
@@ -183,9 +226,7 @@ impl Forge for Gitea {
     }
 
     fn reviews(&self, number: u64) -> Result<Vec<Review>> {
-        let path = self.path(&format!("/pulls/{number}/reviews?limit=50"));
-        let all: Vec<json::Review> = self.client.get_all(&path)?;
-        let submitted = all.into_iter().filter(json::Review::is_submitted);
+        let submitted = self.submitted_reviews(number)?.into_iter();
         Ok(submitted.map(Review::from).collect())
     }
 
@@ -203,8 +244,7 @@ impl Forge for Gitea {
     }
 
     fn comments(&self, number: u64) -> Result<Vec<Comment>> {
-        // This list has no pages.
-        let all: Vec<json::Comment> = self.get(&format!("/issues/{number}/comments"))?;
+        let all = self.plain_comments(number)?;
         Ok(all.into_iter().map(Comment::from).collect())
     }
 
@@ -215,12 +255,68 @@ impl Forge for Gitea {
         )
     }
 
+    fn posts(&self, number: u64) -> Result<Vec<Post>> {
+        self.list_posts(number)
+    }
+
+    fn is_edited(&self, _number: u64, post: &Post) -> Result<bool> {
+        if post.kind != PostKind::Comment {
+            return Ok(post.may_be_edited);
+        }
+        match self.is_original(post) {
+            Err(Error::NotFound) => Ok(true),
+            is_original => Ok(!is_original?),
+        }
+    }
+
+    fn edit_post(&self, post: &Post, body: &str) -> Result<()> {
+        // The id of a review would name an unrelated comment.
+        if matches!(post.kind, PostKind::Review { .. }) {
+            return Err(review_is_not_editable());
+        }
+        let path = self.path(&format!("/issues/comments/{}", post.id));
+        self.client
+            .send(Method::PATCH, &path, Some(&json!({"body": body})))?;
+        Ok(())
+    }
+
+    fn retargeted_at(&self, number: u64) -> Result<Option<String>> {
+        let events = self.timeline(number)?;
+        let last = events.iter().rfind(|it| it.kind == "change_target_branch");
+        last.map(|it| utc(&it.created_at)).transpose()
+    }
+
+    fn pushes(&self, request: &Request) -> Result<Vec<Push>> {
+        self.list_pushes(request)
+    }
+
+    fn merge_event(&self, number: u64) -> Result<MergeEvent> {
+        let pull = self.pull(number)?;
+        Ok(MergeEvent {
+            by: pull.merged_by.map(|user| json::account(Some(user))),
+            at: pull.merged_at.as_deref().map(utc).transpose()?,
+        })
+    }
+
+    fn account_named(&self, login: &str) -> Result<Account> {
+        let user = self.client.get(&format!("/users/{}", segment(login)?))?;
+        let account = json::account(Some(user.json()?));
+        // Gitea redirects a former login to the account that had it.
+        if !account.login.eq_ignore_ascii_case(login) {
+            return Err(Error::NotFound);
+        }
+        Ok(account)
+    }
+
+    fn is_bot(&self, account: &Account) -> Result<bool> {
+        // The API does not show which other accounts were created as bots.
+        Ok(account.id == json::ACTIONS_ACCOUNT)
+    }
+
     fn labelling(&self, number: u64, label: &str) -> Result<Option<Labelling>> {
-        // Without `page`, Gitea returns all events. Its pages can be short or empty in the middle.
-        let events: Option<Vec<json::Event>> = self.get(&format!("/issues/{number}/timeline"))?;
-        let (pushes, others): (Vec<_>, Vec<_>) = events
+        let (pushes, others): (Vec<_>, Vec<_>) = self
+            .timeline(number)?
             .into_iter()
-            .flatten()
             .partition(|event| event.kind == "pull_push");
         let is_about_label = |event: &json::Event| {
             event.kind == "label" && event.label.as_ref().is_some_and(|own| own.name == label)

@@ -1,21 +1,31 @@
 //! The adapter for GitHub, including Enterprise Cloud and Enterprise Server.
 
+mod activity;
 mod api;
+mod check_runs;
+mod graphql;
+mod installation;
 mod merge;
+mod posts;
 mod review;
 mod rules;
+mod threads;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+pub use self::installation::Installation;
+use crate::error::unless_missing;
 use crate::http::{Client, Method, Response};
-use crate::wire::commit_argument;
+use crate::token::TokenSource;
+use crate::wire::{commit_argument, segment, utc};
 use crate::{
-    Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
-    MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Repository, Request, Result, Review,
-    Rules, Run, Status, Token, UpdateOutcome, poll, text, wire,
+    Account, Address, Answer, App, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
+    MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, Push, Repository,
+    Request, Result, Review, Rules, Run, Status, Thread, UpdateOutcome, poll, text, wire,
 };
 
 /// The version of the API is fixed, so that a later one cannot remove a field that we read.
@@ -36,19 +46,33 @@ const RECENT_PAGES: usize = 5;
 pub(crate) struct GitHub {
     address: Address,
     client: Client,
-    /// For the one question that the REST API cannot answer.
     graphql: Client,
+    /// `None` with a plain token.
+    installation: Option<Arc<Installation>>,
 }
 
 impl GitHub {
-    pub(crate) fn new(address: &Address, token: Token, network: &Network) -> Result<Self> {
+    pub(crate) fn new(
+        address: &Address,
+        tokens: Arc<dyn TokenSource>,
+        network: &Network,
+    ) -> Result<Self> {
         let api = address.api.trim_end_matches('/');
         // Enterprise Server has `/api/v3` and `/api/graphql`.
         let graphql = api.strip_suffix("/v3").unwrap_or(api);
         Ok(Self {
             address: address.clone(),
-            client: Client::new(api, Some(token.clone()), HEADERS, network)?,
-            graphql: Client::new(graphql, Some(token), &[], network)?,
+            client: Client::new(api, Some(tokens.clone()), HEADERS, network)?,
+            graphql: Client::new(graphql, Some(tokens), &[], network)?,
+            installation: None,
+        })
+    }
+
+    pub(crate) fn for_app(address: &Address, app: App, network: &Network) -> Result<Self> {
+        let installation = Arc::new(Installation::new(address, app, network)?);
+        Ok(Self {
+            installation: Some(installation.clone()),
+            ..Self::new(address, installation, network)?
         })
     }
 
@@ -91,21 +115,37 @@ impl Forge for GitHub {
     }
 
     fn calls(&self) -> u64 {
-        self.client.calls() + self.graphql.calls()
+        let renewals = self.installation.as_deref().map_or(0, Installation::calls);
+        self.client.calls() + self.graphql.calls() + renewals
     }
 
     fn account(&self) -> Result<Account> {
-        Ok(api::account(Some(self.client.get("/user")?.json()?)))
+        match &self.installation {
+            Some(installation) => self.account_named(&installation.grant()?.login),
+            None => Ok(api::account(Some(self.client.get("/user")?.json()?))),
+        }
+    }
+
+    fn app_id(&self) -> Option<u64> {
+        self.installation.as_deref().map(Installation::app_id)
     }
 
     fn repository(&self) -> Result<Repository> {
         let settings: api::Repository = self.get("")?;
+        let may_push = match &self.installation {
+            // The repository shows only the rights of collaborators, and an App is none.
+            Some(installation) => installation.grant()?.may_write("contents"),
+            None => settings
+                .permissions
+                .as_ref()
+                .is_some_and(|rights| rights.push),
+        };
         Ok(Repository {
             merge_methods: rules::merge_methods(self, &settings)?,
             url: settings.html_url,
             default_branch: settings.default_branch,
             allows_fast_forward: false,
-            may_push: settings.permissions.is_some_and(|rights| rights.push),
+            may_push,
         })
     }
 
@@ -113,8 +153,21 @@ impl Forge for GitHub {
         rules::read(self, branch)
     }
 
+    fn required_apps(&self, branch: &str, context: &str) -> Result<Vec<u64>> {
+        rules::required_apps(self, branch, context)
+    }
+
+    fn plan_has_rules(&self, branch: &str) -> Result<bool> {
+        Ok(rules::rulesets_of_plan(self, branch)?.is_some())
+    }
+
     fn settings_url(&self) -> String {
         self.address.web_url() + "/settings/rules"
+    }
+
+    fn tells_who_may_write(&self) -> Result<bool> {
+        // An App cannot try the question on itself, but it always has the permission Metadata.
+        Ok(self.installation.is_some() || self.may_write(&self.account()?)? != Answer::Unknown)
     }
 
     fn may_write(&self, account: &Account) -> Result<Answer> {
@@ -141,6 +194,17 @@ impl Forge for GitHub {
             ),
             ("Pull requests", self.close_request(0)),
         ])
+    }
+
+    fn may_change_workflows(&self) -> Result<Answer> {
+        if let Some(installation) = &self.installation {
+            return Ok(installation.grant()?.may_write("workflows").into());
+        }
+        Ok(match self.client.get("/user")?.header("x-oauth-scopes") {
+            // A fine-grained token has no scopes, and no call shows its permissions.
+            None | Some("") => Answer::Unknown,
+            Some(scopes) => scopes.split(',').any(|it| it.trim() == "workflow").into(),
+        })
     }
 
     fn open_requests(&self) -> Result<Vec<Request>> {
@@ -202,6 +266,16 @@ impl Forge for GitHub {
         Ok(statuses.map(Status::from).collect())
     }
 
+    fn status_history(&self, commit: &str) -> Result<Vec<(Account, Status)>> {
+        let path = format!("/commits/{}/statuses", commit_argument(commit)?);
+        let newest_first: Vec<api::Status> = self.get_all(&path)?;
+        Ok(newest_first
+            .into_iter()
+            .rev()
+            .map(|mut it| (api::account(it.creator.take()), it.into()))
+            .collect())
+    }
+
     fn post_status(&self, commit: &str, status: &Status) -> Result<()> {
         let body = json!({
             "context": status.context,
@@ -230,6 +304,10 @@ impl Forge for GitHub {
             .filter(api::Run::is_about_its_commit)
             .map(Run::from)
             .collect())
+    }
+
+    fn check_runs(&self, commit: &str) -> Result<Option<Vec<Status>>> {
+        check_runs::list(self, commit)
     }
 
     fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
@@ -266,6 +344,66 @@ impl Forge for GitHub {
         let path = format!("/issues/{number}/comments");
         self.send(Method::POST, &path, json!({ "body": body }))?;
         Ok(())
+    }
+
+    fn posts(&self, number: u64) -> Result<Vec<Post>> {
+        posts::list(self, number)
+    }
+
+    fn is_edited(&self, _number: u64, post: &Post) -> Result<bool> {
+        posts::is_edited(self, post)
+    }
+
+    fn edit_post(&self, post: &Post, body: &str) -> Result<()> {
+        posts::edit(self, post, body)
+    }
+
+    fn threads(&self, number: u64) -> Result<Option<Vec<Thread>>> {
+        threads::list(self, number)
+    }
+
+    fn resolve_thread(&self, id: &str, is_resolved: bool) -> Result<()> {
+        threads::resolve(self, id, is_resolved)
+    }
+
+    fn retargeted_at(&self, number: u64) -> Result<Option<String>> {
+        let kinds = ["base_ref_changed", "automatic_base_change_succeeded"];
+        let events = self.get_all::<api::Event>(&format!("/issues/{number}/events"))?;
+        let last = events.iter().rfind(|it| kinds.contains(&it.event.as_str()));
+        last.map(|it| utc(&it.created_at)).transpose()
+    }
+
+    fn pushes(&self, request: &Request) -> Result<Vec<Push>> {
+        activity::pushes(self, request)
+    }
+
+    fn merge_event(&self, number: u64) -> Result<MergeEvent> {
+        let pull = self.pull(number)?;
+        Ok(MergeEvent {
+            by: pull.merged_by.map(|user| api::account(Some(user))),
+            at: pull.merged_at.as_deref().map(utc).transpose()?,
+        })
+    }
+
+    fn account_named(&self, login: &str) -> Result<Account> {
+        let path = format!("/users/{}", segment(login)?);
+        let user: api::User = self.client.get(&path)?.json()?;
+        if user.kind == "Organization" || user.login == api::GHOST {
+            return Err(Error::NotFound);
+        }
+        Ok(api::account(Some(user)))
+    }
+
+    fn is_bot(&self, account: &Account) -> Result<bool> {
+        if account.login.ends_with("[bot]") || account.login == "Copilot" {
+            return Ok(true);
+        }
+        // Like Copilot, another app may appear under a name without the suffix.
+        let path = format!("/user/{}", segment(&account.id)?);
+        match unless_missing(self.client.get(&path))? {
+            Some(user) => Ok(user.json::<api::User>()?.kind == "Bot"),
+            None => Ok(false),
+        }
     }
 
     fn labelling(&self, number: u64, label: &str) -> Result<Option<Labelling>> {
@@ -334,21 +472,5 @@ impl Forge for GitHub {
             return Ok(());
         }
         Err(error)
-    }
-}
-
-/// Encodes a name as one segment of a path. Refuses a name that would address something else.
-fn segment(name: &str) -> Result<String> {
-    if matches!(name, "" | "." | "..") {
-        return Err(Error::invalid(format!("{name:?} is not a valid name")));
-    }
-    Ok(wire::encode(name))
-}
-
-/// Turns [`Error::NotFound`] into `None`.
-fn unless_missing<T>(result: Result<T>) -> Result<Option<T>> {
-    match result {
-        Err(Error::NotFound) => Ok(None),
-        result => result.map(Some),
     }
 }

@@ -1,7 +1,7 @@
 //! A blocking client for one forge's JSON API.
 //!
-//! The token goes only to the scheme, host and port of the API. No call is repeated. Every status
-//! other than 2xx becomes an [`Error`].
+//! The token goes only to the scheme, host and port of the API. A call is repeated only with a new
+//! token, after the forge has refused the old one. Every status but 2xx becomes an [`Error`].
 
 mod cache;
 mod pages;
@@ -15,6 +15,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use rustls::crypto::CryptoProvider;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 pub(crate) use ureq::http::Method;
@@ -26,7 +27,8 @@ use self::pages::Pages;
 use self::pause::Pause;
 pub(crate) use self::response::Response;
 use crate::origin::Origin;
-use crate::{Error, Network, Result, Token};
+use crate::token::TokenSource;
+use crate::{Error, Network, Result, Token, wire};
 
 /// The most bytes in a response. A page of 100 requests with long descriptions has about 8 MiB.
 const MAX_BODY: u64 = 32 << 20;
@@ -46,7 +48,9 @@ pub(crate) struct Client {
     agent: Agent,
     api: String,
     origin: Origin,
-    token: Option<Token>,
+    tokens: Option<Arc<dyn TokenSource>>,
+    /// The token that was sent last, which a response could repeat.
+    sent: Mutex<Option<Token>>,
     headers: &'static [(&'static str, &'static str)],
     timeout: Duration,
     has_page_numbers: bool,
@@ -59,16 +63,14 @@ impl Client {
     /// Creates a client that adds `headers`, such as `accept`, to each call.
     pub(crate) fn new(
         api: &str,
-        token: Option<Token>,
+        tokens: Option<Arc<dyn TokenSource>>,
         headers: &'static [(&'static str, &'static str)],
         network: &Network,
     ) -> Result<Self> {
         let origin = Origin::of(api)?;
-        #[allow(deprecated, reason = "the other provider takes much longer to build")]
-        let provider = rustls::crypto::ring::default_provider();
         let tls = TlsConfig::builder()
             .root_certs(network.roots(&origin)?)
-            .unversioned_rustls_crypto_provider(Arc::new(provider))
+            .unversioned_rustls_crypto_provider(Arc::new(crypto_provider()))
             .build();
         let config = Agent::config_builder()
             .tls_config(tls)
@@ -82,7 +84,8 @@ impl Client {
             agent: config.into(),
             api: api.trim_end_matches('/').to_owned(),
             origin,
-            token,
+            tokens,
+            sent: Mutex::default(),
             headers,
             timeout: CALL_TIMEOUT,
             has_page_numbers: false,
@@ -188,7 +191,8 @@ impl Client {
         let mut url = url.to_owned();
         for _ in 0..=MAX_REDIRECTS {
             let origin = self.permitted_origin(method, &url)?;
-            let open = self.call(method, &url, &origin, body, etag)?;
+            let call = |token: Option<&Token>| self.call(method, &url, &origin, token, body, etag);
+            let open = self.with_token(&origin, call)?;
             // After the other redirects, the forge may have carried out a write.
             let is_redirect = match open.status().as_u16() {
                 301 | 307 | 308 => true,
@@ -219,12 +223,37 @@ impl Client {
         Ok(origin)
     }
 
+    /// Makes a call with the token, if it goes to the forge. A call that gets 401 has had no
+    /// effect, so even a write can be repeated.
+    fn with_token(
+        &self,
+        origin: &Origin,
+        call: impl Fn(Option<&Token>) -> Result<Open>,
+    ) -> Result<Open> {
+        let tokens = match &self.tokens {
+            Some(tokens) if *origin == self.origin => tokens,
+            _ => return call(None),
+        };
+        let token = tokens.token()?;
+        let open = call(Some(&token))?;
+        if open.status() != 401 {
+            return Ok(open);
+        }
+        let has_another = tokens.discard(&token);
+        if has_another {
+            call(Some(&tokens.token()?))
+        } else {
+            Ok(open)
+        }
+    }
+
     /// Sends one HTTP request.
     fn call(
         &self,
         method: &Method,
         url: &str,
         origin: &Origin,
+        token: Option<&Token>,
         body: Option<&Value>,
         etag: Option<&str>,
     ) -> Result<Open> {
@@ -237,7 +266,8 @@ impl Client {
             for (name, value) in self.headers {
                 request = request.header(*name, *value);
             }
-            if let Some(token) = &self.token {
+            if let Some(token) = token {
+                *lock(&self.sent) = Some(token.clone());
                 request = request.header("authorization", format!("Bearer {}", token.expose()));
             }
             if let Some(etag) = etag {
@@ -247,7 +277,7 @@ impl Client {
         let open = if method == Method::GET {
             self.run(request.body(()))?
         } else {
-            let text = body.map(Value::to_string).unwrap_or_default();
+            let text = body.map(wire::ascii_json).unwrap_or_default();
             let request = request.header("content-type", "application/json");
             self.run(request.body(text))?
         };
@@ -295,6 +325,15 @@ impl Client {
         }
         Err(match status {
             401 => Error::Unauthorized,
+            403 if response::is_barred_by_organization(open.headers(), &message) => {
+                Error::NotAdmitted {
+                    reason: format!(
+                        "the organization does not admit the token: {}",
+                        message.trim_end_matches('.')
+                    ),
+                    link: response::sign_on_link(open.headers()).map(|link| self.quote(link)),
+                }
+            }
             403 => {
                 let permission = match response::accepted_permissions(open.headers()) {
                     Some(names) => format!("{message} (needs {})", self.quote(names)),
@@ -331,18 +370,23 @@ impl Client {
     }
 
     /// Makes untrusted text fit for an error: one short line without the token.
-    fn quote(&self, text: &str) -> String {
+    pub(crate) fn quote(&self, text: &str) -> String {
         let redacted = self.redact(text).replace(char::is_control, " ");
         let words: Vec<&str> = redacted.split_whitespace().collect();
         words.join(" ").chars().take(400).collect()
     }
 
     fn redact(&self, text: &str) -> String {
-        match &self.token {
+        match &*lock(&self.sent) {
             Some(token) => token.redact(text),
             None => text.to_owned(),
         }
     }
+}
+
+pub(crate) fn crypto_provider() -> CryptoProvider {
+    #[allow(deprecated, reason = "the other provider takes much longer to build")]
+    rustls::crypto::ring::default_provider()
 }
 
 fn absolute(origin: &Origin, link: &str) -> String {
@@ -353,7 +397,7 @@ fn absolute(origin: &Origin, link: &str) -> String {
     }
 }
 
-/// The cache and the pause are valid after any panic, so poison does not matter.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+/// Caches, pauses and tokens are valid after any panic, so poison does not matter.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

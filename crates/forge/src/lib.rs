@@ -4,9 +4,11 @@
 //! crate knows nothing about ledgers.
 
 mod address;
+mod app;
 pub mod ci;
 mod connect;
 mod data;
+mod discussion;
 mod error;
 mod forge;
 mod git_address;
@@ -18,6 +20,7 @@ mod mock;
 mod network;
 mod origin;
 mod poll;
+mod pushes;
 #[cfg(all(unix, any(test, feature = "testing")))]
 pub mod testing;
 pub mod text;
@@ -25,10 +28,13 @@ mod token;
 mod wire;
 
 pub use address::{Address, Kind};
-pub use connect::{connect, connect_through, detect};
+pub use app::App;
+pub use connect::{connect, connect_as_app, connect_through, detect};
 pub use data::*;
+pub use discussion::{MergeEvent, Post, PostKind, Push, ReviewState, Thread};
 pub use error::{Error, Result};
 pub use forge::Forge;
 pub use git_address::{GitAddress, UrlParts};
+pub use github::Installation;
 pub use network::Network;
 pub use token::Token;

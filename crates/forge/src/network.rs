@@ -149,7 +149,12 @@ mod tests {
     }
 
     fn client(api: &str, network: &Network) -> Result<Client> {
-        Client::new(api, Some(Token::new("s3cret").unwrap()), &[], network)
+        Client::new(
+            api,
+            Some(std::sync::Arc::new(Token::new("s3cret").unwrap())),
+            &[],
+            network,
+        )
     }
 
     #[test]

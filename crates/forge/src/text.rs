@@ -3,7 +3,7 @@
 //! A post has two kinds of reader, and there is one rule for each:
 //!
 //! - The forge renders Markdown. So the text goes inside a code span or a code block, where HTML,
-//!   links and images have no effect.
+//!   links and images have no effect. Only [`prose()`] escapes it instead.
 //! - Programs search the raw text, and ignore Markdown. They include coding agents that wait for a
 //!   mention, Git hosts that close the issues named in a commit, and our own search for markers and
 //!   commands. So a zero-width space splits every sequence that one of them acts on.
@@ -11,8 +11,15 @@
 //! Every `max_bytes` limits the whole result, with its delimiters. A text that was cut has `…` at
 //! the cut. The result is empty if the limit leaves no room for the delimiters and that mark.
 
+mod commands;
+mod link;
+mod prose;
 #[cfg(test)]
 mod tests;
+
+pub use commands::commands;
+pub use link::file_link;
+pub use prose::prose;
 
 /// The most characters that GitHub accepts in the description of a status.
 pub const STATUS_CHARACTERS: usize = 140;
@@ -32,15 +39,7 @@ const REFERENCE_PREFIXES: [&str; 6] = ["#", "!", "gh-", "issues/", "pull/", "pul
 ///
 /// Do not put the result next to another backtick, after a backslash or in a table cell.
 pub fn inline(text: &str, max_bytes: usize) -> String {
-    let line = defuse(&one_line(text));
-    if line.is_empty() {
-        return line;
-    }
-    if line.contains('`') {
-        enclose("`` ", &line, " ``", max_bytes)
-    } else {
-        enclose("`", &line, "`", max_bytes)
-    }
+    span(&defuse(&one_line(text)), max_bytes)
 }
 
 /// Returns the start of the text as a code block that ends with a newline.
@@ -70,6 +69,17 @@ pub fn title(text: &str, max_bytes: usize) -> String {
     enclose("", &defuse(&one_line(text)), "", max_bytes)
 }
 
+/// Returns a defused line as a code span.
+fn span(line: &str, max_bytes: usize) -> String {
+    if line.is_empty() {
+        String::new()
+    } else if line.contains('`') {
+        enclose("`` ", line, " ``", max_bytes)
+    } else {
+        enclose("`", line, "`", max_bytes)
+    }
+}
+
 /// Puts the text between two delimiters, and shortens it if the result is too long.
 fn enclose(open: &str, text: &str, close: &str, max_bytes: usize) -> String {
     let delimiters = open.len() + close.len();
@@ -77,15 +87,15 @@ fn enclose(open: &str, text: &str, close: &str, max_bytes: usize) -> String {
         return format!("{open}{text}{close}");
     }
     match max_bytes.checked_sub(delimiters + ELLIPSIS.len()) {
-        Some(room) => format!("{open}{}{close}", keep_start(text, room)),
+        Some(room) => format!("{open}{}{ELLIPSIS}{close}", start_of(text, room)),
         None => String::new(),
     }
 }
 
-/// Returns at most `bytes` from the start of the text, and an ellipsis.
-fn keep_start(text: &str, bytes: usize) -> String {
+/// Returns at most `bytes` from the start of the text.
+fn start_of(text: &str, bytes: usize) -> &str {
     let start = (0..=bytes).rev().find_map(|end| text.get(..end));
-    format!("{}{ELLIPSIS}", start.unwrap_or_default())
+    start.unwrap_or_default()
 }
 
 /// Splits every sequence that a program acts on.

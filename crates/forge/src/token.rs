@@ -31,6 +31,22 @@ impl Token {
     }
 }
 
+/// Gives a client the token for each call.
+pub(crate) trait TokenSource: Send + Sync {
+    fn token(&self) -> Result<Token>;
+
+    /// Drops a token that the forge has refused. Returns whether another one can follow.
+    fn discard(&self, _refused: &Token) -> bool {
+        false
+    }
+}
+
+impl TokenSource for Token {
+    fn token(&self) -> Result<Token> {
+        Ok(self.clone())
+    }
+}
+
 impl fmt::Debug for Token {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("[token]")

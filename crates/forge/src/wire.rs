@@ -1,6 +1,6 @@
 //! Checks and converts the values that adapters send and receive.
 
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crate::{Error, Result};
 
@@ -49,6 +49,14 @@ pub(crate) fn encode(text: &str) -> String {
     encoded
 }
 
+/// Encodes a name as one segment of a path. Refuses a name that would address something else.
+pub(crate) fn segment(name: &str) -> Result<String> {
+    if matches!(name, "" | "." | "..") {
+        return Err(Error::invalid(format!("{name:?} is not a valid name")));
+    }
+    Ok(encode(name))
+}
+
 /// Encodes a branch for a path, and keeps its slashes. Refuses a name that would leave the path.
 pub(crate) fn encode_branch(branch: &str) -> Result<String> {
     if branch
@@ -60,12 +68,32 @@ pub(crate) fn encode_branch(branch: &str) -> Result<String> {
     Ok(encode(branch).replace("%2F", "/"))
 }
 
+/// Writes JSON with an escape for each character outside ASCII.
+///
+/// Gitea 1.25 reads a body in parts, and replaces a character that spans two of them with `�`.
+pub(crate) fn ascii_json(value: &serde_json::Value) -> String {
+    let mut text = String::new();
+    for unit in value.to_string().encode_utf16() {
+        match u8::try_from(unit) {
+            Ok(byte) if byte.is_ascii() => text.push(char::from(byte)),
+            _ => text.push_str(&format!("\\u{unit:04x}")),
+        }
+    }
+    text
+}
+
 /// Converts a time of RFC 3339 to UTC in whole seconds, so that later times sort later.
 pub(crate) fn utc(time: &str) -> Result<String> {
     match seconds(time) {
         Some(seconds) => Ok(time_text(seconds)),
         None => Err(Error::malformed("a time does not follow RFC 3339")),
     }
+}
+
+/// Returns this machine's clock in seconds since 1970.
+pub(crate) fn local_seconds() -> u64 {
+    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH);
+    elapsed.map_or(0, |time| time.as_secs())
 }
 
 /// Parses a time of RFC 3339 into seconds since 1970.

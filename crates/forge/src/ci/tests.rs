@@ -290,3 +290,75 @@ fn the_suggestion_has_what_ran_on_every_head() {
     assert_eq!(suggest(&heads, OURS), ["ci.yml", "jenkins"]);
     assert_eq!(suggest(&[], OURS), names(&[]));
 }
+
+#[test]
+fn a_cancelled_or_skipped_run_gives_way_to_another_of_its_workflow() {
+    for state in [Success, Failure, Pending] {
+        let real = run(2, "ci.yml", state);
+        let alone = verdict(&["ci.yml"], &[], &head(std::slice::from_ref(&real), &[]));
+        for void in [Cancelled, Skipped] {
+            for twin in [on_push(run(1, "ci.yml", void)), run(3, "ci.yml", void)] {
+                let both = head(&[real.clone(), twin], &[]);
+                assert_eq!(verdict(&["ci.yml"], &[], &both), alone, "{both:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_run_that_a_review_or_comment_started_neither_passes_nor_stops_a_head() {
+    for event in ["pull_request_review", "pull_request_comment"] {
+        for state in [Success, Failure, NeedsPerson] {
+            let started = Run {
+                event: event.into(),
+                ..run(1, "bot.yml", state)
+            };
+            let head = head(&[started], &[job(1, "bot / a", state)]);
+            assert_eq!(verdict(&[], &[], &head), pending(&[], &[], &[]));
+        }
+    }
+}
+
+#[test]
+fn a_hidden_run_has_the_worst_state_of_its_jobs() {
+    let titles = BTreeMap::from([("ci.yml".to_owned(), "CI".to_owned())]);
+    for (state, expected) in [(Skipped, Success), (Pending, Pending), (Failure, Failure)] {
+        let statuses = [
+            job(1, "CI / a (push)", Success),
+            job(1, "CI / b (linux) (push)", state),
+            job(2, "CI of docs / a (push)", Failure),
+            status("CI / outside (push)", Failure),
+        ];
+        let runs = runs_of_jobs(&statuses, &titles);
+        assert_eq!(Vec::from_iter(runs.iter().map(|it| it.state)), [expected]);
+        let outside = head(&[], &statuses).outside_names(OURS);
+        assert_eq!(outside, ["CI / outside (push)"]);
+    }
+}
+
+#[test]
+fn a_labeller_makes_up_for_neither_cancelled_nor_skipped_tests() {
+    let labeller = Run {
+        event: "pull_request_target".into(),
+        ..run(1, "label.yml", Success)
+    };
+    let mut reports = head(&[labeller], &[]);
+    assert!(matches!(
+        verdict(&[], &[], &reports),
+        Verdict::Passed { .. }
+    ));
+    reports.runs.push(run(3, "ci.yml", Skipped));
+    assert_eq!(verdict(&[], &[], &reports), pending(&[], &[], &[]));
+    assert!(matches!(
+        verdict(&["label.yml"], &[], &reports),
+        Verdict::Passed { .. }
+    ));
+    reports.runs.push(run(2, "ci.yml", Cancelled));
+    assert!(matches!(
+        verdict(&[], &[], &reports),
+        Verdict::Failed {
+            state: Cancelled,
+            ..
+        }
+    ));
+}

@@ -6,19 +6,27 @@ use serde::de::DeserializeOwned;
 
 use super::{Gitea, json};
 use crate::origin::Origin;
-use crate::{Error, JobLog, Result, Run, Status};
+use crate::{Account, Error, JobLog, Result, Run, Status};
 
 /// The most pages of runs for one head, or of jobs in one run.
 const MAX_PAGES: usize = 100;
 
 impl Gitea {
     pub(super) fn newest_statuses(&self, commit: &str) -> Result<Vec<Status>> {
+        let mut newest = BTreeMap::new();
+        for (_, status) in self.all_statuses(commit)? {
+            newest.insert(status.context.clone(), status);
+        }
+        Ok(newest.into_values().collect())
+    }
+
+    pub(super) fn all_statuses(&self, commit: &str) -> Result<Vec<(Account, Status)>> {
         // The usual order is by whole seconds, which is not stable from page to page.
         let path = format!("/commits/{commit}/statuses?sort=highestindex&limit=50");
         let mut all: Vec<json::Status> = self.client.get_all(&self.path(&path))?;
         all.sort_by_key(|status| status.id);
         let origin = Origin::of(&self.address.api)?;
-        let mut newest = BTreeMap::new();
+        let mut history = Vec::new();
         for status in all {
             let url = match status.target_url {
                 url if url.is_empty() => None,
@@ -27,29 +35,29 @@ impl Gitea {
                 url => Some(url),
             };
             let converted = Status {
-                context: status.context.clone(),
+                context: status.context,
                 state: json::check_state(&status.status),
                 description: status.description,
                 url,
             };
-            newest.insert(status.context, converted);
+            history.push((json::account(status.creator), converted));
         }
-        Ok(newest.into_values().collect())
+        Ok(history)
     }
 
     /// Gitea lists runs only for the repository's owner, and only since version 1.25. Every job
     /// also has a commit status, so other tokens miss no result.
-    pub(super) fn list_runs(&self, head: &str) -> Result<Vec<Run>> {
+    pub(super) fn list_runs(&self, head: &str) -> Result<Option<Vec<Run>>> {
         let path = format!("/actions/runs?head_sha={head}&limit=50");
         let runs: Vec<json::Run> = match self.counted(&path) {
-            Err(Error::NotFound) => Vec::new(),
+            Err(Error::NotFound) => return Ok(None),
             Err(Error::Forbidden { permission }) if permission.contains("be the owner") => {
-                Vec::new()
+                return Ok(None);
             }
             result => result?,
         };
         let for_head = runs.into_iter().filter(|run| run.is_for(head));
-        Ok(for_head.map(Run::from).collect())
+        Ok(Some(for_head.map(Run::from).collect()))
     }
 
     pub(super) fn first_failure(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {

@@ -5,7 +5,13 @@
 use serde::Deserialize;
 
 use crate::wire::{commit_id, utc};
-use crate::{self as data, Account, Answer, CheckState, MergeMethod, RequestState, Result};
+use crate::{
+    self as data, Account, Answer, CheckState, MergeMethod, Post, PostKind, RequestState, Result,
+    ReviewState,
+};
+
+/// The id under which the jobs of Actions act.
+pub(super) const ACTIONS_ACCOUNT: &str = "-2";
 
 #[derive(Deserialize)]
 pub(super) struct User {
@@ -30,6 +36,7 @@ pub(super) struct Permission {
 
 #[derive(Deserialize)]
 pub(super) struct Repository {
+    pub owner: Option<User>,
     html_url: String,
     default_branch: String,
     permissions: Option<Permissions>,
@@ -116,6 +123,7 @@ pub(super) struct Pull {
     draft: bool,
     merged: bool,
     pub merged_at: Option<String>,
+    pub merged_by: Option<User>,
     merge_commit_sha: Option<String>,
     merge_base: String,
     mergeable: bool,
@@ -223,6 +231,7 @@ pub(super) struct Status {
     pub status: String,
     pub description: String,
     pub target_url: String,
+    pub creator: Option<User>,
 }
 
 /// Converts the state of a status, of a run or of a job.
@@ -291,17 +300,44 @@ pub(super) struct Job {
 
 #[derive(Deserialize)]
 pub(super) struct Review {
-    id: u64,
+    pub id: u64,
     user: Option<User>,
     state: String,
     body: String,
     commit_id: String,
+    dismissed: bool,
+    html_url: String,
+    pub comments_count: u64,
+    /// Despite its name, this is when the reviewer began her draft.
+    pub submitted_at: String,
+    pub updated_at: String,
 }
 
 impl Review {
     /// Gitea also lists unfinished reviews, and invitations to review.
     pub(super) fn is_submitted(&self) -> bool {
         !matches!(self.state.as_str(), "PENDING" | "REQUEST_REVIEW")
+    }
+
+    pub(super) fn into_post(self, at: String) -> Post {
+        let state = match self.state.as_str() {
+            "APPROVED" | "REQUEST_CHANGES" if self.dismissed => ReviewState::Dismissed,
+            "APPROVED" => ReviewState::Approved,
+            "REQUEST_CHANGES" => ReviewState::ChangesRequested,
+            _ => ReviewState::Commented,
+        };
+        let commit = commit_id(&self.commit_id).ok();
+        Post {
+            id: self.id,
+            kind: PostKind::Review { state, commit },
+            author: account(self.user),
+            body: self.body,
+            url: self.html_url,
+            at,
+            // An edit changes only the page's copy of the text.
+            may_be_edited: false,
+            node_id: String::new(),
+        }
     }
 }
 
@@ -322,8 +358,28 @@ pub(super) struct Comment {
     id: u64,
     user: Option<User>,
     body: String,
-    created_at: String,
+    html_url: String,
+    /// The author on another forge. `user` can then be whoever migrated the repository.
+    #[serde(default)]
+    original_author: String,
+    pub created_at: String,
     updated_at: String,
+}
+
+impl Comment {
+    pub(super) fn into_post(self, kind: PostKind) -> Result<Post> {
+        let is_migrated = !self.original_author.is_empty();
+        Ok(Post {
+            id: self.id,
+            kind,
+            author: account(if is_migrated { None } else { self.user }),
+            body: self.body,
+            url: self.html_url,
+            at: utc(&self.created_at)?,
+            may_be_edited: self.created_at != self.updated_at,
+            node_id: String::new(),
+        })
+    }
 }
 
 impl From<Comment> for data::Comment {
@@ -346,6 +402,8 @@ pub(super) struct Event {
     pub user: Option<User>,
     /// `1` if a label was added, and a [`Push`] for a push.
     pub body: String,
+    #[serde(default)]
+    pub review_id: u64,
     pub label: Option<Label>,
     pub created_at: String,
 }

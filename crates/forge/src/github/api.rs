@@ -2,10 +2,16 @@
 
 use serde::Deserialize;
 
-use crate::{Account, Answer, CheckState, Error, Labelling, Request, RequestState, Result, wire};
+use crate::{
+    Account, Answer, CheckState, Error, Labelling, Post, PostKind, Request, RequestState, Result,
+    ReviewState, wire,
+};
 
 /// The id that stands for a deleted account. GitHub's own ids begin at 1.
 pub(super) const DELETED_ACCOUNT: &str = "0";
+
+/// The login under which GitHub shows all deleted accounts.
+pub(super) const GHOST: &str = "ghost";
 
 /// GitHub files the runs of these events under whatever commit the default branch has at the time.
 const DEFAULT_BRANCH_EVENTS: &[&str] = &[
@@ -38,6 +44,8 @@ const AGENT_PATHS: &[&str] = &["dynamic/agents/", "dynamic/copilot-", "dynamic/d
 pub(super) struct User {
     id: u64,
     pub(super) login: String,
+    #[serde(default, rename = "type")]
+    pub(super) kind: String,
 }
 
 /// Converts a user. GitHub sends null for a deleted one.
@@ -49,7 +57,7 @@ pub(super) fn account(user: Option<User>) -> Account {
         },
         None => Account {
             id: DELETED_ACCOUNT.to_owned(),
-            login: "ghost".to_owned(),
+            login: GHOST.to_owned(),
         },
     }
 }
@@ -109,6 +117,8 @@ pub(super) struct Protection {
 #[derive(Deserialize)]
 pub(super) struct RequiredStatuses {
     pub(super) contexts: Vec<String>,
+    #[serde(default)]
+    pub(super) checks: Vec<RequiredStatus>,
     pub(super) enforcement_level: Option<String>,
     pub(super) strict: Option<bool>,
 }
@@ -139,6 +149,9 @@ pub(super) struct Parameters {
 #[derive(Deserialize)]
 pub(super) struct RequiredStatus {
     pub(super) context: String,
+    /// The App that must post the status. `None` and -1 allow any source.
+    #[serde(alias = "integration_id")]
+    pub(super) app_id: Option<i64>,
 }
 
 /// A pull request. In a list, it lacks the fields `mergeable*`.
@@ -157,6 +170,7 @@ pub(super) struct Pull {
     labels: Vec<Label>,
     updated_at: String,
     pub(super) merged_at: Option<String>,
+    pub(super) merged_by: Option<User>,
     /// Before the merge, this is a trial merge that no branch contains.
     merge_commit_sha: Option<String>,
     mergeable: Option<bool>,
@@ -251,6 +265,8 @@ pub(super) struct Status {
     state: String,
     description: Option<String>,
     target_url: Option<String>,
+    /// The combined status leaves it out.
+    pub(super) creator: Option<User>,
 }
 
 impl From<Status> for crate::Status {
@@ -310,7 +326,7 @@ impl From<Run> for crate::Run {
 }
 
 /// Only a completed run has a conclusion that counts, since another attempt may have begun.
-fn run_state(status: Option<&str>, conclusion: Option<&str>) -> CheckState {
+pub(super) fn run_state(status: Option<&str>, conclusion: Option<&str>) -> CheckState {
     let word = match status {
         Some("completed") => conclusion,
         _ => status,
@@ -349,6 +365,11 @@ pub(super) struct Review {
     id: u64,
     user: Option<User>,
     state: String,
+    #[serde(default)]
+    node_id: String,
+    #[serde(default)]
+    html_url: String,
+    submitted_at: Option<String>,
     commit_id: Option<String>,
     body: Option<String>,
 }
@@ -356,6 +377,29 @@ pub(super) struct Review {
 impl Review {
     pub(super) fn is_submitted(&self) -> bool {
         self.state != "PENDING"
+    }
+
+    pub(super) fn into_post(self) -> Result<Post> {
+        let state = match self.state.as_str() {
+            "APPROVED" => ReviewState::Approved,
+            "CHANGES_REQUESTED" => ReviewState::ChangesRequested,
+            "DISMISSED" => ReviewState::Dismissed,
+            _ => ReviewState::Commented,
+        };
+        let commit = self.commit_id.as_deref().map(wire::commit_id).transpose()?;
+        let at = self.submitted_at.as_deref().map(wire::utc).transpose()?;
+        let body = self.body.unwrap_or_default();
+        Ok(Post {
+            id: self.id,
+            kind: PostKind::Review { state, commit },
+            author: account(self.user),
+            // A review has no time of its last change.
+            may_be_edited: !body.is_empty(),
+            body,
+            url: self.html_url,
+            at: at.unwrap_or_default(),
+            node_id: self.node_id,
+        })
     }
 }
 
@@ -378,8 +422,29 @@ pub(super) struct Comment {
     id: u64,
     user: Option<User>,
     body: Option<String>,
+    #[serde(default)]
+    node_id: String,
+    #[serde(default)]
+    html_url: String,
+    /// Only a comment at a line has a review.
+    pub(super) pull_request_review_id: Option<u64>,
     created_at: String,
     updated_at: String,
+}
+
+impl Comment {
+    pub(super) fn into_post(self, kind: PostKind) -> Result<Post> {
+        Ok(Post {
+            id: self.id,
+            kind,
+            author: account(self.user),
+            body: self.body.unwrap_or_default(),
+            url: self.html_url,
+            at: wire::utc(&self.created_at)?,
+            may_be_edited: self.created_at != self.updated_at,
+            node_id: self.node_id,
+        })
+    }
 }
 
 impl From<Comment> for crate::Comment {
@@ -399,7 +464,7 @@ pub(super) struct Event {
     pub(super) event: String,
     actor: Option<User>,
     label: Option<Label>,
-    created_at: String,
+    pub(super) created_at: String,
 }
 
 impl Event {

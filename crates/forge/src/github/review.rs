@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{GitHub, commit_argument};
 use crate::http::Method;
-use crate::{Error, LineComment, NewReview, Result, text};
+use crate::{Error, Forge as _, LineComment, NewReview, Result, text};
 
 /// GitHub accepts 65,536 characters in a body. This leaves room for the note about omissions.
 const MAX_BODY_BYTES: usize = 65_000;
@@ -24,6 +24,10 @@ pub(super) fn post(github: &GitHub, number: u64, review: &NewReview) -> Result<(
         github.send(Method::POST, &path, review).map(drop)
     };
     match send(&review.body, &review.comments) {
+        // A person who shares the account has begun a review. Her draft is not ours to delete.
+        Err(Error::Refused { message, .. }) if message.contains("one pending review") => {
+            github.post_comment(number, &body_with_comments(review))
+        }
         Err(Error::Refused { status: 422, .. }) if !review.comments.is_empty() => {
             send(&body_with_comments(review), &[])
         }
@@ -51,5 +55,5 @@ fn body_with_comments(review: &NewReview) -> String {
     if omitted > 0 {
         body.push_str(&format!("\n\nComments that did not fit here: {omitted}."));
     }
-    body
+    body.trim_start_matches('\n').to_owned()
 }

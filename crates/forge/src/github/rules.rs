@@ -1,9 +1,10 @@
 //! Reads what GitHub demands of a branch. Rulesets and classic protection both apply.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use super::{GitHub, api, segment, unless_missing};
-use crate::http::Method;
 use crate::{Answer, Error, MergeMethod, Result, Rules};
 
 const MERGE_QUEUE_QUERY: &str = "query($owner: String!, $name: String!, $branch: String!) { \
@@ -12,7 +13,7 @@ const MERGE_QUEUE_QUERY: &str = "query($owner: String!, $name: String!, $branch:
 /// A branch's classic protection.
 enum Classic {
     Absent,
-    /// What every reader sees, which is only the names of the required statuses.
+    /// What every reader sees, which is only the required statuses.
     Summary(api::Protection),
     /// What a token with the permission Administration sees.
     Complete(api::Protection),
@@ -47,6 +48,24 @@ pub(super) fn read(github: &GitHub, branch: &str) -> Result<Rules> {
         requires_up_to_date: classic.unless_hidden(is_strict),
         has_merge_queue: merge_queue(github, branch, &rulesets, &classic)?,
     })
+}
+
+pub(super) fn required_apps(github: &GitHub, branch: &str, context: &str) -> Result<Vec<u64>> {
+    let rulesets = rulesets(github, branch)?;
+    let classic = classic(github, branch)?;
+    let of_rulesets = rulesets
+        .iter()
+        .flat_map(|it| &it.parameters.required_status_checks);
+    let of_classic = classic
+        .required_statuses()
+        .into_iter()
+        .flat_map(|it| &it.checks);
+    let apps: BTreeSet<u64> = of_rulesets
+        .chain(of_classic)
+        .filter(|required| required.context == context)
+        .filter_map(|required| required.app_id?.try_into().ok())
+        .collect();
+    Ok(Vec::from_iter(apps))
 }
 
 /// Returns the methods that both the repository and the rules of its default branch allow.
@@ -111,14 +130,16 @@ fn has_rule(rules: &[api::Rule], kind: &str) -> bool {
     rules.iter().any(|rule| rule.kind == kind)
 }
 
-/// Returns the active rules. An old server has none, nor has a private repository on a free plan.
 fn rulesets(github: &GitHub, branch: &str) -> Result<Vec<api::Rule>> {
+    Ok(rulesets_of_plan(github, branch)?.unwrap_or_default())
+}
+
+/// Returns the active rules, or `None` if the plan allows no rules. An old server has an empty list.
+pub(super) fn rulesets_of_plan(github: &GitHub, branch: &str) -> Result<Option<Vec<api::Rule>>> {
     match github.get_all(&format!("/rules/branches/{}", segment(branch)?)) {
-        Err(Error::NotFound) => Ok(Vec::new()),
-        Err(Error::Forbidden { permission }) if permission.starts_with("Upgrade to") => {
-            Ok(Vec::new())
-        }
-        rules => rules,
+        Err(Error::NotFound) => Ok(Some(Vec::new())),
+        Err(Error::Forbidden { permission }) if permission.starts_with("Upgrade to") => Ok(None),
+        rules => rules.map(Some),
     }
 }
 
@@ -152,20 +173,15 @@ fn merge_queue(
         return Ok(Answer::No);
     }
     let address = &github.address;
-    let body = json!({
-        "query": MERGE_QUEUE_QUERY,
-        "variables": { "owner": address.owner, "name": address.repository, "branch": branch },
-    });
-    let response: Value = match github.graphql.send(Method::POST, "/graphql", Some(&body)) {
-        Err(Error::NotFound | Error::Forbidden { .. }) => return Ok(Answer::Unknown),
-        response => response?.json()?,
+    let variables = json!({ "owner": address.owner, "name": address.repository, "branch": branch });
+    let data: Value = match github.query(MERGE_QUEUE_QUERY, variables) {
+        Err(Error::NotFound | Error::Forbidden { .. } | Error::Refused { .. }) => {
+            return Ok(Answer::Unknown);
+        }
+        data => data?,
     };
-    // GraphQL reports failures with status 200, and puts null in place of what failed.
-    if response.pointer("/errors/0/type") == Some(&json!("RATE_LIMITED")) {
-        return Err(Error::RateLimited { seconds: 60 });
-    }
-    match response.pointer("/data/repository/mergeQueue") {
-        Some(queue) if response.get("errors").is_none() => Ok((!queue.is_null()).into()),
-        _ => Ok(Answer::Unknown),
+    match data.pointer("/repository/mergeQueue") {
+        Some(queue) => Ok((!queue.is_null()).into()),
+        None => Ok(Answer::Unknown),
     }
 }

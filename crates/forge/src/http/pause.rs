@@ -1,6 +1,6 @@
 //! Remembers until when a forge wants no calls.
 
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use ureq::http::HeaderMap;
 
@@ -73,6 +73,5 @@ fn requested_seconds(status: u16, headers: &HeaderMap) -> Option<u64> {
 /// Prefers the date of the response, because this machine's clock may differ from the forge's.
 fn forge_clock(headers: &HeaderMap) -> u64 {
     let date = header(headers, "date").and_then(wire::header_seconds);
-    let local = SystemTime::now().duration_since(UNIX_EPOCH);
-    date.unwrap_or(local.map_or(0, |time| time.as_secs()))
+    date.unwrap_or_else(wire::local_seconds)
 }

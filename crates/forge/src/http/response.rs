@@ -79,6 +79,22 @@ pub(super) fn accepted_permissions(headers: &HeaderMap) -> Option<&str> {
         .find(|names| !names.is_empty())
 }
 
+/// Returns the page on which a person authorizes a token for GitHub's single sign-on.
+pub(super) fn sign_on_link(headers: &HeaderMap) -> Option<&str> {
+    header(headers, "x-github-sso")?.strip_prefix("required; url=")
+}
+
+/// Returns whether a policy of a GitHub organization refuses the token, whatever its permissions.
+pub(super) fn is_barred_by_organization(headers: &HeaderMap, message: &str) -> bool {
+    const POLICIES: [&str; 4] = [
+        "SAML enforcement",
+        "OAuth App access restrictions",
+        "forbids access via",
+        "IP allow list",
+    ];
+    sign_on_link(headers).is_some() || POLICIES.iter().any(|words| message.contains(words))
+}
+
 /// Returns the reason in the body of a failure, with the details that `errors` lists.
 pub(super) fn message(body: &[u8]) -> String {
     let Ok(json) = serde_json::from_slice::<Value>(body) else {

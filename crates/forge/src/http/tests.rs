@@ -13,7 +13,7 @@ const DATE: &str = "date: Sun, 09 Sep 2001 01:46:40 GMT";
 fn client_of(api: &str) -> Client {
     Client::new(
         api,
-        Some(Token::new(SECRET).unwrap()),
+        Some(Arc::new(Token::new(SECRET).unwrap())),
         &[],
         &Network::default(),
     )

@@ -186,6 +186,56 @@ impl Project {
         comment["id"].as_u64().expect("an id")
     }
 
+    /// Replaces the text of a comment, which may be at a line or somebody else's.
+    pub fn edit_comment(&self, user: &User, id: u64, body: &str) {
+        let path = self.path(&format!("/issues/comments/{id}"));
+        user.api("PATCH", &path, json!({"body": body}));
+    }
+
+    /// Deletes a comment, which may be at a line or somebody else's.
+    pub fn delete_comment(&self, user: &User, id: u64) {
+        let path = self.path(&format!("/issues/comments/{id}"));
+        user.api("DELETE", &path, Value::Null);
+    }
+
+    /// Comments at a line of the head, and returns the id of the review that holds the comment.
+    pub fn comment_at(&self, user: &User, number: u64, file: &str, line: u64, body: &str) -> u64 {
+        let comment = json!({"path": file, "new_position": line, "body": body});
+        self.review(
+            user,
+            number,
+            json!({"event": "COMMENT", "comments": [comment]}),
+        )
+    }
+
+    /// Approves the head of somebody else's request, and returns the id of the review.
+    pub fn approve(&self, user: &User, number: u64) -> u64 {
+        self.review(user, number, json!({"event": "APPROVED"}))
+    }
+
+    /// Requests changes to somebody else's request, and returns the id of the review.
+    pub fn request_changes(&self, user: &User, number: u64, body: &str) -> u64 {
+        self.review(
+            user,
+            number,
+            json!({"event": "REQUEST_CHANGES", "body": body}),
+        )
+    }
+
+    /// Dismisses a review as the owner, because only an administrator may do that.
+    pub fn dismiss_review(&self, number: u64, id: u64) {
+        let path = self.path(&format!("/pulls/{number}/reviews/{id}/dismissals"));
+        self.owner
+            .api("POST", &path, json!({"message": "Dismissed"}));
+    }
+
+    fn review(&self, user: &User, number: u64, review: Value) -> u64 {
+        let path = self.path(&format!("/pulls/{number}/reviews"));
+        user.api("POST", &path, review)["id"]
+            .as_u64()
+            .expect("an id")
+    }
+
     /// Posts a status as a CI system does. `state` is `pending`, `success`, `failure` or `skipped`.
     pub fn post_status(&self, user: &User, commit: &str, context: &str, state: &str) {
         let status = json!({

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::Project;
 use crate::Account;
+use crate::wire::ascii_json;
 
 /// A user with a token.
 #[derive(Clone, Debug)]
@@ -117,7 +118,7 @@ pub(super) fn call(
     let agent = config.build().new_agent();
     let mut response = match body {
         Value::Null => agent.run(request.body(())?)?,
-        body => agent.run(request.body(body.to_string())?)?,
+        body => agent.run(request.body(ascii_json(body))?)?,
     };
     let text = response.body_mut().read_to_string()?;
     let answer = serde_json::from_str(&text).unwrap_or(Value::String(text));

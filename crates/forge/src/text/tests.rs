@@ -1,3 +1,5 @@
+mod rendered;
+
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -105,7 +107,7 @@ proptest! {
 
     #[test]
     fn no_form_has_a_trigger_or_exceeds_its_limit(text in hostile(), limit in 0..300_usize) {
-        for form in [inline, block, title] {
+        for form in [inline, block, title, prose] {
             let result = form(&text, limit);
             prop_assert_eq!(trigger(&result), None, "{:?}", result);
             prop_assert!(result.len() <= limit);

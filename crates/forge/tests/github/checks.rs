@@ -30,6 +30,8 @@ fn a_status_replaces_the_earlier_one_of_its_context() {
             url: Some("https://example.test/1".into()),
         };
         mock.forge.post_status(&commit(1), &status).unwrap();
+        let last = mock.forge.status_history(&commit(1)).unwrap().pop();
+        assert_eq!(last, Some((mock.forge.account().unwrap(), status.clone())));
         assert_eq!(mock.forge.statuses(&commit(1)), Ok(vec![status]));
     }
     assert_eq!(mock.forge.statuses(&commit(2)), Ok(vec![]));

@@ -1,8 +1,9 @@
 //! Missing permissions, rate limits and bad arguments.
 
-use git_quorum_forge::{Error, MergeMethod};
+use git_quorum_forge::{Answer, Error, LineComment, MergeMethod, NewReview};
+use serde_json::json;
 
-use crate::mock::{Mock, Reply, commit};
+use crate::mock::{Mock, Reply, commit, user};
 
 const SECONDARY: &str = "You have exceeded a secondary rate limit. Please wait a few minutes.";
 
@@ -41,6 +42,78 @@ fn an_expired_token_is_reported() {
     let reply = Reply::failure(401, "Bad credentials");
     mock.reply_once("users/get-authenticated", reply);
     assert_eq!(mock.forge.account(), Err(Error::Unauthorized));
+}
+
+#[test]
+fn a_policy_of_the_organization_is_no_missing_permission_and_keeps_its_link() {
+    let mock = Mock::start();
+    let page = "https://forge.invalid/orgs/acme/sso?authorization_request=1";
+    let sign_on =
+        Reply::failure(403, "Protected").header("x-github-sso", format!("required; url={page}"));
+    let approval = Reply::failure(403, "`acme` has enabled OAuth App access restrictions");
+    for (reply, expected) in [(sign_on, Some(page)), (approval, None)] {
+        mock.reply_once("repos/get", reply);
+        let result = mock.forge.repository();
+        let Err(Error::NotAdmitted { link, .. }) = result else {
+            panic!("{result:?}");
+        };
+        assert_eq!(link.as_deref(), expected);
+    }
+}
+
+#[test]
+fn the_scopes_of_a_classic_token_show_whether_it_may_change_workflows() {
+    for (scopes, expected) in [
+        ("repo, workflow", Answer::Yes),
+        ("gist, repo", Answer::No),
+        ("", Answer::Unknown),
+    ] {
+        let mock = Mock::start();
+        let reply = Reply::new(200, user(1, "owner")).header("x-oauth-scopes", scopes);
+        mock.reply_once("users/get-authenticated", reply);
+        assert_eq!(mock.forge.may_change_workflows(), Ok(expected));
+    }
+}
+
+#[test]
+fn one_404_does_not_prove_that_a_request_is_gone() {
+    let mock = Mock::start();
+    mock.state().open("open");
+    mock.state().open("merged");
+    mock.state().merge(2);
+    for number in [1, 2] {
+        mock.reply_once("pulls/get", Reply::failure(404, "Not Found"));
+        assert_eq!(
+            mock.forge.find_request(number).unwrap().unwrap().number,
+            number
+        );
+    }
+    assert_eq!(mock.forge.find_request(3), Ok(None));
+    mock.reply_once("pulls/list", Reply::failure(404, "Not Found"));
+    assert_eq!(mock.forge.find_request(3), Err(Error::NotFound));
+}
+
+#[test]
+fn beside_a_pending_review_of_the_same_account_findings_become_a_comment() {
+    let mock = Mock::start();
+    mock.state().open("topic");
+    let draft = json!({ "id": 1, "user": user(1, "owner"), "state": "PENDING" });
+    mock.state().reviews.insert(1, vec![draft.clone()]);
+    let review = NewReview {
+        commit: commit(1),
+        body: String::new(),
+        comments: vec![LineComment {
+            path: "a.rs".to_owned(),
+            line: 3,
+            body: "Wrong".to_owned(),
+        }],
+    };
+    mock.forge.post_review(1, &review).unwrap();
+    assert_eq!(
+        mock.forge.comments(1).unwrap()[0].body,
+        "`a.rs`, line 3:\n\nWrong"
+    );
+    assert_eq!(mock.state().reviews[&1], [draft]);
 }
 
 /// Checks that a reply pauses all calls for about `expected` seconds.

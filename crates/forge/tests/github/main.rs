@@ -11,7 +11,9 @@
     clippy::unwrap_used
 )]
 
+mod app;
 mod checks;
+mod discussion;
 mod failures;
 mod merging;
 mod mock;

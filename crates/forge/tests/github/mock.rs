@@ -1,5 +1,7 @@
 //! An HTTP server that behaves like a GitHub Enterprise Server with the repository `acme/app`.
 
+pub mod app;
+mod graphql;
 mod operations;
 mod state;
 
@@ -10,7 +12,7 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 
-use git_quorum_forge::{Address, Forge, Kind, Token, connect};
+use git_quorum_forge::{Address, App, Forge, Kind, Network, Token, connect, connect_as_app};
 use serde_json::{Value, json};
 
 pub use self::state::{State, commit, user};
@@ -75,6 +77,15 @@ impl Mock {
             socket,
             thread: Some(thread),
         }
+    }
+
+    /// Starts a server on which the App [`app::ID`] is installed. The adapter claims to be `id`.
+    pub fn with_app(id: u64) -> Self {
+        let mut mock = Self::start();
+        app::install(&mut mock.state());
+        let app = App::new(id, &app::KEY.private).unwrap();
+        mock.forge = connect_as_app(mock.forge.address(), app, &Network::default()).unwrap();
+        mock
     }
 
     pub fn state(&self) -> MutexGuard<'_, State> {
@@ -174,11 +185,14 @@ fn dispatch(state: &mut State, request: &Request) -> Result<Reply, String> {
     if let Some(job) = request.target.strip_prefix("/storage/") {
         return Ok(Reply::new(200, json!(state.logs[job])));
     }
-    if request.header("authorization") != format!("Bearer {TOKEN}") {
-        return Err("the token is missing".to_owned());
+    match request.header("authorization").strip_prefix("Bearer ") {
+        Some(TOKEN) => {}
+        Some(token) if app::accepts(state, &request.target, token) => {}
+        Some(_) => return Ok(Reply::failure(401, "Bad credentials")),
+        None => return Err("the token is missing".to_owned()),
     }
     if request.target == "/api/graphql" && request.method == "POST" {
-        return Ok(operations::graphql(state, &request.body));
+        return Ok(graphql::answer(state, &request.body));
     }
     match request.target.strip_prefix("/api/v3") {
         Some(target) => call_rest_api(state, request, target),
@@ -191,7 +205,7 @@ fn call_rest_api(state: &mut State, request: &Request, target: &str) -> Result<R
         return Err("the version of the API is not fixed".to_owned());
     }
     let call = Call::parse(&request.method, target, request.body.clone())?;
-    if target != "/user" && !target.starts_with("/repos/acme/app") {
+    if target.starts_with("/repos/") && !target.starts_with("/repos/acme/app") {
         return Err("this is another repository".to_owned());
     }
     let mut reply = match state.replies.remove(call.operation) {

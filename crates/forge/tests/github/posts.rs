@@ -34,7 +34,9 @@ fn a_review_is_submitted_with_its_comments_at_their_lines() {
     assert_eq!(reviews[0].commit, Some(commit(1)));
     assert_eq!(reviews[0].body, "Summary");
     let expected = json!({ "path": "a.rs", "line": 3, "side": "RIGHT", "body": "Wrong" });
-    assert_eq!(mock.state().line_comments, [expected]);
+    for (field, value) in expected.as_object().unwrap() {
+        assert_eq!(mock.state().line_comments[0][field], *value);
+    }
 }
 
 #[test]

@@ -94,6 +94,9 @@ fn a_plan_without_rulesets_has_none_but_other_refusals_are_errors() {
     let mock = Mock::start();
     let fail = |operation, status, text| mock.reply_once(operation, Reply::failure(status, text));
     let upgrade = "Upgrade to GitHub Pro or make this repository public to enable this feature.";
+    assert_eq!(mock.forge.plan_has_rules("main"), Ok(true));
+    fail("repos/get-branch-rules", 403, upgrade);
+    assert_eq!(mock.forge.plan_has_rules("main"), Ok(false));
     fail("repos/get-branch-rules", 403, upgrade);
     assert_eq!(mock.forge.rules("main"), Ok(rules(No, &[], No, No)));
 

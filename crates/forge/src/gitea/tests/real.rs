@@ -1,5 +1,6 @@
 //! The adapter against a real Gitea.
 
+mod discussion;
 mod merging;
 mod requests;
 
@@ -21,11 +22,8 @@ struct World {
 }
 
 impl World {
-    /// Pages have two items, and links name another host, as behind a proxy that is set up badly.
     fn new() -> Self {
-        let settings = "[api]\nMAX_RESPONSE_ITEMS = 2\nDEFAULT_PAGING_NUM = 2\n\
-                        [server]\nROOT_URL = http://localhost:%(HTTP_PORT)s/";
-        let gitea = Gitea::shared(settings);
+        let gitea = Gitea::shared(super::SETTINGS);
         let ann = gitea.user("ann");
         gitea.user("bot");
         let bot = gitea.with_scopes("bot", &["write:repository", "write:issue", "read:user"]);
@@ -154,7 +152,11 @@ fn the_repository_its_rules_and_its_writers_are_read() {
     assert_eq!(as_owner.may_write(&bot.account()), Ok(Answer::Yes));
     assert_eq!(as_owner.may_write(&ann.account()), Ok(Answer::Yes));
     assert_eq!(as_owner.may_write(&eve.account()), Ok(Answer::No));
-    assert_eq!(forge.may_write(&ann.account()), Ok(Answer::Unknown));
+    assert_eq!(forge.may_write(&ann.account()), Ok(Answer::Yes));
+    assert_eq!(forge.may_write(&eve.account()), Ok(Answer::No));
+    assert_eq!(forge.tells_who_may_write(), Ok(true));
+    assert_eq!(forge.account_named("ANN"), Ok(ann.account()));
+    assert_eq!(forge.account_named("Ghost"), Err(Error::NotFound));
     let former_holder = Account {
         id: eve.id.clone(),
         login: bot.name.clone(),

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Reply, State, commit, user};
+use super::{Reply, State, app, commit, user};
 use crate::openapi::Call;
 
 pub fn carry_out(state: &mut State, call: &Call) -> Reply {
@@ -11,7 +11,21 @@ pub fn carry_out(state: &mut State, call: &Call) -> Reply {
         return on_request(state, call, number.parse().unwrap());
     }
     match call.operation {
+        "apps/get-repo-installation" => app::installation(state),
+        "apps/create-installation-access-token" => app::issue_token(state, call),
+        "users/get-authenticated" if state.app.is_some() => {
+            Reply::failure(403, "Resource not accessible by integration")
+        }
         "users/get-authenticated" => ok(user(1, "owner")),
+        "users/get-by-username" | "users/get-by-id" => account(state, call),
+        "issues/update-comment" | "pulls/update-review-comment" => update_comment(state, call),
+        "repos/list-activities" => {
+            let newest_first = state.activities.iter().rev();
+            ok(newest_first
+                .filter(|it| passes(call, "ref", &it["ref"]))
+                .cloned()
+                .collect())
+        }
         "repos/get" => ok(state.repository.clone()),
         "repos/get-collaborator-permission-level" => permission(state, call),
         "repos/get-branch" => branch(state, &call.parameters["branch"]),
@@ -25,6 +39,10 @@ pub fn carry_out(state: &mut State, call: &Call) -> Reply {
         "pulls/list" => list_pulls(state, call),
         "pulls/create" => create_pull(state, &call.body),
         "repos/create-commit-status" => create_status(state, call),
+        "repos/list-commit-statuses-for-ref" => {
+            let all = state.status_history.get(&call.parameters["ref"]);
+            ok(all.into_iter().flatten().cloned().collect())
+        }
         "repos/get-combined-status-for-ref" => {
             let all = state.statuses.get(&call.parameters["ref"]);
             counted("statuses", all.into_iter().flatten())
@@ -64,6 +82,7 @@ fn on_request(state: &mut State, call: &Call, number: usize) -> Reply {
         "pulls/update-branch" => update_branch(state, number, &call.body),
         "pulls/create-review" => create_review(state, number, &call.body),
         "pulls/list-reviews" => ok(json!(state.reviews.entry(number).or_default())),
+        "pulls/list-review-comments" => ok(json!(state.line_comments)),
         "issues/list-comments" => ok(json!(state.comments.entry(number).or_default())),
         "issues/list-events" => ok(json!(state.events.entry(number).or_default())),
         "issues/create-comment" => create_comment(state, number, &call.body),
@@ -78,16 +97,6 @@ fn on_request(state: &mut State, call: &Call, number: usize) -> Reply {
         }
         other => panic!("the mock lacks {other}"),
     }
-}
-
-pub fn graphql(state: &mut State, body: &Value) -> Reply {
-    let variables = json!({ "owner": "acme", "name": "app", "branch": "main" });
-    assert_eq!(body["variables"], variables);
-    if let Some(reply) = state.replies.remove("graphql") {
-        return reply;
-    }
-    let queue = state.has_classic_queue.then(|| json!({ "id": "MQ_1" }));
-    ok(json!({ "data": { "repository": { "mergeQueue": queue } } }))
 }
 
 fn ok(body: Value) -> Reply {
@@ -108,6 +117,19 @@ fn passes(call: &Call, filter: &str, value: &Value) -> bool {
     call.parameter(filter).is_none_or(|wanted| value == wanted)
 }
 
+fn account(state: &State, call: &Call) -> Reply {
+    let is_wanted = |account: &&Value| match call.parameter("username") {
+        Some(login) => login.eq_ignore_ascii_case(account["login"].as_str().unwrap()),
+        None => account["id"] == call.parameters["account_id"].parse::<u64>().unwrap(),
+    };
+    state
+        .accounts
+        .iter()
+        .find(is_wanted)
+        .cloned()
+        .map_or_else(not_found, ok)
+}
+
 fn permission(state: &State, call: &Call) -> Reply {
     let login = &call.parameters["username"];
     let mut all = state.collaborators.iter();
@@ -124,7 +146,11 @@ fn branch(state: &State, name: &str) -> Reply {
     let classic = state.protection.as_ref().filter(|_| name == "main");
     let statuses = match classic.and_then(|all| all.get("required_status_checks")) {
         Some(required) => {
-            json!({ "enforcement_level": "non_admins", "contexts": required["contexts"] })
+            json!({
+                "enforcement_level": "non_admins",
+                "contexts": required["contexts"],
+                "checks": required.get("checks").unwrap_or(&json!([])),
+            })
         }
         None => json!({ "enforcement_level": "off" }),
     };
@@ -190,6 +216,13 @@ fn create_status(state: &mut State, call: &Call) -> Reply {
         return Reply::failure(422, "Validation Failed");
     }
     let commit = call.parameters["sha"].clone();
+    let mut posted = call.body.clone();
+    posted["creator"] = user(1, "owner");
+    state
+        .status_history
+        .entry(commit.clone())
+        .or_default()
+        .insert(0, posted);
     let statuses = state.statuses.entry(commit).or_default();
     statuses.retain(|status| status["context"] != call.body["context"]);
     statuses.push(call.body.clone());
@@ -197,17 +230,37 @@ fn create_status(state: &mut State, call: &Call) -> Reply {
 }
 
 fn create_comment(state: &mut State, number: usize, body: &Value) -> Reply {
-    let now = state.edit(number)["updated_at"].clone();
-    let comment = json!({
-        "id": state.clock,
-        "user": user(1, "owner"),
-        "body": body["body"],
-        "created_at": now,
-        "updated_at": now,
-    });
+    state.edit(number);
+    let comment = new_comment(state, state.clock, body.clone());
     let comments = state.comments.entry(number).or_default();
     comments.push(comment.clone());
     Reply::new(201, comment)
+}
+
+/// Adds the fields that GitHub gives to a comment of either kind.
+fn new_comment(state: &State, id: u64, mut comment: Value) -> Value {
+    comment["id"] = json!(id);
+    comment["node_id"] = json!(format!("C_{id}"));
+    comment["user"] = user(1, "owner");
+    comment["created_at"] = json!(state.now());
+    comment["updated_at"] = json!(state.now());
+    comment
+}
+
+fn update_comment(state: &mut State, call: &Call) -> Reply {
+    let id: u64 = call.parameters["comment_id"].parse().unwrap();
+    let now = state.now();
+    let comments: Vec<&mut Value> = match call.operation {
+        "issues/update-comment" => state.comments.values_mut().flatten().collect(),
+        _ => state.line_comments.iter_mut().collect(),
+    };
+    let Some(comment) = comments.into_iter().find(|it| it["id"] == id) else {
+        return not_found();
+    };
+    comment["body"] = call.body["body"].clone();
+    comment["updated_at"] = json!(now);
+    state.edited.push(comment["node_id"].clone());
+    ok(comment.clone())
 }
 
 fn create_review(state: &mut State, number: usize, body: &Value) -> Reply {
@@ -219,18 +272,27 @@ fn create_review(state: &mut State, number: usize, body: &Value) -> Reply {
         let body = json!({ "message": "Unprocessable Entity", "errors": [reason] });
         Reply::new(422, body)
     };
+    let mut earlier = state.reviews.get(&number).into_iter().flatten();
+    if earlier.any(|it| it["state"] == "PENDING" && it["user"]["id"] == 1) {
+        return refusal("User can only have one pending review per pull request");
+    }
     if !comments.iter().all(is_in_diff) {
         return refusal("Line could not be resolved");
     }
     if body["body"].as_str().unwrap().chars().count() > 65_536 {
         return refusal("Body is too long");
     }
-    state.line_comments.extend(comments);
     state.edit(number);
+    for mut comment in comments {
+        comment["pull_request_review_id"] = json!(state.clock);
+        let id = (1 << 32) + state.line_comments.len() as u64;
+        state.line_comments.push(new_comment(state, id, comment));
+    }
     let review = json!({
         "id": state.clock,
         "user": user(1, "owner"),
         "state": if body["event"] == "COMMENT" { "COMMENTED" } else { "PENDING" },
+        "submitted_at": state.now(),
         "commit_id": body["commit_id"],
         "body": body["body"],
     });

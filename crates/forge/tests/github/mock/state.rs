@@ -1,10 +1,12 @@
 //! What the mock stores. Objects have GitHub's field names, but only the fields that matter.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 
 use super::Reply;
+use super::app::Installed;
 
 /// The mock's clock starts at 2026-09-01T00:00:00Z.
 const START: u64 = 1_788_220_800;
@@ -14,6 +16,8 @@ pub struct State {
     pub site: String,
     /// Seconds since [`START`].
     pub clock: u64,
+    /// `None` if the adapter has a plain token.
+    pub app: Option<Installed>,
     pub repository: Value,
     pub branches: Vec<String>,
     /// The rules of the rulesets for `main`.
@@ -33,8 +37,16 @@ pub struct State {
     pub events: BTreeMap<usize, Vec<Value>>,
     /// The accepted comments at lines. The diff of every request is lines 1 to 10 of `a.rs`.
     pub line_comments: Vec<Value>,
+    /// The GraphQL ids of the edited comments, and of the resolved threads.
+    pub edited: Vec<Value>,
+    pub resolved: Vec<Value>,
+    /// The moves of all branches, the oldest first.
+    pub activities: Vec<Value>,
+    pub accounts: Vec<Value>,
     /// The newest statuses by commit.
     pub statuses: BTreeMap<String, Vec<Value>>,
+    /// All that were posted, the newest first.
+    pub status_history: BTreeMap<String, Vec<Value>>,
     pub runs: Vec<Value>,
     pub jobs: Vec<Value>,
     /// Logs by the id of their job.
@@ -78,7 +90,12 @@ impl State {
     }
 
     pub fn now(&self) -> String {
-        format!("2026-09-01T{}Z", self.time_of_day())
+        self.time_in(0)
+    }
+
+    pub(super) fn time_in(&self, seconds: u64) -> String {
+        let time = UNIX_EPOCH + Duration::from_secs(self.seconds() + seconds);
+        humantime::format_rfc3339_seconds(time).to_string()
     }
 
     pub(super) fn date(&self) -> String {

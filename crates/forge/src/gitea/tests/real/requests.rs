@@ -92,7 +92,9 @@ fn polls_report_each_kind_of_change_and_take_one_call_without_any() {
 
     cursor = world.quiet_cursor(cursor);
     let head = project.commit(ann, "a", "a", "two\n");
+    assert_eq!(forge.retargeted_at(2).unwrap(), None);
     project.retarget(ann, 2, "c");
+    assert!(forge.retargeted_at(2).unwrap().is_some());
     project.close(ann, 3);
     world.poll_for(&mut cursor.clone(), 1, |request| request.head == head);
     world.poll_for(&mut cursor.clone(), 2, |request| request.target == "c");

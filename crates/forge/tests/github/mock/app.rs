@@ -1,0 +1,125 @@
+//! An installed App: checks its signed claims, and issues tokens that expire.
+
+use std::collections::BTreeMap;
+use std::process::Command;
+use std::sync::LazyLock;
+use std::time::UNIX_EPOCH;
+
+use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD, Engine as _};
+use rustls::SignatureScheme;
+use serde_json::{Value, json};
+
+use super::{Reply, State, user};
+use crate::openapi::Call;
+
+pub const ID: u64 = 4711;
+
+/// Made for each run, so that the repository holds no private key.
+pub static KEY: LazyLock<KeyPair> = LazyLock::new(KeyPair::generate);
+
+/// Both halves follow PKCS #1, as GitHub's keys do.
+pub struct KeyPair {
+    pub private: String,
+    public: Vec<u8>,
+}
+
+impl KeyPair {
+    fn generate() -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("key");
+        let keygen = |args: &[&str]| {
+            let mut command = Command::new("ssh-keygen");
+            command.args(args).args(["-m", "PEM", "-f"]).arg(&file);
+            String::from_utf8(command.output().unwrap().stdout).unwrap()
+        };
+        keygen(&["-t", "rsa", "-b", "2048", "-N", ""]);
+        let public = String::from_iter(keygen(&["-e"]).lines().filter(|it| !it.starts_with('-')));
+        Self {
+            private: std::fs::read_to_string(&file).unwrap(),
+            public: BASE64_STANDARD.decode(public).unwrap(),
+        }
+    }
+
+    fn has_signed(&self, message: &str, signature: &[u8]) -> bool {
+        #[allow(deprecated, reason = "the crate builds no other provider")]
+        let known = rustls::crypto::ring::default_provider().signature_verification_algorithms;
+        let rs256 = known
+            .mapping
+            .iter()
+            .find(|it| it.0 == SignatureScheme::RSA_PKCS1_SHA256);
+        rs256.unwrap().1[0]
+            .verify_signature(&self.public, message.as_bytes(), signature)
+            .is_ok()
+    }
+}
+
+pub struct Installed {
+    pub id: u64,
+    pub permissions: Value,
+    /// For how many seconds a new token is valid.
+    pub lifetime: u64,
+    /// Each issued token, with the value of the mock's clock at which it expires.
+    pub tokens: BTreeMap<String, u64>,
+}
+
+impl State {
+    pub fn installed(&mut self) -> &mut Installed {
+        self.app.as_mut().unwrap()
+    }
+}
+
+pub(super) fn install(state: &mut State) {
+    state.accounts.push(user(77, "panel[bot]"));
+    state.repository["permissions"]["push"] = json!(false);
+    state.app = Some(Installed {
+        id: 1,
+        permissions: json!({ "contents": "write", "workflows": "write" }),
+        lifetime: 3600,
+        tokens: BTreeMap::new(),
+    });
+}
+
+/// Calls about the App take only its signed claim, and all others only an issued token.
+pub(super) fn accepts(state: &mut State, target: &str, token: &str) -> bool {
+    if target.ends_with("/installation") || target.ends_with("/access_tokens") {
+        return is_valid_claim(token);
+    }
+    let end = state.installed().tokens.get(token).copied();
+    end.is_some_and(|end| state.clock < end)
+}
+
+/// Uses the real clock, as the adapter does.
+fn is_valid_claim(token: &str) -> bool {
+    let decode = |part| BASE64_URL_SAFE_NO_PAD.decode(part).unwrap();
+    let (message, signature) = token.rsplit_once('.').unwrap();
+    let (header, claims) = message.split_once('.').unwrap();
+    let header: Value = serde_json::from_slice(&decode(header)).unwrap();
+    let claims: Value = serde_json::from_slice(&decode(claims)).unwrap();
+    let now = UNIX_EPOCH.elapsed().unwrap().as_secs();
+    KEY.has_signed(message, &decode(signature))
+        && header["alg"] == "RS256"
+        && claims["iss"] == ID
+        && claims["iat"].as_u64().unwrap() <= now
+        && (now..=now + 600).contains(&claims["exp"].as_u64().unwrap())
+}
+
+pub(super) fn installation(state: &mut State) -> Reply {
+    Reply::new(
+        200,
+        json!({ "id": state.installed().id, "app_slug": "panel" }),
+    )
+}
+
+pub(super) fn issue_token(state: &mut State, call: &Call) -> Reply {
+    let lifetime = state.installed().lifetime;
+    let end = state.clock + lifetime;
+    let expires_at = state.time_in(lifetime);
+    let app = state.installed();
+    if call.parameters["installation_id"] != app.id.to_string() {
+        return Reply::failure(404, "Not Found");
+    }
+    let token = format!("issued-{}", app.tokens.len());
+    app.tokens.insert(token.clone(), end);
+    let body = json!({ "token": token, "expires_at": expires_at, "permissions": app.permissions });
+    Reply::new(201, body)
+}
