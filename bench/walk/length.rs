@@ -1,4 +1,4 @@
-//! Measures `verify` and `status` on forge branches of different lengths.
+//! Measures `verify`, `audit` and `status` on forge branches of different lengths.
 
 use std::io::Write as _;
 use std::ops::RangeInclusive;
@@ -22,7 +22,12 @@ struct Cost(Duration, u32);
 
 pub fn run(form: Form) {
     describe_machine(form);
-    let tasks = ["verify", "status", "status after a new merge"];
+    let tasks = [
+        "verify",
+        "audit as HTML",
+        "status",
+        "status after a new merge",
+    ];
     let mut smallest = None;
     for size in form.sizes(&[10, 100], &[1_000, 10_000]) {
         println!("\n{size} merged requests");
@@ -52,7 +57,7 @@ pub fn write_history(git_dir: &Path, size: usize) -> ForgeLab {
     forge
 }
 
-fn measure(size: usize) -> [Cost; 3] {
+fn measure(size: usize) -> [Cost; 4] {
     let directory = scratch();
     let git_dir = directory.path();
     let mut forge = write_history(git_dir, size);
@@ -62,6 +67,7 @@ fn measure(size: usize) -> [Cost; 3] {
     assert!(compiler.status().unwrap().success());
 
     let verify = cost_of("verify", git_dir);
+    let audit = cost_of("audit --format=html", git_dir);
     cost_of("status", git_dir);
     let status = mean(|_| cost_of("status", git_dir));
     // Only what is new gets written from here on.
@@ -74,7 +80,7 @@ fn measure(size: usize) -> [Cost; 3] {
         forge.write_to(git_dir);
         cost_of("status", git_dir)
     });
-    [verify, status, after_merge]
+    [verify, audit, status, after_merge]
 }
 
 /// Clears and squashes one request, and signs its receipt.
@@ -124,7 +130,8 @@ fn cost_of(command: &str, git_dir: &Path) -> Cost {
     let program = other.as_deref().unwrap_or(env!("CARGO_BIN_EXE_git-quorum"));
     let before = time_of_children();
     let output = Command::new(git_dir.join("peak"))
-        .args(["peaks", program, command])
+        .args(["peaks", program])
+        .args(command.split(' '))
         .current_dir(git_dir)
         .env("GIT_CONFIG_GLOBAL", "/dev/null")
         .env("GIT_QUORUM_STATE", git_dir.join("state"))

@@ -5,6 +5,7 @@ use std::collections::{HashMap, HashSet};
 use super::arrivals::decisions_about;
 use super::grounds::Precommits;
 use super::judgements::judging;
+use super::provenance::is_for_maintainer;
 use super::reverts::reverts;
 use crate::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord};
 use crate::charter::RefName;
@@ -62,6 +63,7 @@ impl<'a> RecordMaker<'a> {
                 if let Statement::Review(review) = statement
                     && tally.first_version(review.proposal) == first.id
                     && entry.member != first.proposer
+                    && !(first.is_for_forge() && is_for_maintainer(review))
                 {
                     // Clocks of members can disagree.
                     let seconds = entry.time.saturating_sub(proposed);

@@ -8,9 +8,11 @@ use serde::Serialize;
 use super::output::note_if_possible;
 use super::run_options::host;
 use super::{environment, shell};
+use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::{Answer, Note, Participant, Result, Session, WriteOptions, pinned_ledger};
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
+use crate::service::own_machine;
 use crate::setup;
 
 /// A view, and the health of the clone's panel.
@@ -45,6 +47,15 @@ pub fn read(repo: &Repo) -> Option<PanelHealth> {
         tracing::info!(%error, "the health of the panel is not known");
         None
     })
+}
+
+/// Returns `None` unless the ledger has several machines.
+pub fn roster(session: &Session) -> Result<Option<MachineRoster>> {
+    // A user without a home directory has no panel.
+    let panel = environment::home()
+        .ok()
+        .map(|it| it.panel(session.ledger()));
+    own_machine::roster(session, panel.as_ref())
 }
 
 /// Warns if the service runs another build than this command. Sizes tell that without reading both.

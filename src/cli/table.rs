@@ -153,6 +153,7 @@ macro_rules! command_table {
         )*
     ) => {
         #[derive(Debug, clap::Subcommand)]
+        #[allow(clippy::large_enum_variant, reason = "a process parses one command")]
         $visibility enum $commands {$(
             $(#[$attribute])*
             #[command(name = $name $(, alias = $old)?)]

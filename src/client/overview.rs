@@ -173,7 +173,8 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
             Some(&it.author) != author.as_ref() || origins.is_elsewhere(session.change_id(it.id))
         })?;
     }
-    let stacked = session.stacked_changes(if mine { author.as_ref() } else { None })?;
+    let mut stacked = session.stacked_changes(if mine { author.as_ref() } else { None })?;
+    stacked.retain(|it| !mine || !origins.is_elsewhere(it.id));
     let can_land = proposals
         .shown
         .iter()
@@ -183,7 +184,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     } else {
         let own = stacked
             .iter()
-            .filter(|it| Some(&it.proposer) == author.as_ref());
+            .filter(|it| Some(&it.proposer) == author.as_ref() && !origins.is_elsewhere(it.id));
         let mut stacks = own.filter_map(|it| it.status.stack.as_ref());
         let stuck = stacks.find(|it| it.obstacle.is_some() || it.step == NextStep::Sync);
         match lost.shown.first() {
@@ -208,11 +209,11 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         q: threshold.q,
         entries: tally.dag().entries().len(),
         subjects: subjects(session, limit)?,
-        proposals,
-        stacked,
+        proposals: proposals.map(|it| origins.label(it)),
+        stacked: stacked.into_iter().map(|it| origins.label(it)).collect(),
         questions: session.unanswered_questions(),
         lost,
-        waiting_for_authors,
+        waiting_for_authors: waiting_for_authors.map(|it| origins.label(it)),
         faults: first_faults(&faults, limit),
         evidence: evidence_of(&faults, limit),
         forks: forks(session),
@@ -236,7 +237,7 @@ pub fn proposal_status(
     id: EntryId,
     limit: usize,
 ) -> Result<Answer<ProposalStatus>> {
-    let proposal = session.view(id)?;
+    let proposal = Origins::of(session)?.label(session.view(id)?);
     let report = session.report(id)?;
     let next = session.next_step(&proposal, session.member()?.as_ref());
     let view = ProposalStatus {
@@ -254,9 +255,10 @@ pub fn proposal_status(
 
 /// Reads how far the change with these digits is. It may be stacked.
 pub(crate) fn change_status(session: &Session, typed: &str) -> Result<Answer<ProposalStatus>> {
-    let Some(proposal) = session.stacked(typed)? else {
+    let Some(stacked) = session.stacked(typed)? else {
         return proposal_status(session, session.change(typed)?, SHOWN);
     };
+    let proposal = Origins::of(session)?.label(stacked);
     let next = session.next_step(&proposal, session.member()?.as_ref());
     let view = ProposalStatus {
         id: proposal.id,

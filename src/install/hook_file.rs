@@ -258,7 +258,7 @@ mod tests {
     use std::process::Command;
 
     use super::*;
-    use crate::repo::testing::Sandbox;
+    use crate::repo::testing::{Sandbox, release_programs};
 
     const EVENT: &str = "pre-receive";
 
@@ -296,6 +296,7 @@ mod tests {
         }
 
         fn run(&self, path: &Path) -> (String, i32) {
+            release_programs(self.sandbox.path());
             let output = Command::new(path)
                 .args(["a b", "c"])
                 .env("PATH", "/usr/bin:/bin")

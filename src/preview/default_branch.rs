@@ -49,6 +49,18 @@ impl DefaultBranch {
         self.local.or(self.remote.first().copied())
     }
 
+    /// Returns the newest commit of its copies. If they have diverged, the forge's copy counts.
+    pub fn present_value(&self, repo: &Repo) -> Result<Option<Oid>> {
+        let mut newest = None;
+        for &tip in self.remote.iter().chain(&self.local) {
+            match newest {
+                Some(known) if !repo.merge_bases(known, tip)?.contains(&known) => {}
+                _ => newest = Some(tip),
+            }
+        }
+        Ok(newest)
+    }
+
     /// Returns the latest commit that this branch shares with one of `ends`. Returns `None` if they
     /// have no common history.
     pub fn base_of(&self, repo: &Repo, ends: &[Oid]) -> Result<Option<Oid>> {

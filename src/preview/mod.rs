@@ -4,11 +4,14 @@
 //! It writes nothing into the repository, and its verdicts count for no panel.
 
 mod default_branch;
+mod post;
+mod provider;
 mod reviewers;
 mod run;
 mod selection;
 mod view;
 
+pub(crate) use post::Posting;
 pub(crate) use reviewers::choose_reviewers;
 pub(crate) use run::{Observer, preview};
 pub(crate) use selection::Selection;

@@ -1,11 +1,13 @@
 //! The reviewers of a preview, which run with the user's own login and variables.
 
 use std::ffi::OsString;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use super::provider::{Route, route};
 use crate::charter::MemberName;
 use crate::client::runtime::jobs::is_name_of_secret;
 use crate::client::{Code, Error, NextStep, Result, parse_name};
+use crate::repo::Repo;
 use crate::reviewer::export::Exports;
 use crate::reviewer::installation::Installation;
 use crate::reviewer::isolation::{Host, Isolation, is_for_login};
@@ -30,12 +32,16 @@ const SEARCH_PATHS: [&str; 9] = [
 pub(crate) struct Reviewer {
     pub name: MemberName,
     settings: ReviewerSettings,
+    pub(super) route: Route,
+    /// The command with which the user logs in. `None` if the program has none.
+    pub(super) login: Option<String>,
 }
 
 /// Returns the reviewers that `--reviewer` names, or else the installed ones that `start` would
 /// choose. Relative paths start at `directory`.
 pub(crate) fn choose_reviewers(
     named: &[String],
+    repo: &Repo,
     directory: &Path,
     host: &Host,
     notes: &mut Vec<String>,
@@ -47,9 +53,14 @@ pub(crate) fn choose_reviewers(
         texts = chosen;
         notes.extend(others);
     }
+    let project = project_directories(repo, directory);
     let mut reviewers: Vec<Reviewer> = Vec::new();
     for text in &texts {
-        let reviewer = parse(text, directory, host)?;
+        let mut reviewer = parse(text, directory, &project, host)?;
+        if !named.is_empty() {
+            // The user has chosen this program, and a wrapper may supply its key or its server.
+            reviewer.route.login_check = None;
+        }
         if let Some(command) = &reviewer.settings.command {
             Installation::of(command, directory, host)?;
         }
@@ -60,9 +71,28 @@ pub(crate) fn choose_reviewers(
     Ok(reviewers)
 }
 
-fn parse(text: &str, directory: &Path, host: &Host) -> Result<Reviewer> {
-    let (name, line) = text.split_once('=').unzip();
-    let name = parse_name(name.unwrap_or(text))?;
+/// Returns where an agent program that starts in `directory` finds the project's settings.
+fn project_directories(repo: &Repo, directory: &Path) -> Vec<PathBuf> {
+    let top = repo.work_dir();
+    let below = directory
+        .ancestors()
+        .filter(|it| it.starts_with(top) && *it != top);
+    let mut directories = Vec::from_iter(below.chain([top]));
+    // A linked worktree shares the local settings of the main one.
+    if repo.git_dir().ends_with(".git") {
+        directories.extend(repo.git_dir().parent().filter(|it| *it != top));
+    }
+    directories.into_iter().map(Path::to_owned).collect()
+}
+
+/// Returns the name in a value of `--reviewer`.
+pub(super) fn name_in(text: &str) -> &str {
+    text.split_once('=').map_or(text, |(name, _)| name)
+}
+
+fn parse(text: &str, directory: &Path, project: &[PathBuf], host: &Host) -> Result<Reviewer> {
+    let name = parse_name(name_in(text))?;
+    let line = text.split_once('=').map(|(_, line)| line);
     let mut settings = ReviewerSettings::default();
     if let Some((preset, model)) = preset_and_model(line.unwrap_or_default(), directory, host)? {
         settings.preset = Some(preset.to_owned());
@@ -72,11 +102,23 @@ fn parse(text: &str, directory: &Path, host: &Host) -> Result<Reviewer> {
             let next = NextStep::Do("correct the command".to_owned());
             Error::new(Code::Usage, format!("--reviewer: {why}.")).next(next)
         })?);
+    } else {
+        settings.preset = Some(name.to_string());
     }
     let forms = "write --reviewer PRESET, NAME=PRESET:MODEL or NAME=COMMAND";
     let completed = settings.with_preset(name.as_str());
     let settings = completed.map_err(|error| error.next(NextStep::Do(forms.to_owned())))?;
-    Ok(Reviewer { name, settings })
+    Ok(Reviewer {
+        name,
+        route: route(&settings, project, host)?,
+        login: login_command(&settings, host),
+        settings,
+    })
+}
+
+fn login_command(settings: &ReviewerSettings, host: &Host) -> Option<String> {
+    let program = &settings.command.as_ref()?.program;
+    Some(format!("{program} {}", settings.login_on(host)?.join(" ")))
 }
 
 impl Reviewer {
@@ -100,7 +142,10 @@ impl Reviewer {
             // It sees only the prompt, so it needs no export.
             settings.own_files.get_or_insert_default();
         }
-        let mut host = host.clone();
+        if let Some(command) = &mut settings.command {
+            command.args.extend_from_slice(&self.route.args);
+        }
+        let mut host = host.with(&self.route.variables);
         host.environment = user_variables(&host.environment);
         // A job's own variables are masked in its findings. Inherited ones hold ordinary words too.
         let variables = host.environment.iter().cloned();
@@ -116,13 +161,6 @@ impl Reviewer {
             Exports::checked()
         };
         Ok(program)
-    }
-
-    /// Returns the command with which the user logs in. `None` if the program has none.
-    pub(super) fn login_command(&self) -> Option<String> {
-        let program = &self.settings.command.as_ref()?.program;
-        let args = self.settings.login_args.as_ref()?;
-        Some(format!("{program} {}", args.join(" ")))
     }
 }
 

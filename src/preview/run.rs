@@ -80,6 +80,7 @@ pub(crate) fn preview(
             &selection.repo,
             (change.from, change.to),
             selection.branch.as_deref(),
+            change.rules,
             change.claim(&objects)?,
         );
         let results = run_all(&members, &assignment, index, observer)?;
@@ -118,9 +119,7 @@ fn run_all(
         let mut runs = Vec::new();
         for (member, stop) in members.iter().zip(&stops) {
             runs.push(match member.obstacle {
-                None => {
-                    Some(scope.spawn(move || member.program.review(assignment, &member.kept, stop)))
-                }
+                None => Some(scope.spawn(move || member.review(assignment, stop))),
                 Some(_) => None,
             });
         }
@@ -152,6 +151,17 @@ fn run_all(
 }
 
 impl Member<'_> {
+    fn review(&self, assignment: &Assignment, stop: &AtomicBool) -> RunResult<Reading> {
+        if let Some(args) = self.reviewer.route.login_check
+            && self.program.is_logged_out(args, stop)?
+        {
+            let name = &self.reviewer.name;
+            let detail = format!("Nothing was sent. If it needs no login, use --reviewer {name}.");
+            return Err(NoResult::login().with_detail(detail));
+        }
+        self.program.review(assignment, &self.kept, stop)
+    }
+
     /// Counts a run, and remembers a failure that would repeat.
     fn record(
         &mut self,
@@ -174,13 +184,16 @@ impl Member<'_> {
                 if let Reaction::WaitForQuota | Reaction::TellPerson(_) = failure.reaction {
                     self.obstacle = Some(failure.cause.clone());
                 }
-                self.without_result(self.explain(&failure))
+                PreviewedReview {
+                    lacks_login: failure.lacks(Lack::Login),
+                    ..self.without_result(self.explain(&failure))
+                }
             }
         }
     }
 
     fn explain(&self, failure: &NoResult) -> String {
-        match self.reviewer.login_command() {
+        match &self.reviewer.login {
             Some(login) if failure.lacks(Lack::Login) => format!("{failure}\nTo log in: {login}"),
             _ => failure.to_string(),
         }
@@ -207,6 +220,7 @@ impl Member<'_> {
             text: reading.text,
             not_read: reading.not_read,
             model: reading.model,
+            lacks_login: false,
         }
     }
 
@@ -218,6 +232,7 @@ impl Member<'_> {
             findings: Vec::new(),
             not_read: Vec::new(),
             model: None,
+            lacks_login: false,
         }
     }
 }

@@ -2,6 +2,8 @@
 
 use std::collections::HashSet;
 
+use git_quorum_forge::Request;
+
 use super::default_branch::DefaultBranch;
 use crate::charter::RefName;
 use crate::client::excerpt::clipped;
@@ -30,18 +32,26 @@ pub(crate) struct Selection {
     pub(super) repo: Repo,
     /// The full name of the default branch. `None` if it is not known.
     pub(super) branch: Option<String>,
+    /// The present value of that branch.
+    branch_value: Option<Oid>,
     pub(super) changes: Vec<Change>,
     /// What the user should know about this choice.
     pub notes: Vec<String>,
+    /// Names the nested repositories whose edits nobody reads.
+    left_out: Option<String>,
 }
 
 /// The difference between two commits.
 pub(super) struct Change {
     pub from: Option<Oid>,
     pub to: Oid,
+    /// The commit with the instructions, conventions and exemptions for its review.
+    pub rules: Option<Oid>,
     /// Whether `to` is a temporary commit with the files of the working tree.
     pub is_uncommitted: bool,
     pub title: String,
+    /// The title and the description of its pull request. `None` without one.
+    description: Option<String>,
     /// The commits whose messages are the author's words, the oldest first.
     described_by: Vec<Oid>,
     /// The end of the range that the change belongs to.
@@ -55,8 +65,13 @@ impl Selection {
         let mut selection = Self {
             repo: repo.clone(),
             branch: branch.as_ref().map(|it| it.name.clone()),
+            branch_value: match &branch {
+                Some(branch) => branch.present_value(repo)?,
+                None => None,
+            },
             changes: Vec::new(),
             notes: Vec::new(),
+            left_out: None,
         };
         if revisions.is_empty() {
             selection.add_current_branch(branch.as_ref())?;
@@ -64,13 +79,41 @@ impl Selection {
         for text in revisions {
             selection.add_named(text)?;
         }
-        selection.remove_empty_and_repeated()?;
-        if selection.changes.is_empty() {
-            let message = "There is nothing to review, because no file differs.";
-            let next = "edit a file, or name commits: git quorum preview HEAD~5..HEAD";
-            return Err(Error::new(Code::NotFound, message).next(advice(next)));
+        selection.without_empty("edit a file, or name commits: git quorum preview HEAD~5..HEAD")
+    }
+
+    /// Selects a pull request as one change. `base` stands for its target if the clone lacks that.
+    pub(super) fn of_request(repo: &Repo, request: &Request, base: Oid, head: Oid) -> Result<Self> {
+        let mut selection = Self {
+            repo: repo.clone(),
+            branch: Some(format!("refs/heads/{}", request.target)),
+            branch_value: None,
+            changes: Vec::new(),
+            notes: Vec::new(),
+            left_out: None,
+        };
+        let target = repo.read(&format!("refs/remotes/origin/{}", request.target))?;
+        let next = "check out the request with `fetch-depth: 0`";
+        selection
+            .add_as_one(&target.unwrap_or(base).to_string(), &head.to_string())
+            .map_err(|error| error.next(advice(next)))?;
+        for change in &mut selection.changes {
+            change.title.clone_from(&request.title);
+            change.description = Some(format!("{}\n\n{}", request.title, request.body));
         }
-        Ok(selection)
+        selection.without_empty("push a commit that changes a file")
+    }
+
+    /// Fails with the hint `next` if no change is left.
+    fn without_empty(mut self, next: &str) -> Result<Self> {
+        self.remove_empty_and_repeated()?;
+        if self.changes.is_empty() {
+            let mut sentences = vec!["There is nothing to review, because no file differs.".into()];
+            sentences.extend(self.left_out);
+            return Err(Error::new(Code::NotFound, sentences.join(" ")).next(advice(next)));
+        }
+        self.notes.extend(self.left_out.take());
+        Ok(self)
     }
 
     pub fn count(&self) -> usize {
@@ -79,7 +122,10 @@ impl Selection {
 
     /// Fails if the clone lacks files of the changes. Fetching them would write into it.
     pub fn require_files(&self) -> Result<()> {
-        let ends = self.changes.iter().flat_map(|it| [it.from, Some(it.to)]);
+        let ends = self
+            .changes
+            .iter()
+            .flat_map(|it| [it.from, Some(it.to), it.rules]);
         let missing = self.repo.count_missing_files(ends.flatten())?;
         if missing == 0 {
             return Ok(());
@@ -116,7 +162,7 @@ impl Selection {
         }
         if edits.is_none() && commits.is_empty() {
             self.notes.push(
-                "There are no uncommitted edits and no commits beyond a default branch, so this \
+                "There are no edits to review and no commits beyond a default branch, so this \
                  reviews the last commit. For more, name a range such as HEAD~5..HEAD."
                     .to_owned(),
             );
@@ -132,8 +178,10 @@ impl Selection {
         self.changes.push(Change {
             from: base,
             to,
+            rules: self.rules_for(base, &commits)?,
             is_uncommitted: edits.is_some(),
             title,
+            description: None,
             described_by: commits,
             range_end: to,
         });
@@ -151,6 +199,14 @@ impl Selection {
         }
         let untracked = self.untracked_files(branch)?;
         check_size(&untracked)?;
+        let nested = self.repo.edited_repositories()?;
+        if !nested.is_empty() {
+            self.left_out = Some(format!(
+                "Edits inside submodules and nested repositories are left out. To review them, \
+                 run this command in: {}",
+                quote::first_few(nested.iter().map(quote::path), NAMED)
+            ));
+        }
         let (repo, commit) = self.repo.snapshot(head, &untracked)?;
         let changed = repo.objects()?.changed_paths(head, Some(commit))?;
         if changed.is_empty() {
@@ -229,7 +285,8 @@ impl Selection {
     /// Adds what `git diff BASE...TIP` shows.
     fn add_as_one(&mut self, base: &str, tip: &str) -> Result<()> {
         let to = self.resolve(tip)?;
-        let Some(&from) = self.repo.merge_bases(self.resolve(base)?, to)?.first() else {
+        let target = self.resolve(base)?;
+        let Some(&from) = self.repo.merge_bases(target, to)?.first() else {
             return Err(self.no_merge_base(or_head(base), or_head(tip)));
         };
         let mut commits = self.repo.commits_between(&[from], to)?;
@@ -238,8 +295,10 @@ impl Selection {
         self.changes.push(Change {
             from: Some(from),
             to,
+            rules: Some(target),
             is_uncommitted: false,
             title: format!("{count} beyond {}", or_head(base)),
+            description: None,
             described_by: commits,
             range_end: to,
         });
@@ -297,12 +356,25 @@ impl Selection {
         self.changes.push(Change {
             from: parent,
             to: commit,
+            rules: self.rules_for(parent, &[commit])?,
             is_uncommitted: false,
             title: objects.commit_head(commit)?.title,
+            description: None,
             described_by: vec![commit],
             range_end,
         });
         Ok(())
+    }
+
+    /// Returns the present value of the default branch. If that has the first of a change's `commits`
+    /// already, returns their `base`, because no change supplies its own rules.
+    fn rules_for(&self, base: Option<Oid>, commits: &[Oid]) -> Result<Option<Oid>> {
+        if let (Some(value), Some(first)) = (self.branch_value, commits.first())
+            && self.repo.merge_bases(value, *first)?.contains(first)
+        {
+            return Ok(base);
+        }
+        Ok(self.branch_value.or(base))
     }
 
     fn remove_empty_and_repeated(&mut self) -> Result<()> {
@@ -349,9 +421,9 @@ impl Selection {
 }
 
 impl Change {
-    /// Returns the author's words: the messages of the commits.
+    /// Returns the author's words: the description, and the messages of the commits.
     pub fn claim(&self, objects: &Objects) -> Result<String> {
-        let mut parts = Vec::new();
+        let mut parts = Vec::from_iter(self.description.clone());
         for &commit in &self.described_by {
             let message = CommitText::read(objects, commit)?.message;
             parts.push(message.trim().to_owned());

@@ -61,6 +61,8 @@ pub(crate) struct PreviewedReview {
     pub not_read: Vec<String>,
     /// The model that answered. `None` if it is not known.
     pub model: Option<String>,
+    #[serde(skip)]
+    pub lacks_login: bool,
 }
 
 /// The verdict of a reviewer, if it has one.

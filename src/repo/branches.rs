@@ -192,6 +192,16 @@ impl Repo {
         Ok(commits.get(first).map(|(_, subject)| subject.to_string()))
     }
 
+    /// Returns the subjects of up to `count` commits from `tip` back, without those of merges.
+    pub(crate) fn recent_subjects(&self, tip: Oid, count: usize) -> Result<Vec<String>, RepoError> {
+        let output = self
+            .git("log")
+            .args(["--no-show-signature", "--no-merges", "--format=%s"])
+            .args([format!("-{count}"), tip.to_string(), "--".to_owned()])
+            .run()?;
+        Ok(output.text().lines().map(str::to_owned).collect())
+    }
+
     /// Returns the full names that a branch had before `git branch -m`, the latest first.
     pub(crate) fn earlier_names(&self, branch: &str) -> Result<Vec<String>, RepoError> {
         let command = self

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::process::git::{GitCommand, parse_oid};
 use super::process::ignored::ignored_for_user;
@@ -52,6 +52,27 @@ impl Repo {
         Ok(files)
     }
 
+    /// Lists the submodules with edits or another commit, and the untracked repositories. A
+    /// snapshot has none of their files.
+    pub(crate) fn edited_repositories(&self) -> Result<Vec<PathBuf>, RepoError> {
+        let private = self.directory_with_index()?;
+        let status = self
+            .git_aside("status", private.path())
+            .args(["--porcelain", "-z", "--no-renames"])
+            .args(["--ignore-submodules=none", "--untracked-files=all"])
+            .run()?;
+        let mut repositories = Vec::new();
+        for entry in status.stdout.split(|byte| *byte == 0) {
+            if let [_, _, b' ', name @ ..] = entry
+                && let path = PathBuf::from(os_string(name))
+                && self.work_dir.join(&path).join(".git").exists()
+            {
+                repositories.push(path);
+            }
+        }
+        Ok(repositories)
+    }
+
     /// Removes and returns those `files` that Git would ignore if `commit` were checked out.
     pub(crate) fn take_ignored_in(
         &self,
@@ -88,11 +109,8 @@ impl Repo {
         untracked: &[UntrackedFile],
     ) -> Result<(Repo, Oid), RepoError> {
         let repo = self.with_scratch_objects()?;
-        let temporary = self.env.temp_dir();
-        let directory = tempfile::tempdir_in(&temporary).map_err(RepoError::io(&temporary))?;
+        let directory = self.directory_with_index()?;
         let private = directory.path();
-        let index = self.own_dir.join("index");
-        copy_index(&index, &private.join("index")).map_err(RepoError::io(&index))?;
 
         repo.git_aside("add", private).arg("--update").run()?;
         let paths = untracked.iter().flat_map(|it| it.path.iter().chain(b"\0"));
@@ -110,6 +128,15 @@ impl Repo {
             format!("tree {tree}\n{parent}author {by}\ncommitter {by}\n\nUncommitted edits\n");
         let commit = repo.objects()?.write_commit(raw.as_bytes())?;
         Ok((repo, commit))
+    }
+
+    /// Returns a temporary directory with a copy of the index.
+    fn directory_with_index(&self) -> Result<tempfile::TempDir, RepoError> {
+        let temporary = self.env.temp_dir();
+        let directory = tempfile::tempdir_in(&temporary).map_err(RepoError::io(&temporary))?;
+        let index = self.own_dir.join("index");
+        copy_index(&index, &directory.path().join("index")).map_err(RepoError::io(&index))?;
+        Ok(directory)
     }
 
     /// Returns a command that keeps its index, and all else that it writes, in `private`.

@@ -204,9 +204,25 @@ fn isolation(dir: &Path) -> Vec<(&'static str, PathBuf)> {
     ]
 }
 
-fn executable(path: &Path) {
+pub(crate) fn executable(path: &Path) {
     use std::os::unix::fs::PermissionsExt as _;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o755)).unwrap();
+    release_programs(path);
+}
+
+/// Replaces each executable file at or below a path by a copy that another process has written.
+///
+/// A child that another test starts inherits our open files until it executes its program. So long,
+/// the system refuses to run a file that we have just written: "Text file busy".
+pub(crate) fn release_programs(path: &Path) {
+    let copy = r#"for f; do cp -p "$f" "$f.copy" && mv "$f.copy" "$f" || exit; done"#;
+    let status = Command::new("find")
+        .arg(path)
+        .args([
+            "-type", "f", "-perm", "-100", "-exec", "sh", "-c", copy, "sh", "{}", "+",
+        ])
+        .status();
+    assert!(status.unwrap().success());
 }
 
 /// A generator of random numbers. They are the same in each run.

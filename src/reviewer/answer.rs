@@ -243,6 +243,11 @@ pub(super) fn one_line(text: &str) -> String {
 
 /// Returns the text of a review: the findings that fit, and the summary.
 pub(super) fn signed_text(findings: &[Finding], summary: &str) -> String {
+    format!("{}checked: {}", finding_lines(findings), one_line(summary))
+}
+
+/// Returns a line for each finding that fits into a review, and one that counts the others.
+pub(super) fn finding_lines(findings: &[Finding]) -> String {
     let mut text = String::new();
     for (index, finding) in findings.iter().enumerate() {
         let mut printable = finding.clone();
@@ -254,7 +259,7 @@ pub(super) fn signed_text(findings: &[Finding], summary: &str) -> String {
         }
         text += &line;
     }
-    format!("{text}checked: {}", one_line(summary))
+    text
 }
 
 /// Returns whether [`signed_text`] has left findings out.

@@ -6,15 +6,13 @@ use super::answer::{Answer, signed_text};
 use super::material::Material;
 use super::no_result::{NoResult, RunResult};
 use super::prompt::Assignment;
+use super::reading::REPEATS_DISMISSED;
 use crate::client::changes::finding_likeness::{is_same, repeats};
 use crate::client::changes::finding_state::TrackedFinding;
 use crate::client::changes::findings::Finding;
 
 /// How many findings are compared with the files. More than these never fit into a review.
 const LOCATED: usize = 1000;
-
-/// The last line of a rejection whose blocking findings all look like dismissed ones.
-pub(crate) const REPEATS_DISMISSED: &str = "repeats dismissed findings";
 
 /// Returns whether an answer objects, and the text to sign. Compares each finding with the files.
 ///

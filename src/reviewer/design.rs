@@ -60,7 +60,7 @@ impl DesignBriefing {
         let because = tally.ref_change(id).into_iter().flat_map(|it| &it.because);
         let cited = because.filter_map(|it| design.get(*it));
         let cited = Vec::from_iter(cited.map(DesignDecision::topic));
-        let replaced = design.get(id).and_then(DesignDecision::replaces);
+        let replaced = design.get(id).and_then(|it| it.replaces);
         let mut listed = Vec::from_iter(design.in_force().filter(|it| Some(it.id()) != replaced));
         // The older ones come first, so that new ones cannot push them out of the prompt.
         listed.sort_by_key(|it| (!cited.contains(&it.topic()), it.design_text().is_some()));
@@ -152,7 +152,7 @@ impl JudgedDecision {
             decision.text()
         );
         let lines = text.lines().map(|it| format!("+{}\n", quote::line(it)));
-        let replaced = decision.replaces().and_then(|it| design.get(it));
+        let replaced = decision.replaces.and_then(|it| design.get(it));
         let replaced = replaced.map(DesignDecision::text).unwrap_or_default();
         let background = briefing::section(REPLACED, &replaced)
             + &briefing::section(QUESTIONS, &questions_of_owners(session)?);

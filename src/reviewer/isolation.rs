@@ -32,6 +32,18 @@ impl Host {
         Some(&variables.find(|(known, _)| known == name)?.1)
     }
 
+    /// Returns whether a variable has a value that is not empty.
+    pub fn is_set(&self, name: &str) -> bool {
+        self.variable(name).is_some_and(|it| !it.is_empty())
+    }
+
+    /// Returns whether a login can open a browser that reaches this machine's loopback.
+    pub fn has_browser(&self) -> bool {
+        let is_local_mac = cfg!(target_os = "macos") && !self.is_set("SSH_CONNECTION");
+        let signs = ["BROWSER", "DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"];
+        is_local_mac || signs.iter().any(|it| self.is_set(it))
+    }
+
     /// Sets a variable of the user, and gives it to every job.
     pub fn set(&mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) {
         for variables in [&mut self.environment, &mut self.options.environment] {

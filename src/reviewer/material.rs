@@ -1,5 +1,5 @@
 //! What a reviewer program reads of a change: its patch, and the instructions and conventions of
-//! its base. Needs no ledger.
+//! its branch. Needs no ledger.
 
 use super::conventions::{Conventions, regular_file};
 use super::export::{original_path, size_of};
@@ -11,7 +11,7 @@ use crate::id::Oid;
 use crate::repo::objects::patch::Pathspecs;
 use crate::repo::{Objects, Repo, TreeFile};
 
-/// The file of the base commit with the project's instructions, and its largest size in bytes.
+/// The file with the project's instructions, and its largest size in bytes.
 const INSTRUCTIONS: (&str, u64) = (".quorum/review.md", 32_000);
 
 /// The most files that one change adds or edits.
@@ -24,7 +24,7 @@ pub(super) struct Material {
     pub patch: String,
     /// The files whose lines the patch leaves out, each with the reason.
     pub not_read: Vec<String>,
-    /// What the base commit tells reviewers.
+    /// What the project tells reviewers.
     pub instructions: String,
     pub conventions: Conventions,
     pub from: Option<Oid>,
@@ -34,7 +34,14 @@ pub(super) struct Material {
 
 impl Material {
     /// Builds the patch between two commits. Fails if it has more than `limit` bytes.
-    pub fn of(repo: &Repo, from: Option<Oid>, to: Oid, limit: usize) -> RunResult<Self> {
+    /// `rules` is the commit with the instructions, conventions and exemptions.
+    pub fn of(
+        repo: &Repo,
+        from: Option<Oid>,
+        to: Oid,
+        rules: Option<Oid>,
+        limit: usize,
+    ) -> RunResult<Self> {
         let objects = repo.objects()?;
         let changed = objects.changed_files(from, Some(to))?;
         let count = changed.iter().filter(|it| it.new.is_some()).count();
@@ -44,9 +51,9 @@ impl Material {
             )));
         }
         let patch = repo.patch(from, Some(to), Pathspecs::default())?;
-        let readable = ReadablePatch::of(&objects, from, patch.files(), limit)?;
-        let conventions = match from {
-            Some(base) => Conventions::of(&objects, base, &changed, limit)?,
+        let readable = ReadablePatch::of(&objects, from, rules, patch.files(), limit)?;
+        let conventions = match rules {
+            Some(commit) => Conventions::of(&objects, commit, &changed, limit)?,
             None => Conventions::default(),
         };
         let paths = patch.files().iter();
@@ -60,7 +67,7 @@ impl Material {
             conventions,
             paths: Vec::from_iter(paths.map(|it| String::from_utf8_lossy(&it.path).into())),
         };
-        material.instructions = material.read_instructions()?;
+        material.instructions = material.read_instructions(rules)?;
         Ok(material)
     }
 
@@ -72,12 +79,12 @@ impl Material {
         Ok(entry.filter(|it| it.is_regular() || it.is_link() || it.is_submodule()))
     }
 
-    fn read_instructions(&self) -> RunResult<String> {
+    fn read_instructions(&self, rules: Option<Oid>) -> RunResult<String> {
         let (path, limit) = INSTRUCTIONS;
-        let Some(base) = self.from else {
+        let Some(commit) = rules else {
             return Ok(String::new());
         };
-        let Some(file) = regular_file(&self.objects, base, path)? else {
+        let Some(file) = regular_file(&self.objects, commit, path)? else {
             return Ok(String::new());
         };
         if size_of(&self.objects, file)? > limit {
@@ -132,5 +139,42 @@ impl Material {
         let bytes = content(&self.objects, Some(file))?;
         let lines = bytes.split_inclusive(|byte| *byte == b'\n').count();
         Ok(usize::try_from(line).is_ok_and(|line| line <= lines))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn an_old_base_supplies_no_exemption_instruction_or_convention() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let commit = |attributes, rule, more: &[(&str, &str)]| {
+            let rules = [
+                (".gitattributes", attributes),
+                (".quorum/review.md", rule),
+                ("AGENTS.md", rule),
+            ];
+            sandbox.commit_text(&repo, &[], &[&rules[..], more].concat())
+        };
+        let old = "*.old linguist-generated\n";
+        let from = commit(old, "lax", &[("moved.old", "unread\n")]);
+        let to = commit(
+            old,
+            "lax",
+            &[
+                ("a.old", "bug\n"),
+                ("a.new", "table\n"),
+                ("moved", "unread\n"),
+            ],
+        );
+        let branch = commit("*.new linguist-generated\n", "strict", &[]);
+        let material = Material::of(&repo, Some(from), to, Some(branch), 20_000).unwrap();
+        assert!(material.patch.contains("+bug") && material.patch.contains("+unread"));
+        assert_eq!(material.not_read, ["a.new (generated)"]);
+        assert_eq!(material.instructions, "strict");
+        assert!(material.conventions.section("").ends_with("| strict\n"));
     }
 }

@@ -8,7 +8,7 @@ mod answer;
 mod answer_schema;
 pub(crate) mod binaries;
 mod briefing;
-pub(crate) mod conclusion;
+mod conclusion;
 mod conventions;
 mod design;
 pub(crate) mod endpoint;
@@ -29,9 +29,11 @@ pub(crate) mod program;
 pub(crate) mod prompt;
 mod readable_patch;
 pub(crate) mod reading;
+pub(crate) mod rules;
 mod secrets;
 pub(crate) mod settings;
 pub(crate) mod toolchains;
+mod version;
 
 pub(crate) use answer::is_cut;
 #[doc(hidden)]

@@ -31,6 +31,8 @@ pub(crate) enum Lack {
     Login,
     /// A program that starts.
     Program,
+    /// A version of the program that has all safeguards of its preset.
+    Version,
     /// A model that its provider and its program know.
     Model,
 }

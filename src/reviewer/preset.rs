@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::isolation::Host;
 use super::settings::{ApiKey, ReviewerSettings};
 use crate::client::{Code, Error, Result};
 use crate::wording::with_commas;
@@ -20,7 +21,10 @@ impl ReviewerSettings {
         };
         let mut presets = presets()?;
         match presets.remove(wanted) {
-            Some(preset) => {
+            Some(mut preset) => {
+                if self.login_args.is_some() {
+                    preset.headless_login_args = None;
+                }
                 // Whoever adds an API key must not lose the preset's safeguards. A later value wins.
                 let variables = preset.env.iter().chain(&self.env).flatten();
                 self.env = Some(variables.cloned().collect());
@@ -45,6 +49,15 @@ impl ReviewerSettings {
         let model = self.model.as_deref().unwrap_or_default();
         let all = self.api_keys.iter().flatten();
         all.filter(|key| model.starts_with(&key.models))
+    }
+
+    /// Returns the arguments that log the program in on this machine. `None` if it has no login.
+    pub fn login_on(&self, host: &Host) -> Option<&[String]> {
+        let usual = self.login_args.as_deref()?;
+        match &self.headless_login_args {
+            Some(args) if !host.has_browser() => Some(args),
+            _ => Some(usual),
+        }
     }
 
     /// Returns whether a variable chooses the program's provider, or logs in there.
@@ -91,6 +104,15 @@ mod tests {
                 assert_eq!(settings.reads_files, preset(&name).reads_files, "{name}");
             }
         }
+    }
+
+    #[test]
+    fn codex_logs_in_with_a_code_where_no_browser_opens() {
+        let codex = preset("codex");
+        let server = Host::with_variables(&[("SSH_CONNECTION", "any")]);
+        assert_eq!(codex.login_on(&server).unwrap(), ["login", "--device-auth"]);
+        let desktop = Host::with_variables(&[("DISPLAY", ":0")]);
+        assert_eq!(codex.login_on(&desktop).unwrap(), ["login"]);
     }
 
     #[test]

@@ -23,6 +23,7 @@ use super::reading::Reading;
 use super::secrets::Secrets;
 use super::settings::{ApiKey, ReviewerSettings};
 use super::toolchains::toolchain_variables;
+use super::version;
 use crate::client::file::directory_of;
 use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};
@@ -92,7 +93,13 @@ pub(crate) fn prompt_text(
 
 fn material_for(settings: &ReviewerSettings, assignment: &Assignment) -> RunResult<Material> {
     let limit = settings.patch_bytes.unwrap_or(PATCH_BYTES);
-    Material::of(&assignment.repo, assignment.from, assignment.to, limit)
+    Material::of(
+        &assignment.repo,
+        assignment.from,
+        assignment.to,
+        assignment.rules,
+        limit,
+    )
 }
 
 impl ReviewerSettings {
@@ -177,7 +184,7 @@ impl Program {
         let mut workspace = self.workspace()?;
         let word = self.provide_files(&mut workspace, assignment, &material, stop)?;
         let prompt = Prompt::new(&self.settings, assignment, &material, word)?;
-        let program = self.name_and_version(&workspace, stop);
+        let program = self.name_and_version(&workspace, stop)?;
         write(&kept.join("prompt"), &prompt.text)?;
         let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;
 
@@ -312,6 +319,15 @@ impl Program {
         self.settings.login_args.is_some()
     }
 
+    /// Runs the program with `args`, and returns whether it says that it has no login.
+    pub fn is_logged_out(&self, args: &[&str], stop: &AtomicBool) -> RunResult<bool> {
+        let workspace = self.workspace()?;
+        let words = workspace.installation.words(args);
+        let ran = self.run(&workspace, words, None, VERSION_TIMEOUT, stop)?;
+        let output = Output::new(&self.settings, &ran.stdout, &ran.stderr);
+        Ok(output.failure(ran.ending).lacks(Lack::Login))
+    }
+
     /// Tries to open a file with the rights of this reviewer. If the attempt cannot be made, nothing
     /// is shown, and the file counts as readable.
     pub fn can_read(&self, file: &Path) -> bool {
@@ -404,16 +420,19 @@ impl Program {
     }
 
     /// Asks each time, because agent programs update themselves.
-    fn name_and_version(&self, workspace: &Workspace, stop: &AtomicBool) -> String {
+    fn name_and_version(&self, workspace: &Workspace, stop: &AtomicBool) -> RunResult<String> {
         if let Some(args) = &self.settings.version_args
             && let words = workspace.installation.words(args)
             && let Ok(ran) = self.run(workspace, words, None, VERSION_TIMEOUT, stop)
             && ran.ending == Ending::Status(0)
         {
             let version = one_line(&String::from_utf8_lossy(&ran.stdout));
-            return format!("{} {version}", workspace.installation.name());
+            if let Some(oldest) = &self.settings.oldest_version {
+                version::require(&version, oldest)?;
+            }
+            return Ok(format!("{} {version}", workspace.installation.name()));
         }
-        workspace.installation.name_and_digest()
+        Ok(workspace.installation.name_and_digest())
     }
 
     /// Removes the values of variables, other credentials and the paths of this machine. The ledger
@@ -445,7 +464,7 @@ impl Program {
         // A cut could split a secret, so it comes second.
         failure.detail = shortened(&self.secrets().mask_all(&failure.detail), DETAIL_CHARS);
         if failure.lacks(Lack::Login)
-            && let Some(args) = &self.settings.login_args
+            && let Some(args) = self.settings.login_on(&self.host)
         {
             let command = self.login_command(args, workspace);
             failure.advice = Some(format!("To log in: {command}"));

@@ -1,4 +1,4 @@
-//! The prompt of a review. Instructions come from this program and from the base commit only.
+//! The prompt of a review. Instructions come from this program and from the protected branch only.
 
 use super::briefing;
 use super::conventions;
@@ -8,12 +8,13 @@ use super::facts;
 use super::material::Material;
 use super::no_result::RunResult;
 use super::reading::Reading;
+use super::rules::commit_with_rules;
 use super::settings::ReviewerSettings;
 use crate::charter::MemberName;
 use crate::client::changes::background::Background;
 use crate::client::changes::finding_likeness::{is_same, latest_forms};
 use crate::client::changes::finding_state::{
-    FindingState, TrackedFinding, dismissed_findings, findings_of,
+    FindingState, TrackedFinding, dismissed_findings, findings_without_maintainers,
 };
 use crate::client::changes::successor::replaced_changes;
 use crate::client::changes::test_result::{TestedAs, test_results};
@@ -30,8 +31,11 @@ const INSTRUCTIONS: &str = include_str!("prompt.md");
 const DESIGN_INSTRUCTIONS: &str = include_str!("design_prompt.md");
 
 /// How the names in a reviewer's working directory differ from those in the repository.
-const RENAMED: &str = "There, \"renamed-\" stands before names that begin with a dot or that agent \
-                       programs obey.";
+const RENAMED: &str = "\
+    There, a file or directory has \"renamed-\" before its name if that begins with a dot, or if \
+    agent programs obey it. It stays in its place: .github/ci.yml is at renamed-.github/ci.yml, \
+    and lib/AGENTS.md at lib/renamed-AGENTS.md. The repository has the original names, so cite \
+    those.";
 
 /// What a reviewer reads if the patch leaves out some content.
 const NOT_SHOWN: &str = "Where the patch says \"Not shown\", it leaves out content. Judge such a \
@@ -59,6 +63,8 @@ pub(crate) struct Assignment {
     pub(super) repo: Repo,
     pub(super) from: Option<Oid>,
     pub(super) to: Oid,
+    /// The commit with the instructions, conventions and exemptions.
+    pub(super) rules: Option<Oid>,
     /// The author's title and text.
     claim: String,
     /// What the patch does not show, a sentence each.
@@ -98,7 +104,7 @@ impl Assignment {
     pub fn trial(repo: &Repo) -> Result<Self> {
         let to = repo.commit_of_one_file("greeting.txt", "Hello.\n")?;
         let claim = "Add a greeting".to_owned();
-        Ok(Self::without_ledger(repo, (None, to), None, claim))
+        Ok(Self::without_ledger(repo, (None, to), None, None, claim))
     }
 
     /// Describes the difference between two commits, for the `branch` with this full name.
@@ -106,6 +112,7 @@ impl Assignment {
         repo: &Repo,
         (from, to): (Option<Oid>, Oid),
         branch: Option<&str>,
+        rules: Option<Oid>,
         claim: String,
     ) -> Self {
         Self {
@@ -113,6 +120,7 @@ impl Assignment {
             repo: repo.clone(),
             from,
             to,
+            rules,
             claim,
             background: Vec::from_iter(branch.map(|name| format!("The change is for {name}."))),
             briefing: String::new(),
@@ -137,7 +145,7 @@ impl Assignment {
         let mut open = Vec::from_iter(
             earlier
                 .iter()
-                .flat_map(|it| findings_of(tally, charter, *it)),
+                .flat_map(|it| findings_without_maintainers(tally, charter, *it)),
         );
         open.retain(|it| it.state == FindingState::Open);
         let dismissed = assignment.find_dismissed(session, earlier)?;
@@ -249,6 +257,7 @@ impl Assignment {
             repo: session.repo.clone(),
             from: change.from,
             to,
+            rules: commit_with_rules(session, first)?,
             claim: format!("{}\n\n{}", change.title, change.text),
             background,
             briefing: facts::sections(session, first),
@@ -276,6 +285,7 @@ impl Assignment {
             repo: session.repo.clone(),
             from: Some(commit),
             to: commit,
+            rules: Some(commit),
             claim: String::new(),
             background: Vec::new(),
             briefing: String::new(),
@@ -317,7 +327,8 @@ impl Prompt {
                 Some(_) => format!("Your working directory has the project's files. {RENAMED}\n"),
                 None => format!(
                     "Your working directory has all files with the change applied. {RENAMED} \
-                     {BASE_DIRECTORY}/ has the changed files as they were before.\n"
+                     {BASE_DIRECTORY}/, at the top of your working directory, has the files that the \
+                     change edits or removes, as they were before.\n"
                 ),
             };
         }

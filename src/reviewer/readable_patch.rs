@@ -2,13 +2,13 @@
 //! (`docs/reference/prompts.md`).
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 use super::binaries::{has_binary_name, has_media_name};
 use super::export::size_of;
 use super::lock_files::{self, is_lock_file};
 use super::no_result::{NoResult, RunResult};
 use super::notebook::{Notebook, has_notebook_name};
+use super::rules::{Exemptions, GENERATED};
 use crate::client::excerpt::start_of;
 use crate::id::Oid;
 use crate::repo::objects::patch::{FileChange, visible};
@@ -48,8 +48,9 @@ struct Part<'a> {
 /// Writes the parts of one patch.
 struct Writer<'a> {
     objects: &'a Objects,
-    /// The changed paths that the base commit marks as generated.
-    generated: BTreeSet<Vec<u8>>,
+    exemptions: Exemptions,
+    /// Those of the base. They hide nothing, but show which old content nobody may have read.
+    former_exemptions: Exemptions,
     /// How many bytes were compared so far.
     compared: u64,
 }
@@ -60,10 +61,20 @@ impl ReadablePatch {
     pub fn of(
         objects: &Objects,
         base: Option<Oid>,
+        rules: Option<Oid>,
         files: &[FileChange],
         limit: usize,
     ) -> RunResult<Self> {
-        let mut writer = Writer::new(objects, base, files)?;
+        let mut writer = Writer {
+            objects,
+            exemptions: Exemptions::of(objects, rules, files)?,
+            former_exemptions: if base == rules {
+                Exemptions::default()
+            } else {
+                Exemptions::of(objects, base, files)?
+            },
+            compared: 0,
+        };
         let mut parts = Vec::new();
         for file in files {
             parts.push(match file.new {
@@ -110,20 +121,7 @@ impl<'a> Part<'a> {
     }
 }
 
-impl<'a> Writer<'a> {
-    fn new(objects: &'a Objects, base: Option<Oid>, files: &[FileChange]) -> RunResult<Self> {
-        let paths = Vec::from_iter(files.iter().flat_map(|it| [it.old_path(), &it.path]));
-        let generated = match base {
-            Some(base) => objects.generated_in(base, &paths)?,
-            None => BTreeSet::new(),
-        };
-        Ok(Self {
-            objects,
-            generated,
-            compared: 0,
-        })
-    }
-
+impl Writer<'_> {
     /// Returns a single line, so that a change can remove thousands of files.
     fn name_of_removed<'f>(&self, file: &'f FileChange) -> RunResult<Part<'f>> {
         let size = self.largest_side(file)?;
@@ -219,8 +217,8 @@ impl<'a> Writer<'a> {
         if !is_data(file) {
             return Ok(None);
         }
-        if self.generated.contains(file.old_path()) && self.generated.contains(&file.path) {
-            return Ok(Some("generated"));
+        if self.exemptions.cover(file) {
+            return Ok(Some(GENERATED));
         }
         let why = if has_media_name(&file.path) {
             "asset"
@@ -249,7 +247,8 @@ impl<'a> Writer<'a> {
             return Ok(true);
         }
         let is_moved = old.mode != new.mode || old_path != file.path;
-        let was_hidden = self.generated.contains(old_path)
+        let was_hidden = self.exemptions.has_path(old_path)
+            || self.former_exemptions.has_path(old_path)
             || is_lock_file(old_path)
             || (has_notebook_name(old_path) && !is_notebook(file));
         Ok(is_moved && was_hidden)

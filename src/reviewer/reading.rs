@@ -2,15 +2,25 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::answer::one_line;
-use crate::audit::provenance::{MODEL, NOT_READ, NOT_READ_BY, PROGRAM, STAND_IN};
+use super::answer::{finding_lines, one_line};
+use super::rules::GENERATED;
+use crate::audit::provenance::{ANSWER, MODEL, NOT_READ, NOT_READ_BY, PROGRAM, PROMPT, STAND_IN};
 use crate::charter::MemberName;
+use crate::client::changes::finding_likeness::is_same_in_unchanged_file;
+use crate::client::changes::finding_state::{Mark, TrackedFinding};
+use crate::client::changes::findings::Finding;
 use crate::client::excerpt::clipped;
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Review, Verdict, limits};
 
 /// The longest line of evidence, in bytes.
 const LINE_BYTES: usize = 300;
+
+/// The last line of a rejection whose blocking findings all look like dismissed ones.
+pub(crate) const REPEATS_DISMISSED: &str = "repeats dismissed findings";
+
+/// The last line of a rejection with findings that the program has not reported this time.
+pub(crate) const KEPT_FINDINGS: &str = "keeps earlier findings whose files have not changed";
 
 /// The result of a run with a well-formed answer. A panel keeps it on disk.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -39,6 +49,39 @@ impl Reading {
         self.verdict == Verdict::Reject
     }
 
+    /// Returns the labels of the files that the prompt left out because they were exempt.
+    pub fn exempt_files(&self) -> impl Iterator<Item = &str> {
+        let reason = format!(" ({GENERATED})");
+        self.not_read
+            .iter()
+            .filter_map(move |it| it.strip_suffix(&reason))
+    }
+
+    /// Adds those of the `kept` findings that the program has not reported again. It then rejects.
+    pub fn keeping(&self, kept: &[&TrackedFinding]) -> Self {
+        let reported = Vec::from_iter(self.text.lines().filter_map(Finding::parse));
+        let mut missing = Vec::from_iter(kept.iter().map(|it| it.finding.clone()));
+        for finding in reported.iter().filter(|it| it.blocking) {
+            missing.retain(|old| !is_same_in_unchanged_file(finding, old));
+        }
+        if missing.is_empty() {
+            return self.clone();
+        }
+        let mut text = finding_lines(&[missing, reported].concat());
+        for line in self.text.lines() {
+            let ends_kept =
+                Mark::parse(line).is_some_and(|(_, id, _)| kept.iter().any(|it| it.id == id));
+            if Finding::parse(line).is_none() && !ends_kept && line != REPEATS_DISMISSED {
+                text += &format!("{line}\n");
+            }
+        }
+        Self {
+            verdict: Verdict::Reject,
+            text: text + KEPT_FINDINGS,
+            ..self.clone()
+        }
+    }
+
     /// Returns the review to sign. `absent` names the reviewers that had no result, with the cause.
     pub fn review(&self, proposal: EntryId, absent: &[String]) -> Review {
         let mut evidence = vec![format!("{PROGRAM}{}", self.program)];
@@ -48,10 +91,16 @@ impl Reading {
                 .iter()
                 .map(|it| format!("{STAND_IN}{it}")),
         );
-        evidence.push(format!("prompt: sha256:{}", self.prompt));
-        evidence.push(format!("answer: sha256:{}", self.answer));
+        evidence.push(format!("{PROMPT}sha256:{}", self.prompt));
+        evidence.push(format!("{ANSWER}sha256:{}", self.answer));
         append_list(&mut evidence, NOT_READ_BY, absent, limits::EVIDENCE / 2);
-        append_list(&mut evidence, NOT_READ, &self.not_read, limits::EVIDENCE);
+        // The panel adds its name.
+        append_list(
+            &mut evidence,
+            NOT_READ,
+            &self.not_read,
+            limits::EVIDENCE - 1,
+        );
         let lines = evidence.iter();
         Review {
             evidence: lines.map(|it| clipped(one_line(it), LINE_BYTES)).collect(),
@@ -94,9 +143,9 @@ mod tests {
         };
         let absent = vec!["codex".to_owned(); 9];
         let evidence = reading.review(EntryId::new([0; 32]), &absent).evidence;
-        assert_eq!(evidence.len(), limits::EVIDENCE);
+        assert_eq!(evidence.len(), limits::EVIDENCE - 1);
         assert_eq!(evidence[7], "not read by: 6 more");
-        assert_eq!(evidence[15], "not read: 33 more");
+        assert_eq!(evidence[14], "not read: 34 more");
         assert!(evidence[0].len() <= LINE_BYTES && !evidence[0].contains('\n'));
     }
 }

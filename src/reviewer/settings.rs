@@ -129,7 +129,11 @@ reviewer_settings! {
     /// With the model, what `{model}` stands for.
     model_option: String,
     version_args: Vec<String>,
+    /// The oldest version that may review, as the program prints it.
+    oldest_version: String,
     login_args: Vec<String>,
+    /// What replaces `login_args` on a machine without a browser.
+    headless_login_args: Vec<String>,
     /// Whether the login is in the Keychain on macOS. The program then keeps the user's `HOME` there.
     uses_keychain: bool,
     /// JSON pointers into the objects that the program prints.

@@ -7,6 +7,7 @@ pub(crate) mod daemon;
 pub(crate) mod dashboard;
 pub(crate) mod forge;
 pub(crate) mod health;
+pub(crate) mod own_machine;
 pub(crate) mod panel;
 pub(crate) mod restore;
 #[cfg(test)]

@@ -12,12 +12,10 @@ use std::time::{Duration, Instant, SystemTime};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
-use crate::charter::{MemberName, PublicKey};
+use crate::charter::MemberName;
 use crate::client::changes::land::land;
 use crate::client::error::path_setting;
-use crate::client::{
-    Code, Context, Error, Participant, Result, Session, WriteOptions, parse_name, public_key,
-};
+use crate::client::{Code, Context, Error, Participant, Result, Session, WriteOptions, parse_name};
 use crate::id::Oid;
 use crate::ledger::{Dag, LaneRef};
 use crate::quote;
@@ -25,7 +23,7 @@ use crate::repo::{Environment, Repo};
 use crate::service::forge::{
     ForgeRemote, MirrorSettings, MirrorState, find_rival, is_forge_ahead, load_lanes, unknown_lanes,
 };
-use crate::service::state::{Move, PanelHome, Rival, StateFile, for_repair};
+use crate::service::state::{Move, PanelHome, REPLACE_MACHINE, Rival, StateFile, for_repair};
 use crate::store::push_others;
 
 /// The remote of the panel's clone: the repository with the gate.
@@ -109,10 +107,12 @@ pub(crate) fn ensure_may_sign(
         if let Some(mirror) = mirror
             && is_forge_ahead(session, mirror, &own)?
         {
-            let message = "This panel was restored from a backup, and the forge has commits that it \
-                           does not know. It may have landed them, so it signs nothing. Run `git \
-                           quorum start` in the clone that has seen them land. If no clone has, \
-                           the owner runs `git quorum start --again`.";
+            let message = format!(
+                "This panel was restored from a backup, and the forge has commits that it does not \
+                 know. It may have landed them, so it signs nothing. {REPLACE_MACHINE} Otherwise \
+                 run `git quorum start` in the clone that has seen them land. If no clone has, the \
+                 owner runs `git quorum start --again`."
+            );
             return Err(Error::new(Code::SignStateAhead, message));
         }
     }
@@ -283,21 +283,11 @@ fn denial_of_access(clone: &Path, cause: &io::Error) -> Option<Error> {
 pub(crate) fn own_members(panel: &PanelHome, session: &Session) -> Result<Vec<MemberName>> {
     let mut own = Vec::new();
     for member in session.charter()?.1.members() {
-        if holds_key(&panel.key(&member.name), member.key) {
+        if panel.has_key(&member.name, member.key) {
             own.push(member.name.clone());
         }
     }
     Ok(own)
-}
-
-/// Returns whether a file holds a key. A member that has moved elsewhere with a new key leaves its
-/// old file behind, and must not pass for a rival.
-fn holds_key(file: &Path, key: PublicKey) -> bool {
-    match public_key(file) {
-        Ok(found) => found == key,
-        // A damaged file may have held it.
-        Err(_) => file.exists(),
-    }
 }
 
 /// Reads the ledger as the repository with the gate has it now.
@@ -312,10 +302,11 @@ impl Gap {
     pub fn error(self, clone: &Path) -> Error {
         let way = match self {
             Self::Behind => "In that clone, run `git quorum start`, and then `git quorum sync`.",
-            Self::Forked => {
-                "It has signed others in their place, so stop using that clone. The owner clones \
-                 the forge again, and runs `git quorum start --again` there."
-            }
+            Self::Forked => &format!(
+                "It has signed others in their place, so stop using that clone. {REPLACE_MACHINE} \
+                 Otherwise the owner clones the forge again, and runs `git quorum start --again` \
+                 there."
+            ),
         };
         let message = format!(
             "This panel is older than the clone {}, as after a restored backup. It lacks entries \
@@ -329,21 +320,6 @@ impl Gap {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::signer::keygen;
-
-    #[test]
-    fn a_key_file_with_the_name_of_a_member_need_not_hold_its_key() {
-        let directory = tempfile::tempdir().unwrap();
-        for name in ["old", "new"] {
-            keygen(directory.path(), name, None).unwrap();
-        }
-        let file = directory.path().join("old");
-        let old = public_key(&file).unwrap();
-        let new = public_key(&directory.path().join("new")).unwrap();
-        assert!(holds_key(&file, old));
-        assert!(!holds_key(&file, new));
-        assert!(!holds_key(&directory.path().join("missing"), old));
-    }
 
     #[test]
     fn a_clone_that_the_system_withholds_does_not_count_as_deleted() {

@@ -18,6 +18,7 @@ use crate::client::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
 use crate::client::runtime::sync::sync;
 use crate::client::session::Session;
 use crate::client::{Answer, Code, Error, NextStep, Participant, Result, WriteOptions, Writer};
+use crate::id::EntryId;
 use crate::service::panel::context_of_panel;
 use crate::service::state::PanelHome;
 
@@ -68,6 +69,14 @@ pub(super) fn upgrade(site: &Site<'_>, panel: &PanelHome, owner: &Owner) -> Resu
     Ok(())
 }
 
+/// Approves the proposal of a charter in place of the reviewers.
+pub(super) fn override_charter(writer: &mut Writer, proposal: EntryId, why: &str) -> Result<()> {
+    let node = writer.session().loaded.tally.dag().charter(proposal);
+    let mut options = ReviewOptions::default();
+    (options.seen, options.overrides) = (node.map(|it| it.digest.to_string()), true);
+    review_with(writer, approval(proposal, why), &options).map(drop)
+}
+
 /// Proposes a charter as the owner, overrides, and casts the votes.
 fn decide(
     site: &Site<'_>,
@@ -81,11 +90,7 @@ fn decide(
     let voters = Vec::from_iter(session.charter()?.1.voters().map(|it| it.name.clone()));
     let mut writer = Writer::open(session, site.context, &owner.options())?;
     let proposal = propose(&mut writer)?.view.proposal.id;
-    let node = writer.session().loaded.tally.dag().charter(proposal);
-    let mut options = ReviewOptions::default();
-    (options.seen, options.overrides) = (node.map(|it| it.digest.to_string()), true);
-    let review = approval(proposal, "The owner ran `git quorum start`.");
-    review_with(&mut writer, review, &options)?;
+    override_charter(&mut writer, proposal, "The owner ran `git quorum start`.")?;
     drop(writer);
 
     let context = context_of_panel(site.context, &panel.0);

@@ -136,12 +136,12 @@ pub(super) struct Link<'a> {
     pub author: Option<&'a MemberName>,
     /// The owner who works in this clone.
     pub owner: &'a MemberName,
-    /// The full name of the protected branch.
+    /// The full name of the main branch.
     pub branch: &'a str,
     pub has_mirror: bool,
 }
 
-/// Sets the remote, the author and the hooks, and brings the protected branch up to date.
+/// Sets the remote, the author and the hooks, and brings the protected branches up to date.
 pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     let repo = site.repo;
     let short = RefName::shorten(link.branch);
@@ -166,7 +166,18 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     {
         notes.extend(follow_landing(repo, link.branch, commit)?);
     }
-    choose_upstream(repo, link)?;
+    choose_upstream(repo, link.branch, link.has_mirror)?;
+    // Two remotes have each of them, so `git switch` would not know from which to create it.
+    for (name, commit) in session.protected_branches()? {
+        if name.as_str() != link.branch && session.loaded.tally.period(&name).is_some() {
+            repo.fetch(
+                REMOTE,
+                &[format!("+{name}:refs/remotes/{REMOTE}/{}", name.short())],
+            )?;
+            notes.extend(follow_landing(repo, name.as_str(), commit)?);
+            choose_upstream(repo, name.as_str(), link.has_mirror)?;
+        }
+    }
     let hooks = Install::Clone {
         program: site.home.program(),
         remote: None,
@@ -199,18 +210,16 @@ fn track(repo: &Repo, branch: &str, remote: &str) -> Result<()> {
 
 /// Lets the branch track her forge, so that tags and relative addresses of submodules work as before.
 /// Without a mirror, only the service has what lands.
-fn choose_upstream(repo: &Repo, link: &Link<'_>) -> Result<()> {
-    let tracked = tracked_remote(repo, link.branch)?;
+fn choose_upstream(repo: &Repo, branch: &str, has_mirror: bool) -> Result<()> {
+    let tracked = tracked_remote(repo, branch)?;
     let wanted = match forge_remote(repo)? {
-        Some(forge) if link.has_mirror => {
-            tracked.clone().filter(|it| it != REMOTE).unwrap_or(forge)
-        }
+        Some(forge) if has_mirror => tracked.clone().filter(|it| it != REMOTE).unwrap_or(forge),
         _ => REMOTE.to_owned(),
     };
     if tracked.as_ref() == Some(&wanted) {
         return Ok(());
     }
-    track(repo, link.branch, &wanted)
+    track(repo, branch, &wanted)
 }
 
 fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {

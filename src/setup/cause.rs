@@ -6,6 +6,7 @@ use std::path::Path;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::environment::with_real_directory;
 use super::trial_log::names_a_test;
 use crate::client::Result;
 use crate::project::files::Project;
@@ -48,12 +49,14 @@ struct Row {
 }
 
 /// What a row blames.
-#[derive(Clone, Copy, Deserialize)]
+#[derive(Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Subject {
     Nothing,
     /// A program that is installed in the clone.
     ProgramOfClone,
+    /// This interpreter, if the owner's shell finds it in the clone. The tests get another one.
+    Interpreter(String),
     /// A file that the clone has and the commit lacks.
     UncommittedFile,
     /// A variable that the tests do not get.
@@ -123,7 +126,7 @@ impl Failure<'_> {
             }
             for word in words(line, "._-/") {
                 if matches(&row.lines.replace("{}", word), line)
-                    && let Some(subject) = self.blame(row.subject, word)
+                    && let Some(subject) = self.blame(&row.subject, word)
                 {
                     return Some(subject);
                 }
@@ -132,10 +135,14 @@ impl Failure<'_> {
         None
     }
 
-    fn blame(&self, subject: Subject, word: &str) -> Option<String> {
+    fn blame(&self, subject: &Subject, word: &str) -> Option<String> {
         match subject {
             Subject::Nothing => Some(String::new()),
             Subject::ProgramOfClone => self.program_of_clone(word),
+            Subject::Interpreter(name) => {
+                let paths = self.searched_in_clone(name);
+                paths.into_iter().find(|it| self.lacks_file(it))
+            }
             Subject::UncommittedFile => {
                 let mut paths = ends_of(word.trim_start_matches("./"));
                 paths.find(|it| self.lacks_file(it)).map(str::to_owned)
@@ -157,12 +164,27 @@ impl Failure<'_> {
             let ends = ends_of(word).filter(|it| it.contains("bin/"));
             paths.extend(ends.map(str::to_owned));
         } else {
-            let search = self.host.variable("PATH").and_then(|it| it.to_str());
-            let directories = search.unwrap_or_default().split(':').map(Path::new);
-            let own = directories.filter_map(|it| it.strip_prefix(self.clone).ok()?.to_str());
-            paths.extend(own.chain(INSTALLED).map(|it| format!("{it}/{word}")));
+            paths.extend(self.searched_in_clone(word));
+            paths.extend(INSTALLED.map(|it| format!("{it}/{word}")));
         }
         paths.into_iter().find(|path| self.lacks_file(path))
+    }
+
+    /// Returns the paths in the clone at which the owner's shell looks for a program.
+    fn searched_in_clone(&self, program: &str) -> Vec<String> {
+        let search = self.host.variable("PATH").and_then(|it| it.to_str());
+        let mut paths = Vec::new();
+        for directory in search.unwrap_or_default().split(':') {
+            let path = Path::new(directory).join(program);
+            let real = with_real_directory(&path);
+            if let Ok(own) = path
+                .strip_prefix(self.clone)
+                .or(real.strip_prefix(self.clone))
+            {
+                paths.push(own.display().to_string());
+            }
+        }
+        paths
     }
 
     /// Returns the path that the tests must be allowed to read. A virtual environment of Python works
@@ -296,6 +318,34 @@ mod tests {
         ] {
             let text = explained(&files, output);
             assert!(text.contains(cure), "{output}: {text}");
+        }
+    }
+
+    #[test]
+    fn a_missing_package_names_the_interpreter_that_is_active_in_the_clone() {
+        for (interpreter, output) in [
+            (
+                "env/bin/python3",
+                "/usr/bin/python3: No module named pytest",
+            ),
+            (
+                "env/bin/python3",
+                "ModuleNotFoundError: No module named 'a.b'",
+            ),
+            (
+                "env/bin/python3",
+                "ImportError: cannot import name 'a' from 'b'",
+            ),
+            ("env/bin/node", "Error: Cannot find module 'a'"),
+        ] {
+            let text = explained(&[interpreter], output);
+            assert!(
+                text.contains(interpreter) && text.contains("--setup"),
+                "{text}"
+            );
+            let unrelated = ["inactive/bin/python3", "env/bin/ruby"];
+            assert_eq!(explained(&unrelated, output), "", "{output}");
+            assert_eq!(explained(&[interpreter], "1 != 2"), "");
         }
     }
 

@@ -1,9 +1,11 @@
 //! The charter of one person and her panel, and the edits that bring a charter up to date.
 
-use super::document::{Document, PULL_REQUESTS, TESTER};
+use super::document::{Document, TESTER};
+use super::forge::ci::CiChoice;
+use super::guarded_paths;
 use super::names::{AUTHOR, OWNER};
-use super::owners::{self, give_role, owners_of};
-use super::request::usage;
+use super::owners::{self, give_role_to_owners_and_forge};
+use super::request::{name_is_taken, usage};
 use crate::charter::{
     Charter, Condition, History, Holders, Member, MemberKind, MemberName, PathPattern, Policy,
     PublicKey, RefPattern, Version, Workflow,
@@ -17,7 +19,6 @@ use crate::client::{Result, parse_name, public_key};
 use crate::id::Oid;
 use crate::project::links::cover_targets;
 use crate::repo::Repo;
-use crate::reviewer::export::OBEYED;
 use crate::service::forge::requests::CI_CHECK;
 use crate::service::state::PanelHome;
 
@@ -26,33 +27,6 @@ const ROLE: &str = "tester";
 
 /// The role of those who report the forge's CI: the member `forge`, and the owner, who can waive it.
 const CI_ROLE: &str = "forge-ci";
-
-/// The owner's paths, beside the files that agents obey. A change of `.gitattributes` can hide files
-/// from reviewers.
-const OWNER_PATHS: [&str; 22] = [
-    "/.quorum/",
-    "REVIEW.md",
-    ".gitattributes",
-    "/.buildkite/",
-    "/.circleci/",
-    "/.forgejo/",
-    "/.gitea/",
-    "/.github/",
-    "/.gitlab-ci.yml",
-    "/.gitlab/",
-    "/.travis.yml",
-    "/.woodpecker*",
-    "/azure-pipelines.yml",
-    "/bitbucket-pipelines.yml",
-    "Jenkinsfile",
-    ".agents/",
-    ".claude/",
-    ".codex/",
-    ".cursor/",
-    ".cursorrules",
-    ".gemini/",
-    ".mcp.json",
-];
 
 /// What a charter should have.
 pub(super) struct Wishes<'a> {
@@ -63,9 +37,9 @@ pub(super) struct Wishes<'a> {
     pub owners: &'a [(MemberName, PublicKey)],
     /// `None` leaves the check as it is.
     pub check: Option<&'a str>,
-    /// Whether the check for the forge's CI follows the settings. Otherwise it stays as it is.
-    pub updates_ci: bool,
-    /// The commit whose links the owner's paths follow. `None` leaves them as they are.
+    /// Whether the rules for CI and maintainers follow the settings. Otherwise they stay.
+    pub follows_settings: bool,
+    /// The commit whose links the guarded paths follow. `None` follows no links.
     pub commit: Option<(&'a Repo, Oid)>,
 }
 
@@ -97,13 +71,6 @@ fn member(name: &MemberName, key: PublicKey, kind: MemberKind, vote: bool) -> Me
     }
 }
 
-fn owner_paths() -> Result<Vec<PathPattern>> {
-    let texts = OWNER_PATHS.iter().chain(&OBEYED);
-    let mut paths = parse_paths(&Vec::from_iter(texts.map(ToString::to_string)))?;
-    paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
-    Ok(paths)
-}
-
 fn condition(name: &str, by: Holders) -> Result<Condition> {
     Ok(Condition {
         by,
@@ -118,7 +85,11 @@ fn condition(name: &str, by: Holders) -> Result<Condition> {
 
 impl Wishes<'_> {
     /// Returns the first charter of a ledger.
-    pub fn first_charter(&self, branch: RefPattern, owner_key: PublicKey) -> Result<Charter> {
+    pub fn first_charter(
+        &self,
+        branches: Vec<RefPattern>,
+        owner_key: PublicKey,
+    ) -> Result<Charter> {
         let owner = parse_name(OWNER)?;
         let by = Holders::Member(owner.clone());
         let mut members = self.reviewers()?;
@@ -132,7 +103,7 @@ impl Wishes<'_> {
             ..condition("charter", by.clone())?
         };
         let on_paths = Condition {
-            paths: owner_paths()?,
+            paths: guarded_paths::all()?,
             ..condition(OWNER, by.clone())?
         };
         let rules = RulesInput {
@@ -142,7 +113,7 @@ impl Wishes<'_> {
         let mut policy = Policy::default();
         (policy.history, policy.objections) = (History::Linear, true);
         policy.overriders = Some(by);
-        let parts = (members, vec![branch], Vec::new());
+        let parts = (members, branches, Vec::new());
         let base = assemble_in(Version::THREE, parts, (rules, Workflow::default(), policy))
             .map_err(|error| broken_rule(&error))?;
         CharterEdit::Several(self.edits(&base)?).apply(&base, None, |_| Vec::new())
@@ -186,36 +157,34 @@ impl Wishes<'_> {
             }
         }
         edits.extend(self.check_edits(charter)?);
-        if self.updates_ci {
+        if self.follows_settings {
             self.add_ci_edits(charter, &mut edits)?;
         }
-        edits.extend(self.link_edit(charter)?);
+        self.add_path_edits(charter, &mut edits)?;
         owners::add_edits(charter, self.owners, &mut edits)?;
         Ok(edits)
     }
 
-    /// Makes the charter ask for the forge's CI exactly if the settings expect some.
+    /// Makes the charter ask for the forge's CI in pull-request mode, and only then.
     fn add_ci_edits(&self, charter: &Charter, edits: &mut Vec<CharterEdit>) -> Result<()> {
         let role = parse_name(CI_ROLE)?;
         let check = condition(CI_CHECK, Holders::Role(role.clone()))?;
-        let is_wanted = !self.document.list(PULL_REQUESTS, "expect").is_empty();
+        let has_requests = self.document.has_pull_requests();
+        let choice = CiChoice::of(self.document);
+        let enters_mode = charter.forge().branches.is_empty();
+        // A panel of 0.4.0 that expects nothing keeps its charter until the owner chooses a rule.
+        let is_wanted =
+            has_requests && (enters_mode || choice.rule.is_some() || !choice.expect.is_empty());
         let mut conditions = charter.rules().conditions();
         match conditions.find(|it| it.name == check.name) {
-            Some(old) if old.by == check.by && !is_wanted => {
+            Some(old) if old.by == check.by && !has_requests => {
                 edits.push(CharterEdit::Drop(check.name));
             }
             Some(old) if old.by != check.by && is_wanted => {
-                let message = format!(
-                    "The charter already has a step {CI_CHECK}. The forge's CI needs that name."
-                );
-                let next = format!("remove it first: git quorum charter unrequire {CI_CHECK}");
-                return Err(usage(message, &next));
+                return Err(name_is_taken(&check.name, "The forge's CI"));
             }
             None if is_wanted => {
-                for owner in owners_of(charter) {
-                    give_role(charter, &owner.name, &role, edits);
-                }
-                give_role(charter, &parse_name(FORGE_MEMBER)?, &role, edits);
+                give_role_to_owners_and_forge(charter, &role, edits)?;
                 edits.push(CharterEdit::Check(check));
             }
             _ => {}
@@ -223,17 +192,17 @@ impl Wishes<'_> {
         Ok(())
     }
 
-    /// Extends the owner's paths to what their links lead to.
-    fn link_edit(&self, charter: &Charter) -> Result<Option<CharterEdit>> {
-        let mut requirements = charter.rules().requirements.iter();
-        let hers = requirements.find(|it| it.name.as_str() == OWNER);
-        let (Some(old), Some((repo, commit))) = (hers, self.commit) else {
-            return Ok(None);
+    fn add_path_edits(&self, charter: &Charter, edits: &mut Vec<CharterEdit>) -> Result<()> {
+        let has_maintainers = if self.follows_settings {
+            !self.document.maintainers().is_empty()
+        } else {
+            guarded_paths::are_divided(charter)
         };
-        let mut new = old.clone();
-        cover_targets(&repo.objects()?, commit, &mut new.paths)?;
-        new.paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
-        Ok((new.paths.len() > old.paths.len()).then_some(CharterEdit::Require(new)))
+        let follow_links = |paths: &mut Vec<PathPattern>| match self.commit {
+            Some((repo, commit)) => cover_targets(&repo.objects()?, commit, paths),
+            None => Ok(()),
+        };
+        guarded_paths::add_edits(charter, has_maintainers, &follow_links, edits)
     }
 
     fn check_edits(&self, charter: &Charter) -> Result<Vec<CharterEdit>> {
@@ -252,7 +221,7 @@ impl Wishes<'_> {
             CharterEdit::Check(check),
             run,
             CharterEdit::Lines(parse_paths(&["**".to_owned()])?),
-            CharterEdit::LinesExcept(owner_paths()?),
+            CharterEdit::LinesExcept(guarded_paths::all()?),
         ])
     }
 
@@ -278,3 +247,6 @@ fn other_key(name: &MemberName) -> crate::client::Error {
     let next = "choose another name; after a lost key, run: git quorum start --again";
     usage(message, next)
 }
+
+#[cfg(test)]
+mod tests;

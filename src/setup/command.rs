@@ -9,31 +9,36 @@ use serde::Serialize;
 use super::attach::author_key;
 use super::cause::{Cause, Failure};
 use super::charter::check_of;
-use super::document::Document;
+use super::document::{Document, PULL_REQUESTS};
 use super::forge::address::{note_on_mirror, note_on_remotes};
+use super::forge::ci::{self, CiChoice};
 use super::forge::connection::Connection;
 use super::forge::mode::hold_green_statuses;
 use super::forge::request_mode::RequestMode;
-use super::forge::{ledger_copy, offer, own_request};
+use super::forge::{branches, ledger_copy, maintainers, offer, own_request};
 use super::instructions::{Guidance, Instructed};
 use super::locate::Situation;
+use super::machines::local::{self, OwnMachine};
+use super::machines::{joining, models};
+use super::main_branch::keep_main_branch;
 use super::moving::import;
 use super::moving::settings::lacks_owner_key;
-use super::request::{Site, Start, usage};
+use super::request::{BranchOptions, RequestOptions, Site, Start, usage};
 use super::running::{await_report, deploy_key, last_record, run_logins};
 use super::trial_log::{first_error, last_lines};
-use super::{comparison, create, detect, naming, team, update};
+use super::{comparison, create, detect, naming, own_clone, team, update};
 use crate::charter::{MemberName, RefName};
+use crate::client::error::path_setting;
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
 use crate::project::ci::Coverage;
 use crate::project::patterns::matches;
 use crate::quote;
 use crate::service::daemon::{Manager, linger_command};
-use crate::service::forge::requests::STATUS;
+use crate::service::forge::requests::{CI_CHECK, STATUS};
 use crate::service::forge::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
 use crate::service::panel::{Proof, ProxyLogins, Report, Trial, TriedNow, ssh_agent};
-use crate::service::state::{PanelHome, StateFile};
+use crate::service::state::{MachineState, PanelHome, StateFile};
 use crate::wording::with_and;
 
 /// How many of the last lines of a trial are shown after a pass, and searched after a failure.
@@ -56,8 +61,10 @@ pub(crate) struct Started {
     pub changes: Vec<String>,
     /// The files to which a commit of this run has added the line for agents.
     pub instructed: Vec<String>,
-    /// The short name of the protected branch.
+    /// The short name of the panel's main branch.
     pub branch: String,
+    /// Those of the other branches whose pull requests it reviews.
+    pub further_branches: Vec<String>,
     /// The reviewers of the panel.
     pub reviewers: Vec<MemberName>,
     /// How many voters may lie.
@@ -76,6 +83,9 @@ pub(crate) struct Started {
     pub deploy_key: Option<String>,
     /// Whether the ledger is a team's.
     pub team: bool,
+    /// This machine, if the ledger has several or it has joined. Absent otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub machine: Option<OwnMachine>,
     /// The charter with the reviewers, which that team must approve.
     pub proposal: Option<EntryId>,
     /// The latest result of each trial. A pass is not repeated while the settings stay the same.
@@ -136,29 +146,59 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         // The forge has the old ledger, so auditors expect its successor there.
         completed.publish_ledger.get_or_insert(true);
     }
+    let mut connection = None;
+    if let Some(ledger) = request.join {
+        connection = Some(joining::prepare(site, request, ledger)?);
+    }
     let situation = Situation::of(site)?;
+    local::check_situation(site, request, situation)?;
+    keep_main_branch(site, &mut completed, situation)?;
     let mut hints = Vec::new();
     if situation == Situation::New {
         hints.extend(naming::check_named_ledger(site, request)?);
         hints.extend(offer::offer(site, &mut completed)?);
     }
-    let request = &completed;
-    let connection = Connection::if_needed(site, request, situation)?;
+
+    if connection.is_none() {
+        connection = Connection::if_needed(site, &completed, situation)?;
+    }
     let forge = connection.as_ref();
-    let (ledger, created, mut instructed) = find_or_create(site, (request, forge), situation)?;
+    if forge.is_none() {
+        branches::refuse_several(&request.branches)?;
+    }
+    let (ledger, created, mut instructed) = find_or_create(site, (&completed, forge), situation)?;
+    if created {
+        // The new settings have these. Applying them again would repeat questions and removals.
+        completed.pull_requests = None;
+        completed.requests = RequestOptions::default();
+        completed.branches = BranchOptions::default();
+    }
+    let request = &completed;
     let panel = site.home.panel(ledger);
     let earlier = Report::read(&panel.0)?;
     let health = last_record(&panel)?.health;
     let old_forge = MirrorState::read(&panel.0)?.map(|it| it.url);
     let is_team = matches!(situation, Situation::Team(_));
-    let (updated, proposal) = if is_team {
-        team::update(site, request, ledger)?
+    if !is_team {
+        own_clone::ensure(site, (ledger, &panel), &path_setting(&panel.repository())?)?;
+    }
+    let mut proposal = None;
+    let mut machine = None;
+    let updated = if is_team {
+        let (updated, proposed) = team::update(site, request, ledger)?;
+        proposal = proposed;
+        updated
+    } else if site.is_machine(ledger)? {
+        let (updated, own) = local::update(site, request, forge, ledger)?;
+        machine = Some(own);
+        updated
     } else {
-        (
-            update::update(site, (request, forge), ledger, created || has_arrived)?,
-            None,
-        )
+        update::update(site, (request, forge), ledger, created || has_arrived)?
     };
+    // Such a machine follows no settings of the team, so it has nothing to say about requests.
+    let stands_by = machine
+        .as_ref()
+        .is_some_and(|it| it.state != MachineState::Admitted);
     let (document, charter, mut notes) = (updated.document, updated.charter, updated.notes);
     for other in site.home.panels()? {
         if ssh_agent::renew(&other.home.0, site.host)? {
@@ -188,14 +228,21 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     if is_recovery {
         notes.extend(ledger_copy::note_on_owners(&charter));
     }
-    let mut pull_requests = RequestMode::of(&document, forge);
-    if pull_requests.is_some() {
+    let mut pull_requests = RequestMode::of(&document, &updated.ci, forge.map(|it| &it.access));
+    if pull_requests.is_some() && !stands_by {
         // Otherwise `status` would show the mirror's last condition for ever.
         MirrorState::turn_off(&panel.0)?;
+        let warnings = ci::warnings(&CiChoice::of(&document), &updated.ci);
+        notes.extend(warnings.into_iter().map(Note::from));
     }
     match (&mut pull_requests, forge) {
         (Some(mode), Some(forge)) => {
             notes.extend(forge.warnings());
+            let advice = branches::advice(&*forge.api, &charter, &forge.remote.branch);
+            notes.extend(advice.into_iter().map(Note::from));
+            let writers = document.list(PULL_REQUESTS, "writers");
+            notes.extend(forge.access.advice_on_writers(&writers).map(Note::from));
+            notes.extend(maintainers::note_on_charter(&document, &charter));
             if (was_untried || updated.changes_mode) && !panel.is_untried() {
                 notes.extend(forge.note_on_own_commits(site)?);
                 mode.own_request = own_request::open(site, forge, ledger, &mut notes)?;
@@ -206,7 +253,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     }
     let is_working = report.failure.is_none() && report.proof.holds();
     let has_opened = pull_requests.is_some() && updated.changes_mode;
-    let can_sign = site.has_owner() && !lacks_owner_key(site, &panel)?;
+    let can_sign = machine.is_none() && site.has_owner() && !lacks_owner_key(site, &panel)?;
     if is_working && can_sign && !is_team && !was_untried && !has_opened {
         let guidance = Guidance {
             branch: &branch,
@@ -226,7 +273,12 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         }
     }
     let reviewers = document.reviewers()?;
-    notes.extend(note_on_others(request, &reviewers));
+    if machine.is_none() {
+        notes.extend(note_on_others(request, &reviewers));
+    }
+    if has_changed && machine.is_none() {
+        notes.extend(models::warnings(&models::of_panel(&document)));
+    }
     if has_changed {
         notes.extend(note_on_logins(site, &document)?);
     }
@@ -247,7 +299,14 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         notes.extend(note_on_remotes(site.repo)?);
     }
     let is_news = (created && site.person.is_none()) || updated.changes_mode;
-    if is_news && charter.rules().checks.is_empty() {
+    let checks = &charter.rules().checks;
+    let has_tests = match &pull_requests {
+        Some(mode) => {
+            mode.ci.tests_changes() || checks.iter().any(|it| it.name.as_str() != CI_CHECK)
+        }
+        None => !checks.is_empty(),
+    };
+    if is_news && !has_tests {
         let warning = "No tests run, so a change that breaks them can land. \
                        To name them: git quorum start --check COMMAND";
         notes.push(Note::Install(warning.to_owned()));
@@ -278,6 +337,11 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     }
     let service = site.service().manager();
     let lacks_lingering = site.service().lacks_lingering(service);
+    let further = charter
+        .forge()
+        .branches
+        .iter()
+        .filter(|it| it.name.as_str() != branch);
     let view = Started {
         ledger,
         created: created || was_untried,
@@ -285,15 +349,17 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         changes: updated.changes,
         instructed: instructed.files,
         branch: RefName::shorten(&branch).to_owned(),
+        further_branches: further.map(|it| it.name.short().to_owned()).collect(),
         reviewers,
         f: charter.threshold().f,
         check: check_of(&charter).map(str::to_owned),
         authors: authors.collect(),
         owners: request.owners.iter().map(|it| it.0.clone()).collect(),
         mirror: document.mirror().map(str::to_owned),
-        pull_requests,
+        pull_requests: if stands_by { None } else { pull_requests },
         deploy_key,
         team: is_team,
+        machine,
         proposal,
         tried: report.proof,
         tried_now,
@@ -385,7 +451,7 @@ fn finish_leaving(forge: &Connection, branch: &str) -> Vec<Note> {
         RefName::shorten(branch),
         forge.access.rules_url
     )];
-    if let Err(error) = hold_green_statuses(forge) {
+    if let Err(error) = hold_green_statuses(forge, &forge.remote.branch) {
         let why = error.message;
         lines.push(format!("An open request may still look green. {why}"));
     }

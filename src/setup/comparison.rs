@@ -4,8 +4,8 @@ use super::charter::check_of;
 use super::detect::{self, with_project};
 use super::document::Document;
 use super::locate::Situation;
+use super::main_branch::main_branch;
 use super::request::{Site, Start};
-use super::update::{protected_branch, read_document};
 use crate::client::{Answer, Result};
 use crate::id::Oid;
 use crate::project::ci::{Ci, Coverage};
@@ -21,8 +21,8 @@ pub(crate) fn show_ci(site: &Site<'_>, request: &Start) -> Result<Answer<Coverag
     if let Situation::Own(ledger) = Situation::of(site)? {
         let own = site.home_session(ledger)?;
         let (_, charter) = own.charter()?;
-        let document = read_document(&site.home.panel(ledger), None)?;
-        request.protect = Some(protected_branch(charter, &request)?);
+        let document = Document::read(&site.home.panel(ledger), None)?;
+        request.protect = Some(main_branch(site, &own, request.protect.as_deref())?);
         request.check = request.check.or(check_of(charter).map(str::to_owned));
         request.setup = request.setup.or(document.setup());
         given = document.variables_of_tests();

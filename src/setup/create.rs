@@ -9,18 +9,19 @@ use super::attach::{authors, check_remote_is_free};
 use super::charter::{Wishes, check_of};
 use super::detect::{self, forge_remote};
 use super::document::{Document, changed_names};
+use super::forge::ci::{self, CiChoice, CiOverview};
 use super::forge::connection::Connection;
 use super::forge::request_mode::RequestMode;
 use super::forge::{ledger_copy, request_table};
 use super::instructions::{self, Guidance, Instructed};
 use super::locate::DRAFT_KEY;
 use super::lost_entries::{recover, recover_from_rival};
+use super::main_branch::main_branch;
 use super::names::OWNER;
 use super::owner::{Owner, require_key_or_word};
 use super::owners::further_owners;
 use super::request::{Site, Start, require_yes, usage};
 use super::running::{rule_text, save_settings};
-use super::update::protected_branch;
 use super::{comparison, own_clone};
 use crate::charter::{RefName, RefPattern};
 use crate::client::charter::file::parse_pattern;
@@ -28,24 +29,26 @@ use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::error::path_setting;
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::runtime::events::EventKind;
-use crate::client::session::configured_member;
 use crate::client::session::project::LEDGER_FILE;
 use crate::client::session::service::{PANEL_KEY, has_service};
+use crate::client::session::{Session, configured_member};
 use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
 use crate::client::setup::settings::remember;
 use crate::client::setup::switch_ledger::{Succeed, found_successor, succeed};
 use crate::client::{Context, Error, Note, Result, SystemClock, parse_name};
+use crate::consensus::Period;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::quote;
 use crate::repo::{Repo, remove_all};
 use crate::service::forge::MirrorState;
+use crate::service::panel::team_settings::settings_in_effect;
 use crate::service::restore::Gap;
-use crate::service::state::{PanelHome, SignedSettings, StateFile, for_repair};
+use crate::service::state::{MachineState, PanelHome, SignedSettings, StateFile, for_repair};
 use crate::service::takeover::{notice, successor_text};
 use crate::signer::new_nonce;
 use crate::store::find_ledgers;
-use crate::wording::charter_changes;
+use crate::wording::{charter_changes, with_and};
 
 /// What is about to be created.
 struct Plan<'a> {
@@ -55,8 +58,17 @@ struct Plan<'a> {
     draft: PanelHome,
     document: Document,
     branch: RefPattern,
+    further: BTreeMap<RefName, FurtherBranch>,
     /// The warning that the mirror publishes commits of hers.
     unpushed: Option<String>,
+}
+
+/// A branch in pull-request mode beside the main one.
+struct FurtherBranch {
+    /// The commit after which verification begins.
+    start: Oid,
+    /// The user's clone has this commit.
+    value: Oid,
 }
 
 /// Creates the first ledger of a repository. Also returns where the line for agents went.
@@ -77,7 +89,7 @@ pub(super) fn first(
     site.require_owner("create the ledger")?;
     ledger_copy::offer(site, &mut plan.document, request.publish_ledger)?;
     let (owner, init) = plan.charter(site, (site.repo, commit), commit)?;
-    let bare = plan.repository(site.repo, commit, Vec::new())?;
+    let bare = plan.repository(site, site.repo, commit, Vec::new())?;
     let clone = plan.own_clone(site)?;
     StateFile::UNTRIED.write(&plan.draft.0, &"No trial has passed yet.")?;
     let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
@@ -96,7 +108,7 @@ pub(super) fn first(
 /// Gives an untried panel the branch as it is now. The owner may have fixed the tests meanwhile.
 pub(super) fn again_from_clone(site: &Site<'_>, panel: &PanelHome) -> Result<Instructed> {
     let session = site.session_of(panel)?;
-    let branch = protected_branch(session.charter()?.1, &Start::default())?;
+    let branch = main_branch(site, &session, None)?;
     let (_, commit) = detect::branch(site.repo, Some(&branch))?;
     let guidance = Guidance {
         branch: &branch,
@@ -125,7 +137,13 @@ pub(super) fn successor(
     let session = site.home_session(old)?;
     let source = session.repo.clone();
     let (_, charter) = session.charter()?;
-    let protected = charter.protected().iter().find_map(RefPattern::exact);
+    let protected = match forge {
+        Some(forge) if charter.protects(&forge.remote.branch) => Some(forge.remote.branch.clone()),
+        // A charter may protect only patterns.
+        _ => main_branch(site, &session, None)
+            .ok()
+            .and_then(|it| it.parse().ok()),
+    };
     if let Some(name) = &protected
         && !panel.repository().exists()
     {
@@ -157,22 +175,30 @@ pub(super) fn successor(
     kept.retain(|(name, _)| request.owners.iter().all(|(given, _)| given != name));
     request.owners.extend(kept);
     request.check = request.check.or(check_of(charter).map(str::to_owned));
-    let signed = for_repair(SignedSettings::read(&panel.settings()))?;
+    let signed = match for_repair(SignedSettings::read(&panel.settings()))? {
+        Some(own) => Some(settings_in_effect(&panel, &session, own.text())?),
+        None => None,
+    };
+    let earlier = Document::parse(signed.as_deref(), &panel)?;
+    let ci = choose_ci(site, Some(&earlier), &request, forge)?;
     if signed.is_none() && request.reviewers.is_empty() {
         detect::add_reviewers(site, &mut request)?;
-        if !has_ci(forge) {
+        if !has_ci(ci.as_ref(), forge) {
             detect::add_tests(site, (&source, commit), &mut request)?;
         }
     }
-    let plan = Plan::make(
+    let mut plan = Plan::make(
         site,
         (request, forge),
+        ci.as_ref(),
         branch,
-        signed.as_ref().map(SignedSettings::text),
+        signed.as_deref(),
     )?;
+    plan.inherit_branches(site, &session)?;
     let mut lines = vec!["A new ledger with new keys continues the old one.".to_owned()];
     let may_run_elsewhere = !panel.repository().exists();
-    if may_run_elsewhere || StateFile::RIVAL.path(&panel.0).exists() {
+    let is_machine = MachineState::of(&panel, charter).is_some();
+    if may_run_elsewhere || is_machine || StateFile::RIVAL.path(&panel.0).exists() {
         lines.push(format!(
             "Go on only if no other machine runs the panel of ledger {old}, because two panels \
              would compete."
@@ -190,12 +216,12 @@ pub(super) fn successor(
     let start = period.map_or(commit, |it| it.start);
     let (owner, init) = plan.charter(site, (&source, commit), start)?;
     let mut changes = charter_changes(charter, &init.charter);
-    let old_settings = signed.as_ref().map_or("", SignedSettings::text);
+    let old_settings = signed.as_deref().unwrap_or_default();
     changes.extend(changed_names(old_settings, &plan.document.text()));
     let why = successor_text(changes, notice(&session, site.context)?);
     announce(site, &session, EventKind::Replacing, why.clone())?;
 
-    let bare = plan.repository(&source, commit, ledger_refspecs(&source)?)?;
+    let bare = plan.repository(site, &source, commit, ledger_refspecs(&source)?)?;
     let clone = plan.own_clone(site)?;
     remember(&bare, old, None)?;
     site.join(&clone, old)?;
@@ -232,13 +258,25 @@ pub(super) fn successor(
     Ok(ledger)
 }
 
-/// Returns whether the forge's CI tests the changes, so that a panel needs no tests of its own.
-fn has_ci(forge: Option<&Connection>) -> bool {
-    forge.is_some_and(|it| !it.expected.names().is_empty())
+/// Returns `None` in direct mode.
+fn choose_ci(
+    site: &Site<'_>,
+    earlier: Option<&Document>,
+    request: &Start,
+    forge: Option<&Connection>,
+) -> Result<Option<CiChoice>> {
+    forge.map_or(Ok(None), |it| ci::choose(site, earlier, request, &it.ci))
+}
+
+fn has_ci(choice: Option<&CiChoice>, forge: Option<&Connection>) -> bool {
+    match (choice, forge) {
+        (Some(choice), Some(forge)) => CiOverview::of(choice, &forge.ci, None).tests_changes(),
+        _ => false,
+    }
 }
 
 /// Returns the refspecs that bring a server all ledgers of a repository.
-fn ledger_refspecs(repo: &Repo) -> Result<Vec<String>> {
+pub(super) fn ledger_refspecs(repo: &Repo) -> Result<Vec<String>> {
     let objects = repo.objects()?;
     let mut sources = BTreeMap::new();
     for refs in find_ledgers(repo)?.into_iter().map(LedgerRefs::of) {
@@ -276,30 +314,37 @@ impl<'a> Plan<'a> {
         branch: RefPattern,
         commit: Oid,
     ) -> Result<Self> {
+        let ci = choose_ci(site, None, &request, forge)?;
         if request.reviewers.is_empty() {
             detect::add_reviewers(site, &mut request)?;
         } else if request.check.is_some() || site.person.is_none() {
-            let plan = Self::make(site, (request, forge), branch, None)?;
+            let plan = Self::make(site, (request, forge), ci.as_ref(), branch, None)?;
             plan.lines()?.iter().for_each(|line| site.tell(line));
             for line in plan.left_out(site, commit)? {
                 site.tell(&line);
             }
             return Ok(plan);
         }
-        if !has_ci(forge) {
+        if !has_ci(ci.as_ref(), forge) {
             detect::add_tests(site, (site.repo, commit), &mut request)?;
         }
         let Some(person) = site.person else {
-            return Self::make(site, (request, forge), branch, None);
+            return Self::make(site, (request, forge), ci.as_ref(), branch, None);
         };
-        if request.check.is_none() && !has_ci(forge) {
+        if request.check.is_none() && !has_ci(ci.as_ref(), forge) {
             if forge.is_some() {
                 person.tell("The panel expects no CI on the forge. --expect NAME names it.");
             }
             detect::ask_for_tests(person, &mut request)?;
         }
         loop {
-            let plan = Self::make(site, (request.clone(), forge), branch.clone(), None)?;
+            let plan = Self::make(
+                site,
+                (request.clone(), forge),
+                ci.as_ref(),
+                branch.clone(),
+                None,
+            )?;
             let mut lines = plan.lines()?;
             let way = forge.map_or("commit", |_| "pull request");
             lines.push(format!(
@@ -318,6 +363,7 @@ impl<'a> Plan<'a> {
     fn make(
         site: &Site<'_>,
         (mut request, forge): (Start, Option<&'a Connection>),
+        ci: Option<&CiChoice>,
         branch: RefPattern,
         old: Option<&str>,
     ) -> Result<Self> {
@@ -330,13 +376,24 @@ impl<'a> Plan<'a> {
         request.protect = Some(RefName::shorten(branch.as_str()).to_owned());
         let mut document = Document::parse(old, &draft)?;
         let has_check = request.check.is_some();
-        request_table::apply(&mut document, site, (&request, forge), has_check)?;
+        request_table::apply(&mut document, site, (&request, forge), ci, has_check)?;
         document.record_environment(site)?;
         document.check(site, &draft)?;
         site.repo.set_config(DRAFT_KEY, &name)?;
+        let mut further = BTreeMap::new();
+        for (name, &value) in forge.iter().flat_map(|it| &it.further) {
+            further.insert(
+                name.clone(),
+                FurtherBranch {
+                    start: value,
+                    value,
+                },
+            );
+        }
         Ok(Self {
             request,
             forge,
+            further,
             draft,
             document,
             unpushed: detect::unpushed(site.repo, branch.as_str())?,
@@ -344,12 +401,42 @@ impl<'a> Plan<'a> {
         })
     }
 
+    /// Takes over the further branches of an old ledger with their starts, and so with their gaps.
+    fn inherit_branches(&mut self, site: &Site<'_>, old: &Session) -> Result<()> {
+        let Some(forge) = self.forge else {
+            return Ok(());
+        };
+        for Period { name, start, .. } in old.loaded.tally.periods() {
+            if name == forge.remote.branch {
+                continue;
+            }
+            let value = match old.repo.read(name.as_str())? {
+                Some(copy) if old.repo.is_bare() => {
+                    old.repo.copy_into(site.repo, &[copy.to_string()])?;
+                    copy
+                }
+                _ => forge.remote.fetch(&name)?,
+            };
+            self.further.insert(name, FurtherBranch { start, value });
+        }
+        Ok(())
+    }
+
     fn lines(&self) -> Result<Vec<String>> {
         let (request, branch) = (&self.request, RefName::shorten(self.branch.as_str()));
         let reviewers = self.document.reviewers()?;
-        let mode = RequestMode::of(&self.document, self.forge);
+        let mode = self
+            .forge
+            .and_then(|it| RequestMode::of(&self.document, &it.ci, Some(&it.access)));
         let mut lines = vec![match &mode {
-            Some(mode) => mode.rule(branch, "will be", &reviewers),
+            Some(mode) => {
+                let further = self.further.keys().map(RefName::short);
+                mode.rule(
+                    &with_and([branch].into_iter().chain(further)),
+                    "will be",
+                    &reviewers,
+                )
+            }
             None => {
                 let rule = rule_text(&reviewers, request.check.is_some());
                 format!("{branch} will be protected. {rule}")
@@ -358,7 +445,7 @@ impl<'a> Plan<'a> {
         lines.push(match (&request.setup, &request.check) {
             (Some(setup), Some(check)) => format!("The tests are: {setup}, then {check}"),
             (None, Some(check)) => format!("The tests are: {check}"),
-            (_, None) if has_ci(self.forge) => {
+            (_, None) if mode.as_ref().is_some_and(|it| it.ci.tests_changes()) => {
                 "No tests will run on this machine. --check COMMAND adds some.".to_owned()
             }
             (_, None) => "No tests will run. --check COMMAND names them.".to_owned(),
@@ -434,15 +521,23 @@ impl<'a> Plan<'a> {
             document: &self.document,
             authors: authors(site.repo, None, &self.request.authors)?,
             check: self.request.check.as_deref(),
-            updates_ci: true,
+            follows_settings: true,
             commit: Some(commit),
         };
-        let listed = Vec::from_iter(self.forge.map(|forge| ForgeEdit::ListBranch {
+        let mut listed = Vec::from_iter(self.forge.map(|forge| ForgeEdit::ListBranch {
             name: forge.remote.branch.clone(),
             start,
         }));
+        let mut branches = vec![self.branch.clone()];
+        for (name, further) in &self.further {
+            branches.push(parse_pattern(name.as_str())?);
+            listed.push(ForgeEdit::ListBranch {
+                name: name.clone(),
+                start: further.start,
+            });
+        }
         let init = Init {
-            charter: with_forge_edits(wishes.first_charter(self.branch.clone(), key)?, &listed)?,
+            charter: with_forge_edits(wishes.first_charter(branches, key)?, &listed)?,
             founder: parse_name(OWNER)?,
             key: owner.file.clone(),
             agent: false,
@@ -453,16 +548,27 @@ impl<'a> Plan<'a> {
         Ok((owner, init))
     }
 
-    /// Creates the bare repository with the branch and these refspecs of `source`.
+    /// Creates the bare repository with the branches, and these refspecs of `source`.
     ///
     /// Nobody has seen what an interrupted run left here, so that is thrown away.
-    fn repository(&self, source: &Repo, commit: Oid, mut refspecs: Vec<String>) -> Result<Repo> {
+    fn repository(
+        &self,
+        site: &Site<'_>,
+        source: &Repo,
+        commit: Oid,
+        mut refspecs: Vec<String>,
+    ) -> Result<Repo> {
         let (path, clone) = (self.draft.repository(), self.draft.clone_directory());
         for old in [&path, &clone].into_iter().filter(|it| it.exists()) {
             remove_all(old).map_err(|error| Error::file(old, error))?;
         }
         refspecs.push(format!("{commit}:{}", self.branch));
-        Ok(source.copy_to_bare(&path, self.branch.as_str(), &refspecs)?)
+        let bare = source.copy_to_bare(&path, self.branch.as_str(), &refspecs)?;
+        for (name, further) in &self.further {
+            site.repo
+                .copy_into(&bare, &[format!("{}:{name}", further.value)])?;
+        }
+        Ok(bare)
     }
 
     fn own_clone(&self, site: &Site<'_>) -> Result<Repo> {

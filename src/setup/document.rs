@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use git_quorum_forge::Account;
+use serde::de::DeserializeOwned;
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
 use super::copies::{copy, copy_of_value};
@@ -18,6 +20,7 @@ use crate::client::{Code, Error, Result, parse_name};
 use crate::project::patterns::lines_of;
 use crate::project::tool_settings::ToolSettings;
 use crate::quote;
+use crate::reader::read_text;
 use crate::reviewer::endpoint::Endpoint;
 use crate::reviewer::network::is_proxy;
 use crate::reviewer::preset::presets;
@@ -42,11 +45,23 @@ pub(super) const DEPLOY_KEY: &str = "forge/deploy-key";
 /// The table that puts a panel into pull-request mode.
 pub(super) const PULL_REQUESTS: &str = "pull_requests";
 
+/// The list of accounts in that table.
+pub(super) const MAINTAINERS: &str = "maintainers";
+
 /// The settings of a panel, while they change.
 #[derive(Clone)]
 pub(crate) struct Document(DocumentMut);
 
 impl Document {
+    /// Reads the settings file of a panel. If it is gone, its signed copy takes its place.
+    pub fn read(panel: &PanelHome, signed: Option<&str>) -> Result<Self> {
+        match read_text(&panel.settings(), 1 << 20) {
+            Ok(text) => Self::parse(Some(&text), panel),
+            Err(error) if error.is_missing() => Self::parse(signed, panel),
+            Err(error) => Err(Error::input(error, Code::BadConfig)),
+        }
+    }
+
     /// Parses settings. `None` gives those of a new panel.
     pub fn parse(text: Option<&str>, panel: &PanelHome) -> Result<Self> {
         let parsed = text.unwrap_or(FIRST_LINES).parse();
@@ -65,10 +80,15 @@ impl Document {
         self.0.to_string()
     }
 
+    /// Returns the items of a table. A missing table is empty.
+    pub fn entries(&self, table: &str) -> impl Iterator<Item = (&str, &Item)> {
+        let table = self.0.get(table).and_then(Item::as_table_like);
+        table.into_iter().flat_map(|table| table.iter())
+    }
+
     pub fn reviewers(&self) -> Result<Vec<MemberName>> {
-        let table = self.0.get("reviewers").and_then(Item::as_table_like);
-        let entries = table.into_iter().flat_map(|table| table.iter());
-        let mut names = entries
+        let mut names = self
+            .entries("reviewers")
             .map(|(name, _)| parse_name(name))
             .collect::<Result<Vec<_>>>()?;
         names.sort();
@@ -77,6 +97,10 @@ impl Document {
 
     pub fn mirror(&self) -> Option<&str> {
         self.0.get("mirror")?.get("url")?.as_str()
+    }
+
+    pub fn mirror_branch(&self) -> Option<&str> {
+        self.0.get("mirror")?.get("branch")?.as_str()
     }
 
     pub fn has_pull_requests(&self) -> bool {
@@ -95,6 +119,29 @@ impl Document {
         Vec::from_iter(values.filter_map(|it| it.as_str().map(str::to_owned)))
     }
 
+    /// Replaces a list, unless it has these texts. An empty list is left out.
+    pub fn set_list(&mut self, table: &str, key: &str, texts: &[String]) -> Result<()> {
+        if self.list(table, key) != texts {
+            let table = self.table(&[table])?;
+            match texts {
+                [] => table.remove(key),
+                _ => table.insert(key, value(Array::from_iter(texts))),
+            };
+        }
+        Ok(())
+    }
+
+    /// Returns a value of `[pull_requests]`. A malformed one is `None`, and fails [`Self::check`].
+    pub fn request_setting<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
+        let settings: toml::Table = toml::from_str(&self.text()).ok()?;
+        let setting = settings.get(PULL_REQUESTS)?.get(key)?;
+        setting.clone().try_into().ok()
+    }
+
+    pub fn maintainers(&self) -> Vec<Account> {
+        self.request_setting(MAINTAINERS).unwrap_or_default()
+    }
+
     pub fn remove(&mut self, table: &str) {
         self.0.remove(table);
     }
@@ -106,9 +153,18 @@ impl Document {
         if let Some(branch) = branch {
             table.insert("branch", value(branch));
         }
-        table.insert("member", value(FORGE_MEMBER));
-        table.insert("key", value(format!("keys/{FORGE_MEMBER}")));
-        Ok(table)
+        self.set_mirror_member(FORGE_MEMBER)?;
+        self.table(&["mirror"])
+    }
+
+    /// Names the member that acts for the forge.
+    pub fn set_mirror_member(&mut self, name: &str) -> Result<()> {
+        let table = self.table(&["mirror"])?;
+        if table.get("member").and_then(Item::as_str) != Some(name) || !table.contains_key("key") {
+            table.insert("member", value(name));
+            table.insert("key", value(format!("keys/{name}")));
+        }
+        Ok(())
     }
 
     pub fn set_mirror_branch(&mut self, branch: &str) -> Result<()> {

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::request::Site;
+use super::subject::in_style_of;
 use crate::charter::RefName;
 use crate::client::session::project::{LEDGER_FILE, Naming, ledger_file};
 use crate::client::{Error, Note, Result};
@@ -81,17 +82,8 @@ pub(super) struct Instructed {
     pub files: Vec<String>,
     /// Say which agents do not get the line.
     pub notes: Vec<Note>,
-}
-
-impl Instructed {
-    /// Returns the subject of the commit.
-    pub fn subject(&self) -> &'static str {
-        if self.files.is_empty() {
-            "Name the project's ledger"
-        } else {
-            "Tell coding agents how to propose a change"
-        }
-    }
+    /// The subject of the commit.
+    pub subject: String,
 }
 
 fn line(branch: &str) -> String {
@@ -167,9 +159,15 @@ pub(super) fn commit(
     if !is_hers && objects.entry_at(parent, AGENTS.as_bytes())?.is_none() {
         changed.extend(with_line(AGENTS, b"", &line).map(|new| (AGENTS.to_owned(), new)));
     }
+    let subject = if changed.is_empty() {
+        "Name the project's ledger"
+    } else {
+        "Tell coding agents how to propose a change"
+    };
     let mut instructed = Instructed {
         files: changed.keys().cloned().collect(),
         notes: Vec::new(),
+        subject: in_style_of(site.repo, parent, subject)?,
     };
     if Naming::of(&objects, parent)?.is_outdated_for(guidance.ledger) {
         changed.insert(LEDGER_FILE.to_owned(), ledger_file(guidance.ledger).into());
@@ -178,7 +176,7 @@ pub(super) fn commit(
     if !changed.is_empty() {
         commit = site
             .repo
-            .commit_files(parent, &changed, instructed.subject())?;
+            .commit_files(parent, &changed, &instructed.subject)?;
     }
     let notes = &mut instructed.notes;
     for problem in problems(site, &objects, commit)? {
@@ -311,7 +309,7 @@ fn remove_name(top: &Path) -> Result<bool> {
         return Ok(false);
     }
     let text = fs::read(&file).map_err(|error| Error::file(&file, error))?;
-    if Naming::parse(&text) == Naming::Declined {
+    if !matches!(Naming::parse(&text), Naming::Ledger(_)) {
         return Ok(false);
     }
     fs::remove_file(&file).map_err(|error| Error::file(&file, error))?;

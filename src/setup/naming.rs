@@ -35,8 +35,10 @@ pub(super) fn check_named_ledger(site: &Site<'_>, request: &Start) -> Result<Opt
         return Ok(None);
     };
     let commit = newest_commit(site.repo, branch.as_str(), own)?;
-    let Naming::Ledger(ledger) = Naming::of(&site.repo.objects()?, commit)? else {
-        return Ok(None);
+    let ledger = match Naming::of(&site.repo.objects()?, commit)? {
+        Naming::Ledger(ledger) => ledger,
+        Naming::Unreadable if !request.again => return Err(unreadable_name(commit)),
+        Naming::Absent | Naming::Declined | Naming::Unreadable => return Ok(None),
     };
     if request.again {
         let warning = format!(
@@ -61,6 +63,17 @@ pub(super) fn check_named_ledger(site: &Site<'_>, request: &Start) -> Result<Opt
         "{WAYS_IN}\nif that panel is gone for good, or this is a fork: git quorum start --again"
     );
     Err(Error::new(Code::LedgerExists, message).next(NextStep::Do(next)))
+}
+
+fn unreadable_name(commit: Oid) -> Error {
+    let message = format!(
+        "{LEDGER_FILE} has no readable ledger id in the commit {}. Another panel may protect this \
+         project, so nothing was created.",
+        commit.short()
+    );
+    let next = "repair the file: it must be plain UTF-8, with the id on a line of its own\n\
+                if the project has no panel, commit the file's removal, and run: git quorum start";
+    Error::new(Code::LedgerExists, message).next(NextStep::Do(next.to_owned()))
 }
 
 /// Returns the forge's value of a branch, unless the clone's `own` value contains it. The clone
@@ -173,7 +186,7 @@ fn land_commit(
         onto: Some(guidance.branch.to_owned()),
         target: Target::Commit(commit.to_string()),
         replaces: None,
-        title: Some(instructed.subject().to_owned()),
+        title: Some(instructed.subject),
         text: None,
         because: Vec::new(),
         ratify: false,

@@ -7,6 +7,7 @@ use super::names::{AUTHOR, OWNER};
 use super::request::usage;
 use crate::charter::{Charter, Holders, Member, MemberKind, MemberName, PublicKey};
 use crate::client::charter::edit::CharterEdit;
+use crate::client::session::machines::witnesses;
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Result, parse_name};
 
@@ -63,8 +64,22 @@ pub(super) fn add_edits(
     Ok(())
 }
 
+/// Gives a role to the members that report what the forge shows, and to the owners, who can act in
+/// their place. Later owners get the roles of the first.
+pub(super) fn give_role_to_owners_and_forge(
+    charter: &Charter,
+    role: &MemberName,
+    edits: &mut Vec<CharterEdit>,
+) -> Result<()> {
+    for member in owners_of(charter).chain(witnesses(charter)) {
+        give_role(charter, &member.name, role, edits);
+    }
+    give_role(charter, &parse_name(FORGE_MEMBER)?, role, edits);
+    Ok(())
+}
+
 /// Gives a role to a member that the edits add, or else to one of the charter.
-pub(super) fn give_role(
+fn give_role(
     charter: &Charter,
     name: &MemberName,
     role: &MemberName,

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use git_quorum_forge::Account;
 use zeroize::Zeroizing;
 
 use super::names::OWNER;
@@ -16,7 +17,9 @@ use crate::reviewer::isolation::Host;
 use crate::service::daemon::Service;
 use crate::service::panel::context_of_panel;
 use crate::service::panel::settings::Settings;
-use crate::service::state::{Home, PanelHome, SignedSettings, for_repair};
+use crate::service::state::{
+    Home, MachineState, PanelHome, SignedSettings, check_signature, for_repair,
+};
 
 /// The options of `start`. What they leave out stays as it is. Paths are absolute.
 #[derive(Debug, Clone, Default)]
@@ -34,12 +37,15 @@ pub(crate) struct Start {
     pub authors: Vec<MemberName>,
     /// Further owners, with their public keys.
     pub owners: Vec<(MemberName, PublicKey)>,
+    /// The panel's main branch.
     pub protect: Option<String>,
+    pub branches: BranchOptions,
     pub notify: Option<String>,
     pub mirror: Option<bool>,
     pub publish_ledger: Option<bool>,
     pub deploy_key: bool,
     pub token_file: Option<PathBuf>,
+    pub app: Option<AppOptions>,
     pub pull_requests: Option<bool>,
     pub requests: RequestOptions,
     pub unconfined: bool,
@@ -48,18 +54,59 @@ pub(crate) struct Start {
     /// The file of a panel that moves to this machine.
     pub import: Option<PathBuf>,
     pub cancel_export: bool,
+    /// The ledger of which this becomes a further machine.
+    pub join: Option<EntryId>,
+    /// The name of that machine.
+    pub machine: Option<MemberName>,
     pub port: Option<u16>,
     /// Where relative paths in commands start.
     pub directory: PathBuf,
 }
 
-/// The options for pull-request mode. A list replaces that of the settings, and may be empty.
+/// The values of `--protect` and `--unprotect`.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct BranchOptions {
+    pub protect: Vec<String>,
+    pub unprotect: Vec<String>,
+}
+
+impl BranchOptions {
+    pub(super) fn is_empty(&self) -> bool {
+        self.protect.is_empty() && self.unprotect.is_empty()
+    }
+}
+
+/// The GitHub App as which a panel logs in.
+#[derive(Debug, Clone)]
+pub(crate) struct AppOptions {
+    pub id: u64,
+    pub key_file: PathBuf,
+}
+
+/// The options for pull-request mode. An optional list replaces that of the settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct RequestOptions {
     pub auto_merge: Option<Vec<String>>,
     pub expect: Option<Vec<String>>,
     pub ignore: Option<Vec<String>>,
     pub mention: Option<String>,
+    /// The logins to add, without `@`.
+    pub maintainers: Vec<String>,
+    /// Logins without `@`, or ids.
+    pub removed_maintainers: Vec<String>,
+}
+
+impl RequestOptions {
+    /// Returns whether the forge must be asked for an account, given the `listed` maintainers.
+    pub(super) fn need_lookup(&self, listed: &[Account]) -> bool {
+        let is_listed = |name: &String| listed.iter().any(|it| names_account(name, it));
+        !self.maintainers.is_empty() || !self.removed_maintainers.iter().all(is_listed)
+    }
+}
+
+/// Returns whether the value of an option is the login or the id of an account.
+pub(super) fn names_account(name: &str, account: &Account) -> bool {
+    account.login.eq_ignore_ascii_case(name) || account.id == name
 }
 
 /// The person at the terminal.
@@ -135,6 +182,15 @@ impl Site<'_> {
         Session::open(repo, self.context)
     }
 
+    /// Returns whether the panel of a ledger on this machine is one of several, or waits to be.
+    pub(super) fn is_machine(&self, ledger: EntryId) -> Result<bool> {
+        let panel = self.home.panel(ledger);
+        if !panel.repository().exists() || panel.is_untried() {
+            return Ok(false);
+        }
+        Ok(MachineState::of(&panel, self.home_session(ledger)?.charter()?.1).is_some())
+    }
+
     /// Returns the settings of a panel. `None` unless the owner has signed them for this ledger.
     pub(super) fn signed_settings(
         &self,
@@ -144,7 +200,7 @@ impl Site<'_> {
         let file = panel.settings();
         let has_owner = session.charter()?.1.may_override(&parse_name(OWNER)?);
         match for_repair(SignedSettings::read(&file))? {
-            Some(signed) if signed.check(session, has_owner).is_ok() => {
+            Some(signed) if check_signature(&signed, panel, session, has_owner).is_ok() => {
                 Settings::parse(signed.text(), &file, self.host).map(Some)
             }
             _ => Ok(None),
@@ -215,4 +271,11 @@ pub(super) fn declined() -> Error {
 /// Returns an error about the options, with what to do instead.
 pub(super) fn usage(message: impl Into<String>, next: &str) -> Error {
     Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned()))
+}
+
+/// Returns the error for a step of the owner's own, whose name `start` needs for `purpose`.
+pub(super) fn name_is_taken(name: &MemberName, purpose: &str) -> Error {
+    let message = format!("The charter already has a step {name}. {purpose} needs that name.");
+    let next = format!("remove it first: git quorum charter unrequire {name}");
+    usage(message, &next)
 }

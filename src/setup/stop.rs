@@ -9,19 +9,21 @@ use super::announce::announce;
 use super::attach::detach;
 use super::instructions;
 use super::locate::Situation;
+use super::machines::operator;
+use super::main_branch::main_branch;
 use super::moving::departure::move_of_clone;
 use super::owner::require_key_or_word;
-use super::request::{Site, Start, usage};
-use super::update::protected_branch;
+use super::request::{Site, usage};
 use crate::charter::RefName;
 use crate::client::runtime::events::EventKind;
 use crate::client::session::service::{PANEL_KEY, has_service};
 use crate::client::session::{Session, configured_member};
 use crate::client::{Answer, Note, Result};
+use crate::id::EntryId;
 use crate::service::daemon::Service;
 use crate::service::forge::MirrorState;
 use crate::service::forge::requests::STATUS;
-use crate::service::state::{SignedSettings, checks_directory};
+use crate::service::state::{SignedSettings, checks_directory, own_witness};
 use crate::store::find_ledgers;
 
 /// What has ended.
@@ -74,6 +76,10 @@ pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
             site.repo.unset_config(PANEL_KEY)?;
             ledger
         }
+        Situation::Own(ledger) if site.is_machine(ledger)? => {
+            note = release_machine(site, ledger)?;
+            ledger
+        }
         Situation::Own(ledger) | Situation::Lost(ledger) => {
             note = release_clone(site, ledger)?;
             view.edited = instructions::remove(site.repo.work_dir())?;
@@ -116,13 +122,33 @@ fn works_through_forge(site: &Site<'_>, situation: Situation) -> Result<bool> {
         && configured_member(site.repo)?.is_some())
 }
 
+/// Disconnects the clone of one of several machines. The project's files stay, for the others.
+fn release_machine(site: &Site<'_>, ledger: EntryId) -> Result<Option<Note>> {
+    let panel = site.home.panel(ledger);
+    let session = site.home_session(ledger)?;
+    let (_, charter) = session.charter()?;
+    let mut note = None;
+    if let Some(witness) = own_witness(&panel, charter) {
+        let warning = format!(
+            "The charter still lists the machine {}, which will count as down. An owner can \
+             replace or remove it: git quorum machines -h",
+            witness.domain
+        );
+        operator::confirm(site, &panel, charter, std::slice::from_ref(&warning))?;
+        announce(site, &session, EventKind::Removing, warning.clone())?;
+        note = Some(Note::Install(warning));
+    }
+    detach(site.repo, &main_branch(site, &session, None)?)?;
+    Ok(note)
+}
+
 /// Ends the protection of a clone. Says what remains to do on the forge.
-fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Option<Note>> {
+fn release_clone(site: &Site<'_>, ledger: EntryId) -> Result<Option<Note>> {
     let panel = site.home.panel(ledger);
     let has_home = panel.repository().exists();
     let session = site.home_session(ledger)?;
     let (_, charter) = session.charter()?;
-    let branch = protected_branch(charter, &Start::default())?;
+    let branch = main_branch(site, &session, None)?;
     let short = RefName::shorten(&branch);
     let plan = [format!(
         "{short} will no longer be protected. The ledger stays."

@@ -1,18 +1,22 @@
 //! `start` in the clone of a team's member: runs reviewers here, and proposes them as members.
 
+use std::rc::Rc;
+
 use super::amend::edited;
 use super::charter::Wishes;
 use super::detect;
+use super::document::Document;
 use super::document::difference;
+use super::main_branch::main_branch;
 use super::own_clone;
 use super::request::{RequestOptions, Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
-use super::update::{Updated, protected_branch, put_in_use, read_document};
+use super::update::{Updated, put_in_use};
 use crate::charter::MemberName;
 use crate::client::charter::propose::{ProposeCharter, propose_charter};
 use crate::client::file::create_private_directory;
 use crate::client::session::Session;
-use crate::client::{Result, WriteOptions, Writer, choose_remote};
+use crate::client::{Note, Result, WriteOptions, Writer, choose_remote};
 use crate::id::EntryId;
 use crate::service::state::{SignedSettings, for_repair};
 use crate::wording::with_commas;
@@ -27,6 +31,7 @@ pub(super) fn update(
         request.check.is_some() || !request.authors.is_empty() || !request.owners.is_empty();
     let is_about_forge = request.mirror.is_some()
         || request.pull_requests.is_some()
+        || request.app.is_some()
         || request.requests != RequestOptions::default();
     if is_about_ledger || request.again || is_about_forge {
         let message = "This is a team's ledger, so `start` adds only reviewers.";
@@ -52,7 +57,7 @@ pub(super) fn update(
     let panel = site.home.panel(ledger);
     let signed = for_repair(SignedSettings::read(&panel.settings()))?;
     let signed = signed.as_ref().map(SignedSettings::text);
-    let mut document = read_document(&panel, signed)?;
+    let mut document = Document::read(&panel, signed)?;
     check_runs_here(request, &document.reviewers()?)?;
     let mut request = request.clone();
     if request.reviewers.is_empty() && signed.is_none() {
@@ -86,7 +91,7 @@ pub(super) fn update(
         authors: Vec::new(),
         owners: &[],
         check: None,
-        updates_ci: false,
+        follows_settings: false,
     };
     let mut proposal = None;
     let edits = wishes.edits(&charter)?;
@@ -103,9 +108,15 @@ pub(super) fn update(
         proposal = Some(propose_charter(&mut writer, &request)?.view.proposal.id);
     }
     let mut notes = Vec::new();
+    if !charter.forge().branches.is_empty() {
+        let warning = "These reviewers read no pull request, because they do not watch the forge. \
+                       For reviewers on other machines: git quorum machines -h";
+        notes.push(Note::Install(warning.to_owned()));
+    }
     site.service().start(request.port, &mut notes)?;
     // A team may protect only patterns.
-    let branch = protected_branch(&charter, &request).unwrap_or_default();
+    let branch =
+        main_branch(site, writer.session(), request.protect.as_deref()).unwrap_or_default();
     put_in_use(site, &panel, &branch)?;
     let updated = Updated {
         document,
@@ -113,6 +124,7 @@ pub(super) fn update(
         changes,
         notes,
         changes_mode: false,
+        ci: Rc::default(),
     };
     Ok((updated, proposal))
 }

@@ -1,35 +1,39 @@
 //! Changes what differs between a request and a panel whose ledger exists.
 
+use std::rc::Rc;
+
 use super::amend::{amend, edited, upgrade};
 use super::attach::{Link, attach, authors};
 use super::charter::{Wishes, check_of};
 use super::copies::{relocate, restore_modes};
 use super::document::{Document, difference};
+use super::forge::branches::BranchChange;
+use super::forge::ci::{self, CiSurvey};
 use super::forge::connection::Connection;
 use super::forge::mode::{ModeChange, check_same_mode};
 use super::forge::rename::Rename;
-use super::forge::request_table;
 use super::forge::token::TOKEN_FILE;
+use super::forge::{maintainers, request_table};
 use super::lost_entries::recover;
+use super::main_branch::main_branch;
 use super::moving::settings::lacks_owner_key;
-use super::own_clone;
 use super::owner::{self, Owner};
 use super::owners::further_owners;
 use super::request::{Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
-use crate::charter::{Charter, RefName, RefPattern};
-use crate::client::charter::file::parse_pattern;
+use crate::charter::{Charter, RefName};
 use crate::client::charter::propose::plan_charter;
-use crate::client::error::path_setting;
 use crate::client::file::remove_if_present;
 use crate::client::session::Session;
 use crate::client::setup::install::{Install, install};
 use crate::client::{Code, Error, Note, Result};
 use crate::id::EntryId;
 use crate::quote;
-use crate::reader::read_text;
+use crate::service::panel::settings::Settings;
 use crate::service::restore::Gap;
-use crate::service::state::{Address, Label, Move, PanelHome, SignedSettings, for_repair};
+use crate::service::state::{
+    Address, Label, Move, PanelHome, SignedSettings, check_signature, for_repair,
+};
 
 /// A panel after an update.
 pub(super) struct Updated {
@@ -40,15 +44,8 @@ pub(super) struct Updated {
     pub notes: Vec<Note>,
     /// Whether the branch has entered or left pull-request mode.
     pub changes_mode: bool,
-}
-
-/// Reads the settings file of a panel. If it is gone, its signed copy takes its place.
-pub(super) fn read_document(panel: &PanelHome, signed: Option<&str>) -> Result<Document> {
-    match read_text(&panel.settings(), 1 << 20) {
-        Ok(text) => Document::parse(Some(&text), panel),
-        Err(error) if error.is_missing() => Document::parse(signed, panel),
-        Err(error) => Err(Error::input(error, Code::BadConfig)),
-    }
+    /// The project's CI. It is empty in direct mode.
+    pub ci: Rc<CiSurvey>,
 }
 
 /// Brings settings, charter, gate, service and clone up to date. `is_new` says that the owner has
@@ -60,7 +57,6 @@ pub(super) fn update(
     is_new: bool,
 ) -> Result<Updated> {
     let panel = site.home.panel(ledger);
-    own_clone::ensure(site, (ledger, &panel), &path_setting(&panel.repository())?)?;
     recover(site, &panel, Gap::Forked)?;
     let session = site.session_of(&panel)?;
     let charter = session.charter()?.1.clone();
@@ -68,7 +64,7 @@ pub(super) fn update(
     let stored = for_repair(SignedSettings::read(&panel.settings()))?;
     let signed = stored
         .as_ref()
-        .filter(|it| it.check(&session, true).is_ok());
+        .filter(|it| check_signature(it, &panel, &session, true).is_ok());
     if let Some(signed) = signed {
         restore_modes(site, &panel, signed).map_err(|error| Error::file(&panel.0, error))?;
     }
@@ -76,7 +72,7 @@ pub(super) fn update(
     // An agent may start the service again. Edits that it cannot sign must not keep it from that.
     let mut document = match signed {
         Some(text) if !site.has_owner() => Document::parse(Some(text), &panel)?,
-        _ => read_document(&panel, signed)?,
+        _ => Document::read(&panel, signed)?,
     };
     if let Some(stored) = &stored
         && signed.is_none()
@@ -84,7 +80,21 @@ pub(super) fn update(
         document = Document::parse(Some(&relocate(site, &document.text(), stored)?), &panel)?;
     }
     let check = request.check.as_deref().or(check_of(&charter));
-    request_table::apply(&mut document, site, (request, forge), check.is_some())?;
+    let survey = match (forge, signed) {
+        (Some(forge), _) => Rc::clone(&forge.ci),
+        (None, Some(text)) if document.has_pull_requests() => {
+            Rc::new(survey_ci(site, &session, text, &branch, request)?)
+        }
+        (None, _) => Rc::default(),
+    };
+    let choice = ci::choose(site, Some(&document), request, &survey)?;
+    request_table::apply(
+        &mut document,
+        site,
+        (request, forge),
+        choice.as_ref(),
+        check.is_some(),
+    )?;
     if rename.is_some() {
         document.set_mirror_branch(RefName::shorten(&branch))?;
     }
@@ -99,16 +109,21 @@ pub(super) fn update(
     }
     let old_branch = rename.as_ref().map_or(&*branch, |it| it.old.as_str());
     let mut mode = None;
+    let mut further = BranchChange::default();
     let mut notes = Vec::new();
     match forge {
         Some(forge) => {
             let branches = (old_branch, branch.as_str());
             mode = ModeChange::plan(site, (&panel, &session), branches, (&document, forge))?;
+            further = BranchChange::plan(&session, &request.branches, forge, panel.is_untried())?;
+            if !document.has_pull_requests() {
+                further.check_none_stays(&charter, old_branch)?;
+            }
         }
         None => notes.extend(check_same_mode(&charter, &document, is_edited)?),
     }
     // Links may have changed since her last run. Nobody else can sign that.
-    let landed = if site.has_owner() && !is_new && !lacks_owner_key {
+    let landed = if site.has_owner() && (is_edited || !is_new) && !lacks_owner_key {
         session.ref_value(&branch)?
     } else {
         None
@@ -125,19 +140,25 @@ pub(super) fn update(
         authors: new_authors,
         owners: &request.owners,
         check,
-        updates_ci: is_edited || forge.is_some(),
+        follows_settings: is_edited || forge.is_some(),
         commit: landed.map(|commit| (&session.repo, commit)),
     };
     let mut edits = wishes.edits(&charter)?;
     edits.extend(rename.iter().flat_map(|it| it.edits(&charter)));
+    edits.extend(further.edits(&charter)?);
     let text = document.text();
     let mut changes = difference(signed.unwrap_or_default(), &text);
     if !edits.is_empty() {
         changes.extend(plan_charter(&session, &edited(edits.clone()))?.view.changes);
     }
     changes.extend(mode.iter().flat_map(|it| it.lines(&charter)));
-    if forge.is_some_and(|it| !it.is_token_in(&panel)) && text.contains(TOKEN_FILE) {
-        changes.push("The panel gets a new token for the forge.".to_owned());
+    changes.extend(further.lines());
+    if let Some(forge) = forge
+        && !forge.is_token_in(&panel)
+        && text.contains(TOKEN_FILE)
+    {
+        let login = forge.access.login_name();
+        changes.push(format!("The panel gets a new {login} for the forge."));
     }
     if Document::parse(signed, &panel)?.publishes_ledger()
         && !document.publishes_ledger()
@@ -155,6 +176,9 @@ pub(super) fn update(
     let is_only_renewal = !is_edited && edits.is_empty() && forge.is_none() && panel.is_in_use();
     if !changes.is_empty() || is_edited {
         site.require_owner("change the panel")?;
+        if !request.requests.maintainers.is_empty() {
+            site.tell(maintainers::TRUST);
+        }
         match site.confirm(&changes) {
             // The panel goes on without her passphrase.
             Err(declined) if is_only_renewal && declined.code == Code::NotConfirmed => {
@@ -174,13 +198,16 @@ pub(super) fn update(
                 if let Some(rename) = &rename {
                     rename.copy_branch(site, &panel, &charter)?;
                 }
-                let forge_edits = Vec::from_iter(mode.as_ref().and_then(ModeChange::edit));
+                let mut forge_edits = further.forge_edits();
+                forge_edits.extend(mode.as_ref().and_then(ModeChange::edit));
                 amend(site, (&panel, &owner), edits, &forge_edits)?;
+                further.copy_into(site, &panel)?;
                 if let Some(mode) = &mode {
                     mode.follow_forge(site, &panel)?;
                 }
                 save_token(&panel, &document, forge)?;
                 save_settings(site, (ledger, &panel), &document, &owner.signer)?;
+                further.hold_green_statuses()?;
             }
         }
     } else if site.owner_key.is_some() {
@@ -201,19 +228,57 @@ pub(super) fn update(
         let rules = (&charter, &document);
         notes.extend(connect(site, ledger, &address, &branch, rules)?);
     }
-    if !read_document(&panel, signed).is_ok_and(|it| it.text() == document.text()) {
-        let file = quote::path(panel.settings());
-        notes.push(Note::Install(format!(
-            "{file} has edits that the owner has not signed, so they are not used."
-        )));
-    }
+    notes.extend(note_on_unsigned_edits(&panel, signed, &document));
     Ok(Updated {
         charter,
         document,
         changes,
         notes,
         changes_mode: mode.is_some(),
+        ci: survey,
     })
+}
+
+/// Says so if the settings file differs from the settings in use.
+pub(super) fn note_on_unsigned_edits(
+    panel: &PanelHome,
+    signed: Option<&str>,
+    in_use: &Document,
+) -> Option<Note> {
+    if Document::read(panel, signed).is_ok_and(|it| it.text() == in_use.text()) {
+        return None;
+    }
+    let file = quote::path(panel.settings());
+    Some(Note::Install(format!(
+        "{file} has edits that the owner has not signed, so they are not used."
+    )))
+}
+
+/// Reads the project's CI in a run that must also work without the forge. It asks the forge only to
+/// check the names in the options.
+pub(super) fn survey_ci(
+    site: &Site<'_>,
+    session: &Session,
+    signed: &str,
+    branch: &str,
+    request: &Start,
+) -> Result<CiSurvey> {
+    let file = site.home.panel(session.ledger()).settings();
+    // This run may be about to repair the settings or the token. If not, the trial reports them.
+    let Ok(settings) = Settings::parse(signed, &file, site.host) else {
+        return Ok(CiSurvey::default());
+    };
+    let (Some(requests), Some(tip)) = (&settings.pull_requests, session.ref_value(branch)?) else {
+        return Ok(CiSurvey::default());
+    };
+    let short = RefName::shorten(branch);
+    let lists = [&request.requests.expect, &request.requests.ignore];
+    if lists.into_iter().flatten().any(|names| !names.is_empty())
+        && let Ok(forge) = requests.connect(&settings.git(session.repo.environment())?)
+    {
+        return CiSurvey::of_forge(&session.repo, &*forge, short, tip);
+    }
+    CiSurvey::of_files(&session.repo, requests.forge.kind, short, tip)
 }
 
 /// Gives a panel the token of this run. Removes a token that its settings do not use.
@@ -224,13 +289,12 @@ fn save_token(panel: &PanelHome, document: &Document, forge: Option<&Connection>
     forge.map_or(Ok(()), |forge| forge.give_token_to(panel))
 }
 
-/// Returns the full name of the branch that a panel will guard. Without `--protect` it stays.
+/// Returns the full name of the panel's main branch. Without `--protect` it stays.
 fn choose_branch(
     site: &Site<'_>,
     (panel, session): (&PanelHome, &Session),
     request: &Start,
 ) -> Result<(String, Option<Rename>)> {
-    let (_, charter) = session.charter()?;
     if let Some(Label { branch, .. }) = for_repair(panel.label())? {
         if let Some(rename) = Rename::of(site, session, &branch, request)? {
             return Ok((rename.new.to_string(), Some(rename)));
@@ -239,25 +303,12 @@ fn choose_branch(
             return Ok((branch, None));
         }
     }
-    let branch = protected_branch(charter, request)?;
+    let branch = main_branch(site, session, request.protect.as_deref())?;
     if site.open(&panel.repository())?.read(&branch)?.is_none() {
         let next = format!("propose its first commit: git quorum propose --wait --onto {branch}");
         return Err(usage(format!("The panel has no {branch} yet."), &next));
     }
     Ok((branch, None))
-}
-
-/// Returns the full name of the branch that a panel guards.
-pub(super) fn protected_branch(charter: &Charter, request: &Start) -> Result<String> {
-    let asked = request.protect.as_deref().map(parse_pattern).transpose()?;
-    let mut branches = charter.protected().iter().filter(|it| it.exact().is_some());
-    let is_meant = |it: &&RefPattern| asked.as_ref().is_none_or(|asked| asked == *it);
-    let next = "if the forge has renamed it, run `git fetch --prune origin` and repeat this; \
-                otherwise propose it, and approve that as the owner: git quorum charter protect BRANCH";
-    match branches.find(is_meant) {
-        Some(branch) => Ok(branch.to_string()),
-        None => Err(usage("The charter does not protect that branch.", next)),
-    }
 }
 
 /// Installs the gate, and attaches the clone. Only behind its gate does the repository get a token.

@@ -1,7 +1,10 @@
 //! Describes the head of a pull request, as a tip names it (`ledger-spec/pull-requests.md`,
 //! section 3).
 
-use crate::id::{Digest, Oid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::consensus::Tally;
+use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Head, Tip, limits};
 use crate::repo::{Objects, RepoError};
 
@@ -39,4 +42,17 @@ pub fn brings_merge_commit(objects: &Objects, head: Oid, branch: Oid) -> Result<
 pub(crate) fn lists_authors(tip: &Tip, digests: &[Digest]) -> bool {
     let mut listed = tip.head.iter().flat_map(|head| &head.authors);
     digests.iter().all(|digest| listed.any(|it| it == digest))
+}
+
+/// Returns the heads for which more than f voters have signed tips for a proposal. Only these can
+/// have been green, whatever commits a faulty voter names.
+pub(crate) fn supported_heads(tally: &Tally, proposal: EntryId) -> BTreeSet<Oid> {
+    let mut by_head: BTreeMap<Oid, Vec<_>> = BTreeMap::new();
+    for tip in tally.tips_for(proposal) {
+        if let Some(head) = &tip.statement.head {
+            by_head.entry(head.commit).or_default().push(tip);
+        }
+    }
+    by_head.retain(|_, tips| tally.are_from_more_than_f(tips.iter().copied()));
+    by_head.into_keys().collect()
 }

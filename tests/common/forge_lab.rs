@@ -135,6 +135,12 @@ impl ForgeLab {
         std::mem::replace(&mut self.lab, successor)
     }
 
+    /// Sets the time before the next commit and the next entry.
+    pub fn set_time(&mut self, time: u64) {
+        self.time = time;
+        self.lab.time(time);
+    }
+
     /// Returns the charter in force.
     pub fn charter(&self) -> &Charter {
         let tally = &self.lab.tally;

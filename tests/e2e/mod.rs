@@ -14,7 +14,7 @@ mod checks;
 mod conditions;
 mod confinement;
 mod daily;
-mod dashboard;
+pub mod dashboard;
 mod design;
 mod earlier_authors;
 mod equal_edits;

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use super::{files, pages, read, root};
 
 /// Places in which `docs/...md` is example data for path patterns, and names no page.
-const EXAMPLE_DATA: [&str; 6] = [
+const EXAMPLE_DATA: [&str; 8] = [
+    "src/project/ci/workflows/tests.rs",
+    "src/project/ci/workflows/oracle_tests.rs",
     "crates/core",
     "crates/owners",
     "fuzz/corpus",

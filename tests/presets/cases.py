@@ -156,7 +156,7 @@ class Cases(unittest.TestCase):
         assert hint
         own = self.root / "own"
         own.mkdir()
-        script = f"echo made-up-login | {hint[1]} {more}"
+        script = f"echo made-up-login | {hint[1].removesuffix(' --device-auth')} {more}"
         self.call("setsid", "--wait", "env", f"CODEX_HOME={own}", f"LLM_USER_PATH={own}", "sh", "-c", script)
         self.assertEqual(list(own.iterdir()), [])
         self.write_panel(api, with_key=False)

@@ -101,6 +101,19 @@ class PreviewWithClaude(AgentPreviews):
             ("Write", {"file_path": str(self.home / "mark-write"), "content": "mark"}),
         ]
 
+    def test_the_gateway_and_the_key_helper_in_the_settings_of_the_user_count(self) -> None:
+        gateway = self.enterContext(MockApi())
+        self.addCleanup(gateway.shutdown)
+        (self.home / ".claude").mkdir()
+        (self.home / "key").write_text("key-of-the-gateway")
+        variables = {"ANTHROPIC_BASE_URL": gateway.url, "PATH": "/nowhere"}
+        settings = {"env": variables, "apiKeyHelper": "cat key", "model": "ours"}
+        (self.home / ".claude/settings.json").write_text(json.dumps(settings))
+        self.preview()
+        self.assertEqual(len(self.api.requests), 0)
+        self.assertEqual(gateway.credentials, {"Bearer key-of-the-gateway"})
+        self.assertEqual(json.loads(gateway.requests[0])["model"], "ours")
+
     def test_it_only_reads_and_searches_even_if_the_settings_of_the_user_allow_more(self) -> None:
         (self.home / ".claude").mkdir()
         settings = {"permissions": {"allow": ["Bash", "Write", "Read"], "additionalDirectories": [str(self.clone)]}}
@@ -131,6 +144,29 @@ class PreviewWithCodex(AgentPreviews):
     def writing_calls(self) -> list[tuple[str, Json]]:
         patch = f"*** Begin Patch\n*** Add File: {self.home / 'mark-write'}\n+mark\n*** End Patch\n"
         return [("exec_command", {"cmd": traps.touch("shell")}), ("apply_patch", {"input": patch})]
+
+    def test_it_sends_nothing_without_a_login_unless_the_user_names_it(self) -> None:
+        (self.home / ".codex/auth.json").unlink()
+        # Claude Code is installed and logged out too.
+        self.variables["ANTHROPIC_BASE_URL"] = self.api.url
+        (self.clone / "sum.py").write_text("secret = 1\n")
+        self.assertIn("Nothing was sent", self.execute("git", "quorum", "preview").stdout)
+        self.assertEqual(len(self.api.requests), 0)
+        self.preview()
+        self.assertEqual(self.api.credentials, {None})
+
+    def test_the_provider_in_the_settings_of_the_user_counts(self) -> None:
+        gateway = self.enterContext(MockApi())
+        self.addCleanup(gateway.shutdown)
+        (self.home / ".codex/key").write_text("sesame")
+        provider = "model_provider = 'ours'\n[model_providers.ours]\n"
+        provider += f"name = 'Ours'\nbase_url = '{gateway.url}/v1'\n"
+        helper = "auth = { command = 'cat', args = ['key'] }"
+        for login in ("experimental_bearer_token = 'sesame'", helper):
+            (self.home / ".codex/config.toml").write_text(provider + login)
+            self.preview()
+            self.assertEqual(len(self.api.requests), 0)
+            self.assertEqual(gateway.credentials, {"Bearer sesame"})
 
 
 class PreviewWithEndpoint(Previews):

@@ -12,6 +12,7 @@ mod orchestrator;
 mod panel;
 mod requests;
 mod schema;
+mod verifiers;
 
 use std::path::PathBuf;
 

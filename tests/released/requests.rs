@@ -32,7 +32,7 @@ struct Gitea {
 }
 
 /// The texts that the panel has posted on a request, and the state of its newest status.
-#[derive(Debug, PartialEq)]
+#[derive(Debug)]
 struct Posts {
     reviews: Vec<Value>,
     comments: Vec<Value>,
@@ -133,10 +133,13 @@ impl Gitea {
         solo.wait(|| self.call("POST", &path, r#"{"Do": "squash"}"#).is_ok());
     }
 
-    /// A later release may reword a status, so only an identical one counts as repeated.
+    /// A later release may change the words or the link, so only an identical status is repeated.
     fn assert_no_status_is_repeated(&self, number: u64) {
         let statuses = self.statuses(&self.head(number));
-        let texts: Vec<_> = statuses.iter().map(|it| &it["description"]).collect();
+        let texts: Vec<_> = statuses
+            .iter()
+            .map(|it| (&it["description"], &it["target_url"]))
+            .collect();
         for (index, text) in texts.iter().enumerate() {
             assert!(!texts[..index].contains(text), "#{number}: {texts:#?}");
         }
@@ -196,13 +199,29 @@ fn an_old_panel_goes_on_with_its_pull_requests_and_repeats_nothing() {
 
         solo.app.ok(&["start"]);
         solo.wait(|| gitea.state(&open_head) == "success");
-        solo.wait(|| !gitea.posts(OPEN).reviews.is_empty());
+        solo.wait(|| !gitea.posts(OPEN).comments.is_empty());
+        solo.wait(|| gitea.posts(REJECTED).reviews.len() > old_posts[2].reviews.len());
         gitea.merge(&solo, OPEN);
         assert_eq!(backed_requests(&auditor, &ledger), [MERGED, CLEARED, OPEN]);
         solo.app.ok(&["stop"]);
 
-        assert_eq!(reviewed.map(|number| gitea.posts(number)), old_posts);
-        assert_eq!(gitea.posts(OPEN).reviews.len(), 1);
+        // An open request gains its summary, and a problem its thread.
+        for (number, old) in reviewed.into_iter().zip(old_posts) {
+            let new = gitea.posts(number);
+            let comments = new.comments.strip_prefix(&old.comments[..]).unwrap();
+            let reviews = new.reviews.strip_prefix(&old.reviews[..]).unwrap();
+            let is_open = [FOR_THE_OWNER, REJECTED].contains(&number);
+            assert_eq!(comments.len(), usize::from(is_open), "{new:#?}");
+            assert_eq!(reviews.len(), usize::from(number == REJECTED), "{new:#?}");
+            // The head of `CLEARED` is merged now.
+            let state = if number == CLEARED {
+                json!("pending")
+            } else {
+                old.state
+            };
+            assert_eq!(new.state, state);
+        }
+        assert_eq!(gitea.posts(OPEN).comments.len(), 1);
         assert_eq!(gitea.list("pulls?state=all").len(), 5);
         for number in FOR_THE_OWNER..=OPEN {
             gitea.assert_no_status_is_repeated(number);

@@ -59,7 +59,7 @@ fn the_panel_follows_a_new_merge_method_and_names_a_conflict() {
 
 #[test]
 #[ignore = "takes long, and needs gitea"]
-fn a_token_that_may_only_write_obeys_labels_and_says_which_disputes_it_cannot_trust() {
+fn a_token_that_may_only_write_obeys_the_labels_and_disputes_of_writers() {
     let hosted = Hosted::on(Host::SharedGitea, &[]);
     let (project, bob) = (&hosted.project, &hosted.bob);
     let bot = hosted.host.user("bot");
@@ -70,10 +70,8 @@ fn a_token_that_may_only_write_obeys_labels_and_says_which_disputes_it_cannot_tr
     let head = project.commit(bob, "draft", "code", "bug\n");
     let number = project.open(bob, "draft", "main", "WIP: a sketch");
     project.label(bob, number, "quorum");
-    project.comment(bob, number, "/quorum dispute It is a beetle.");
-    hosted.wait_for_event("to `writers` in the panel's settings");
     hosted.wait_for_status(&head, CheckState::Failure);
-    project.comment(&hosted.ann, number, "/quorum dispute It really is.");
+    project.comment(bob, number, "/quorum dispute It is a beetle.");
     hosted.wait_for_words(&head, "The owner must act");
 }
 

@@ -30,7 +30,7 @@ fn the_doctor_reads_the_forges_rules_and_names_the_reads_that_fail() {
     allow_fast_forward(false);
     assert_eq!(
         about_forge(&app.ok(&["doctor"])),
-        ["forge-api proven", "forge-status proven"]
+        ["forge-api proven", "forge-status proven", "forge-ci proven"]
     );
 
     allow_fast_forward(true);
@@ -41,7 +41,8 @@ fn the_doctor_reads_the_forges_rules_and_names_the_reads_that_fail() {
             "forge-api proven",
             "forge-status missing",
             "forge-direct-pushes missing",
-            "forge-fast-forward missing"
+            "forge-fast-forward missing",
+            "forge-ci proven"
         ]
     );
 

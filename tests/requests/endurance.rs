@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use git_quorum_forge::CheckState;
 
-use super::posts::EXPECT_CI;
+use super::posts::{EXPECT_CI, SUMMARY};
 use super::{Host, Hosted};
 use crate::rng::cases;
 
@@ -34,11 +34,10 @@ fn assert_settled(hosted: &Hosted, requests: &[(u64, String, bool)]) {
     assert_eq!(auditor.second_results(), vec!["backed"; good]);
     for (number, head, is_good) in requests {
         assert_eq!(hosted.is_open(*number), !is_good, "#{number}");
-        let reviews = hosted.forge().reviews(*number).unwrap().len();
-        assert!(
-            reviews <= 1 && (reviews == 1 || !is_good),
-            "#{number}: {reviews}"
-        );
+        for marker in [SUMMARY, "<!-- git-quorum thread"] {
+            let posts = hosted.posts_with(*number, marker);
+            assert!(posts.len() <= 1, "#{number}: {posts:?}");
+        }
         let statuses = hosted.posted_statuses(head);
         let different = BTreeSet::from_iter(&statuses).len();
         assert_eq!(different, statuses.len(), "#{number}: {statuses:?}");

@@ -99,3 +99,30 @@ fn a_merge_of_another_head_is_reviewed_afterwards_and_listed_as_different() {
     let audit = auditor.run(&["audit"]).out;
     assert!(audit.contains("merged differently"), "{audit}");
 }
+
+#[test]
+#[ignore = "takes long"]
+fn the_owners_clone_fetches_before_it_verifies_and_names_what_is_stale() {
+    let hosted = Hosted::new(&[]);
+    let project = &hosted.project;
+    let app = &hosted.solo.app;
+    let (number, head) = hosted.request("work", "code", "fine\n");
+    hosted.wait_for_status(&head, CheckState::Success);
+    let merge = project.merge(&hosted.bob, number, "squash");
+    hosted.wait_for_words(&head, "Cleared and merged");
+    let (verified, notes) = app.noted(&["verify"]);
+    assert_eq!(verified["forge_branches"][0]["value"], merge);
+    assert!(!notes.contains("out of date"), "{notes}");
+
+    app.ok(&["stop"]);
+    for args in [&["verify"][..], &["audit"], &["export", "../evidence"]] {
+        let (_, notes) = app.noted(args);
+        assert!(
+            notes.contains("out of date") && notes.contains(&merge[..7]),
+            "{notes}"
+        );
+    }
+    project.unprotect("main");
+    project.commit(&hosted.ann, "main", "pushed", "gap\n");
+    app.no(7, "VERIFICATION_FAILED", &["verify"]);
+}

@@ -26,6 +26,13 @@ impl Host {
         Self::OwnGitea(Gitea::start())
     }
 
+    pub fn mock(&self) -> &MockForge {
+        match self {
+            Self::Mock(mock) => mock,
+            _ => panic!("this story needs the mock"),
+        }
+    }
+
     pub fn gitea(&self) -> &Gitea {
         match self {
             Self::Mock(_) => panic!("this story needs a real Gitea"),

@@ -8,7 +8,7 @@ use crate::e2e::solo::moves::{Server, export};
 #[test]
 #[ignore = "takes long"]
 fn the_new_machine_clears_a_request_that_was_opened_during_the_move() {
-    let hosted = Hosted::new(&[]);
+    let hosted = Hosted::new(&["--maintainer=bob"]);
     let (first, head) = hosted.request("one", "one", "fine\n");
     hosted.wait_for_status(&head, CheckState::Success);
     export(&hosted.solo);
@@ -16,7 +16,7 @@ fn the_new_machine_clears_a_request_that_was_opened_during_the_move() {
     let (_, head) = hosted.request("two", "two", "fine\n");
 
     let server = Server::new(&hosted.solo, "server");
-    server.import();
+    assert_eq!(server.import()["pull_requests"]["maintainers"][0], "bob");
     hosted.wait_for_status(&head, CheckState::Success);
     // The merge that no panel has seen gets its receipt.
     hosted.solo.wait(|| {

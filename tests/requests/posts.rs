@@ -8,6 +8,9 @@ use serde_json::Value;
 use super::Hosted;
 use super::hosted::STATUS;
 
+/// How the hidden line of a summary begins.
+pub const SUMMARY: &str = "<!-- git-quorum summary";
+
 /// The option with which a panel expects the status that [`Hosted::ci`] posts.
 pub const EXPECT_CI: &str = "--expect=build";
 
@@ -49,8 +52,32 @@ impl Hosted {
             .clone();
         all.retain(|it| it["context"] == STATUS);
         all.sort_by_key(|it| it["id"].as_u64());
+        // A status is set again to give it the link to the summary.
+        all.dedup_by(|new, old| {
+            new["description"] == old["description"] && new["target_url"] != old["target_url"]
+        });
         let texts = all.iter().map(|it| it["description"].as_str().unwrap());
         texts.map(str::to_owned).collect()
+    }
+
+    /// Returns the texts of the posts on a request that contain some words.
+    pub fn posts_with(&self, number: u64, words: &str) -> Vec<String> {
+        let posts = self.forge().posts(number).unwrap().into_iter();
+        posts
+            .map(|it| it.body)
+            .filter(|it| it.contains(words))
+            .collect()
+    }
+
+    /// Waits until the only summary of a request contains some words, and returns it.
+    pub fn wait_for_summary(&self, number: u64, words: &str) -> String {
+        let mut summaries = Vec::new();
+        self.solo.wait(|| {
+            summaries = self.posts_with(number, SUMMARY);
+            summaries.iter().any(|it| it.contains(words))
+        });
+        assert_eq!(summaries.len(), 1, "{summaries:?}");
+        summaries.remove(0)
     }
 
     pub fn is_open(&self, number: u64) -> bool {

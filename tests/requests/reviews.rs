@@ -56,7 +56,8 @@ fn reject_revise_clear_merge_and_verify(host: Host) {
     let auditor = hosted.wait_until_verified();
     let said = auditor.run(&["verify"]).out;
     assert!(said.contains("1 of 1 change"), "{said}");
-    assert_eq!(hosted.forge().reviews(number).unwrap().len(), 2);
+    hosted.wait_for_summary(number, "1 fixed");
+    assert_eq!(hosted.forge().reviews(number).unwrap().len(), 1);
     assert_eq!(runs(&hosted), [runs_before + 2; 2]);
     assert_eq!(hosted.solo.main(), project.tip("main").unwrap());
     let rejected = auditor
@@ -107,7 +108,7 @@ fn each_way_to_merge_verifies_and_an_update_from_main_needs_no_review() {
     assert_eq!(auditor.second_results(), results);
     assert_eq!(auditor.second_walk()["commits"][5]["checked_tree"], true);
     assert_eq!(runs(&hosted), reviewed);
-    assert_eq!(hosted.forge().reviews(*number).unwrap().len(), 1);
+    hosted.wait_for_summary(*number, "is merged");
 }
 
 #[test]
@@ -236,7 +237,7 @@ fn a_request_that_is_closed_or_retargeted_loses_its_clearance_until_it_is_back()
     project.merge(bob, number, "merge");
     hosted.wait_until_verified();
     assert_eq!(runs(&hosted), reviewed);
-    assert_eq!(hosted.forge().reviews(number).unwrap().len(), 1);
+    hosted.wait_for_summary(number, "is merged");
 }
 
 #[test]

@@ -7,16 +7,20 @@ mod on_demand {
     use crate::requests::hosted::{MODE, STATUS};
     use crate::requests::{Host, Hosted};
 
-    const CODE: &str =
-        "def total(items, servings):\n    return sum(item.calories for item in items)\n";
+    const CODE: &str = "def refund(order, items):
+    paid = sum(item.price * item.quantity for item in items)
+    return gateway.refund(order.payment_id, round(paid, 2))
+";
 
     const REVIEWER: &str = r#"
 prompt=$(cat)
 words=$(printf '%s\n' "$prompt" | sed -n 's/^check-word: \(.*\)/"\1"/p' | paste -sd, -)
-findings= summary="It adds a sum of calories."
-case ${HOME##*/}:$prompt in codex:*"+def total"*)
-    summary="The sum is for one serving only."
-    findings='{"blocking":true,"file":"calories.py","line":2,"what":"It ignores servings.","when":"Three servings give 600, not 1800."}'
+findings= summary="Traced full and partial refunds, with and without a coupon."
+case $prompt in *"+def refund"*)
+    findings='{"blocking":true,"file":"refunds.py","line":2,
+    "what":"A refund ignores the coupon, so customers get back more than they paid. `item.price` is the list price, while checkout charges `order.discounted(item)`. Use the same function here.",
+    "when":"An order of two shirts at 40.00 has a coupon for 25 %. Returning one shirt refunds 40.00 instead of 30.00."},
+    {"blocking":false,"file":"refunds.py","line":3,"what":"No test covers a partial refund."}'
 esac
 printf '{"words":[%s],"summary":"%s","findings":[%s]}\n' "$words" "$summary" "$findings"
 "#;
@@ -31,16 +35,26 @@ printf '{"words":[%s],"summary":"%s","findings":[%s]}\n' "$words" "$summary" "$f
         hosted
             .ann
             .api("PATCH", &project.path(""), json!({"private": false}));
+        for login in ["bea", "carl"] {
+            project.add_collaborator(&hosted.host.user(login), "write");
+        }
         solo.world.script("review.sh", REVIEWER);
         let reviewers = [
             "--reviewer=claude=../review.sh",
             "--reviewer=codex=../review.sh",
         ];
-        solo.start(&[&MODE[..], &reviewers, &["--expect=build"]].concat());
+        solo.start(
+            &[
+                &MODE[..],
+                &reviewers,
+                &["--expect=build", "--maintainer=bea,carl"],
+            ]
+            .concat(),
+        );
         hosted.hurry("");
 
-        let head = project.commit(&hosted.bob, "calories", "calories.py", CODE);
-        let number = project.open(&hosted.bob, "calories", "main", "Sum the calories");
+        let head = project.commit(&hosted.bob, "refunds", "refunds.py", CODE);
+        let number = project.open(&hosted.bob, "refunds", "main", "Refund single items");
         hosted.ci(&head, "success");
         hosted.wait_for_status(&head, CheckState::Failure);
         solo.wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
@@ -52,7 +66,7 @@ printf '{"words":[%s],"summary":"%s","findings":[%s]}\n' "$words" "$summary" "$f
         );
         solo.works(&format!(
             "chromium --headless=new --no-sandbox --disable-gpu --hide-scrollbars \
-             --window-size=1120,1150 --screenshot=../page.png {page} && \
+             --window-size=1120,1280 --screenshot=../page.png {page} && \
              pngquant --force --strip --output '{file}' 64 ../page.png"
         ));
     }

@@ -39,13 +39,21 @@ fn files_with(solo: &Solo, text: &str) -> Vec<String> {
 
 #[test]
 #[ignore = "takes long, and needs gitea and Landlock"]
-fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests() {
+fn a_new_panel_begins_at_the_forges_value_and_expects_what_its_workflows_say() {
     let hosted = Hosted::unstarted_on(Host::SharedGitea);
     let solo = &hosted.solo;
     let token = hosted.write_token(&["write:repository", "write:issue", "read:user"]);
     add_failing_tests(&hosted);
     merge_with(&hosted, "one", &["build", "lint", "coverage", "docs"]);
     merge_with(&hosted, "two", &["build", "lint", "coverage"]);
+    for (file, trigger) in [
+        ("code.yml", "pull_request: {paths: ['src/**']}"),
+        ("release.yml", "push: {tags: ['v*']}"),
+    ] {
+        let path = format!(".github/workflows/{file}");
+        let text = format!("on:\n  {trigger}\n");
+        hosted.project.commit(&hosted.ann, "main", &path, &text);
+    }
     hosted.project.protect("main", &[]);
     // The clone lacks what the forge has, and has a commit of its own.
     solo.app.commit("unpushed", "mine\n");
@@ -59,8 +67,9 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests(
     let (shown, _) = shown.split_once("Dashboard: ").unwrap();
     insta::assert_snapshot!(shown, @r#"
     Tried: both reviewers answer, and neither can read a key.
-    Pull requests for main are now reviewed by a and b. Expected CI: build, lint.
+    Pull requests for main are now reviewed by a and b. Expected CI: depending on the changed paths, code.yml; the outside statuses that appear.
     Findings are posted on the forge. To enforce them, require the status "git-quorum": FORGE/ann/app/settings/branches
+    Not expected, and ignored even after a failure: coverage.
     The panel merges the cleared requests from dependabot/*.
     The ledger is published on the forge, with the text of all findings. --no-publish-ledger ends that.
     Pull request #3 adds the agents' command to AGENTS.md: FORGE/ann/app/pulls/3
@@ -100,6 +109,7 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_the_ci_of_recent_requests(
         "{found:?}"
     );
     assert!(!run.err.contains(&token));
+    assert!(run.err.contains("(build, docs, lint)"), "{run:?}");
     assert!(run.err.contains("commits that the forge lacks"), "{run:?}");
 }
 
@@ -119,6 +129,8 @@ fn each_missing_permission_is_named_and_nothing_is_created() {
     }
     hosted.write_token(&["read:repository", "write:issue", "read:user"]);
     assert!(refusal().contains("permission write:repository, to write"));
+    hosted.write_token(&["write:repository", "read:issue", "read:user"]);
+    assert!(refusal().contains("permission write:issue, to write"));
     fs::write(solo.world.path("token"), "expired\n").unwrap();
     assert!(refusal().contains("does not accept the token"));
 
@@ -134,6 +146,8 @@ fn the_mode_needs_a_remote_on_a_forge_and_its_options_need_the_mode() {
     for (option, why) in [
         ("--pull-requests", "does not name a repository on a forge"),
         ("--expect=ci.yml", "this panel handles none"),
+        ("--maintainer=bea", "Maintainers decide on the page"),
+        ("--maintainer=@", "cannot be empty"),
     ] {
         let envelope = solo
             .app
@@ -154,7 +168,6 @@ fn without_ci_the_tests_are_local_and_a_failed_trial_is_repeated_from_the_forges
     let args = hosted.start_args(&["--check=test -e fixed"]);
     let run = solo.app.run(&args);
     assert_eq!(run.code, 6, "{run:?}");
-    assert!(run.err.contains("No CI was found"), "{run:?}");
 
     let tip = hosted.project.commit(&hosted.ann, "main", "fixed", "yes\n");
     let started = solo.start(&[]);
@@ -162,7 +175,8 @@ fn without_ci_the_tests_are_local_and_a_failed_trial_is_repeated_from_the_forges
     assert_eq!(started["pull_requests"]["own_request"], Value::Null);
     let charter = hosted.charter();
     assert_eq!(charter["forge"]["branches"][0]["start"], tip);
-    assert_eq!(charter["rules"]["checks"][0]["name"], "tests");
+    assert_eq!(charter["rules"]["checks"][0]["name"], "ci");
+    assert_eq!(charter["rules"]["checks"][1]["name"], "tests");
 }
 
 #[test]
@@ -175,11 +189,14 @@ fn a_later_run_changes_the_options_and_the_token_and_needs_no_forge_otherwise() 
         .project
         .post_status(&hosted.ann, &tip, "build", "success");
     hosted.project.protect("main", &[STATUS]);
-    let args = hosted.start_args(&["--mention=@copilot"]);
+    let args = hosted.start_args(&["--mention=@copilot", "--expect=build, biuld"]);
     let (started, notes) = hosted.solo.app.noted(&args);
-    assert_eq!(started["pull_requests"]["expected"], json!(["build"]));
+    assert_eq!(
+        started["pull_requests"]["expected"],
+        json!(["build", "biuld"])
+    );
     assert_eq!(started["pull_requests"]["status_required"], true);
-    assert!(notes.contains("ran on the last commit of main"), "{notes}");
+    assert!(notes.contains("(nearest: build)"), "{notes}");
 
     let token = hosted.write_token(&["write:repository", "write:issue", "read:user"]);
     let kept = hosted.solo.panel().join("forge/token");
@@ -194,10 +211,17 @@ fn a_later_run_changes_the_options_and_the_token_and_needs_no_forge_otherwise() 
 
     hosted.host.gitea_mut().stop();
     let solo = &hosted.solo;
+    // The settings of 0.4.0 have no rule.
+    let old = hosted.settings_text().replace("await_ci", "# await_ci");
+    fs::write(solo.panel().join("panel.toml"), old).unwrap();
+    let (started, notes) = solo.app.noted(&solo.start_args(&["--ignore-ci=biuld"]));
+    assert_eq!(started["pull_requests"]["expected"], json!(["build"]));
+    assert!(notes.contains("were not compared"), "{notes}");
     solo.app.ok(&["stop"]);
-    solo.app.ok(&["start"]);
+    let (_, notes) = solo.app.noted(&["start"]);
+    assert!(notes.contains("start --pull-requests"), "{notes}");
     solo.start(&["--expect=", "--mention=", "--no-publish-ledger"]);
-    assert_eq!(hosted.charter()["rules"]["checks"], json!([]));
+    assert_eq!(hosted.charter()["rules"]["checks"][0]["name"], "ci");
     let settings = hosted.settings_text();
     assert!(!settings.contains("@copilot") && settings.contains("publish_ledger = false"));
     solo.app.no(2, "USAGE", &solo.start_args(&["--no-mirror"]));
@@ -228,6 +252,7 @@ fn a_person_is_offered_the_mode_and_the_token_of_gh() {
     let answers = [
         ("instead? [y/N] ", "y"),
         ("token of gh? [y/N] ", "y"),
+        ("wait for? ", "build"),
         ("edits the tests. [y/N] ", "y"),
         ("New passphrase: ", "sesame"),
         ("The same again: ", "sesame"),
@@ -236,4 +261,36 @@ fn a_person_is_offered_the_mode_and_the_token_of_gh() {
     for part in ["No tests will run on this machine", "are now reviewed by a"] {
         assert!(shown.contains(part), "{shown}");
     }
+}
+
+#[test]
+#[ignore = "takes long, and needs gitea"]
+fn a_maintainer_is_a_writer_who_never_shares_the_panels_account() {
+    let hosted = Hosted::unstarted_on(Host::SharedGitea);
+    let solo = &hosted.solo;
+    hosted.instruct_agents();
+    let refuses = |option: &str, why: &str| {
+        let envelope = solo.app.no(2, "USAGE", &hosted.start_args(&[option]));
+        assert!(envelope["message"].to_string().contains(why), "{envelope}");
+    };
+    let requirements = || hosted.charter()["rules"]["requirements"].to_string();
+    hosted.host.user("stranger");
+    refuses("--maintainer=stranger", "no write access");
+    refuses("--maintainer=nobody", "has no account nobody");
+    refuses("--maintainer=ann", "cannot be both");
+
+    let started = hosted.start(&["--maintainer=@Bob, bob"]);
+    assert_eq!(started["pull_requests"]["maintainers"], json!(["bob"]));
+    assert!(requirements().contains("forge-maintainer"));
+    let doctor = solo.app.run(&["doctor"]);
+    assert!(doctor.out.contains("on the forge: bob"), "{doctor:?}");
+    assert!(!doctor.out.contains("`writers`"), "{doctor:?}");
+
+    fs::write(solo.world.path("token"), &hosted.bob.token).unwrap();
+    refuses("--mention=", "cannot be both");
+    hosted.start(&["--remove-maintainer=BOB"]);
+    assert!(!requirements().contains("forge-maintainer"));
+
+    solo.start(&["--maintainer=ann"]);
+    assert!(requirements().contains("forge-maintainer"));
 }

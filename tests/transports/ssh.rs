@@ -95,12 +95,15 @@ impl Sshd {
 /// Writes the configuration of a member's ssh client: its own key, no agent, and no settings of the
 /// user. The connection stays open for the next command, which saves most of the time, and ends
 /// with the sshd.
+///
+/// An open connection passes only the variables that its first command may send. A push does not
+/// send `GIT_PROTOCOL`, so without `SendEnv` it would leave later fetches with protocol version 0.
 fn client(world: &World, member: &str, port: u16) -> String {
     let run = world.path("ssh");
     format!(
         "Host {member}\n HostName 127.0.0.1\n Port {port}\n User {}\n IdentityFile {}\n IdentitiesOnly yes\n IdentityAgent none\n \
          UserKnownHostsFile {}/known_hosts\n GlobalKnownHostsFile none\n BatchMode yes\n LogLevel ERROR\n \
-         ControlMaster auto\n ControlPath {}/%n.sock\n ControlPersist 20\n",
+         ControlMaster auto\n ControlPath {}/%n.sock\n ControlPersist 20\n SendEnv GIT_PROTOCOL\n",
         user(),
         login_key(world, member).display(),
         run.display(),

@@ -169,6 +169,57 @@ fn an_exact_range_is_preferred_to_a_longer_one() {
     assert_eq!(found_receipt(&forge, &request), receipt);
 }
 
+/// Pushes a commit that has the author line of another one.
+fn push_as(forge: &mut ForgeLab, original: Oid, edits: Edits<'_>) -> Oid {
+    let files = forge.objects.edited(forge.main, edits);
+    forge.main = forge.commit(&[forge.main], &files, Some(original));
+    forge.main
+}
+
+#[test]
+fn a_direct_push_with_an_author_line_of_the_request_stays_outside_the_range() {
+    // The first push merges with the request. The others conflict with its first commit.
+    for pushed in [("bug", "text\n"), ("one", "bug\n"), ("one", "\0")] {
+        let mut forge = ForgeLab::new();
+        let request = forge.open_from(forge.start, &[ONE, TWO, &[("three", "3\n")]]);
+        forge.clear(&request);
+        push_as(&mut forge, request.commits[1], &[pushed]);
+        let files = forge.objects.files(request.commits[1]);
+        let tidied = forge.commit(&[forge.main], &files, Some(request.commits[0]));
+        forge.main = tidied;
+        forge.rebase(&request);
+        assert_eq!(found_receipt(&forge, &request).before, tidied);
+    }
+}
+
+#[test]
+fn a_range_covers_commits_that_the_request_itself_undoes() {
+    let mut forge = ForgeLab::new();
+    let commits: [Edits<'_>; 4] = [
+        &[("lines", "debug\n2\n3\n4\n5\n")],
+        &[("lines", "1\n2\n3\n4\n5\n"), ("one", "draft\n")],
+        ONE,
+        TWO,
+    ];
+    let request = forge.open_from(forge.start, &commits);
+    forge.clear(&request);
+    forge.push(&[("other", "text\n")]);
+    let receipt = forge.rebase(&request);
+    assert_eq!(found_receipt(&forge, &request), receipt);
+}
+
+#[test]
+fn a_rebase_across_a_rename_gets_its_whole_range() {
+    let edited = "one\n2\n3\n4\n5\n";
+    let mut forge = ForgeLab::new();
+    let request = forge.open_from(forge.start, &[&[("lines", edited)], TWO]);
+    forge.clear(&request);
+    let renamed = forge.push(&[("lines", ""), ("moved", "1\n2\n3\n4\n5\n")]);
+    push_as(&mut forge, request.commits[0], &[("moved", edited)]);
+    push_as(&mut forge, request.commits[1], TWO);
+    assert_eq!(found_receipt(&forge, &request).before, renamed);
+}
+
 #[test]
 fn the_authors_in_a_liars_tip_do_not_stretch_a_range() {
     let mut forge = ForgeLab::new();

@@ -7,6 +7,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::evidence::attest::{Attest, Attestation, Attested, attest_any};
 use crate::client::evidence::attest_merges::AttestedMerges;
+use crate::client::session::published::fetch_published;
 use crate::quote;
 
 /// Attest that a protected ref holds what was decided.
@@ -70,12 +71,13 @@ pub fn run(args: AttestArgs) -> CommandResult {
         verifier: args.verifier,
     };
     let repo = shell::open_repo()?;
+    let fetched = fetch_published(&repo, None)?;
     let answer = attest_any(repo, &shell::context(), &request)?;
     let text = |attestation: &Attestation| match attestation {
         Attestation::Summary(attested) => attested_text(attested),
         Attestation::Merges(attested) => merges_text(attested),
     };
-    reply(answer, text, never)
+    reply(answer.notes(fetched.notes), text, never)
 }
 
 fn merges_text(attested: &AttestedMerges) -> String {

@@ -1,6 +1,7 @@
 //! `git quorum decide`: records a design decision, or lists them.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
@@ -9,23 +10,33 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_text, text_input};
 use crate::cli::{CommandResult, Failure, texts};
+use crate::client::changes::parallel_work::{ParallelWork, merge_command};
 use crate::client::questions::decide::{Decide, DesignRecorded, decide};
 use crate::client::questions::design_list::{DesignList, DesignScope, list_design};
 use crate::client::questions::seen_design::SeenDesign;
-use crate::client::{Error, NextStep, Participant, Session, WriteOptions, Writer, parse_name};
+use crate::client::runtime::propose_wait::DEFAULT_TIMEOUT;
+use crate::client::runtime::wait_for_code::wait_for_code;
+use crate::client::{
+    Answer, Code, Error, NextStep, Outcome, Participant, Session, WriteOptions, Writer, parse_name,
+};
 use crate::quote;
+
+const HOW_TO_WAIT: &str =
+    "If you need code that another agent is writing: git quorum decide --wait";
 
 /// Record a design decision before you write code that others may also need, or list them.
 ///
 /// Decide a layout, a data model, an interface or a dependency. A small fix needs no decision.
 /// Without arguments, the command lists what is in force, what is pending, and the open changes.
+/// It says how to build on an open change, and how to wait for one.
 ///
 /// If a design decision has arrived since this worktree last looked, the command records nothing,
 /// prints that decision, and exits with 4. Otherwise it returns at once, and others see yours as
 /// pending. Reviewers judge it, and a quorum decides it. From then on, reviewers reject changes that
 /// contradict it.
 ///
-/// Deciding a topic again replaces its decision. That needs a reason, and the owner is told.
+/// Deciding a topic again replaces its decision. That needs a reason, and the owner is told. To
+/// drop a decision, use `git quorum withdraw TOPIC -m WHY`.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("chosen").args(["choice", "file"]))]
 pub struct DecideArgs {
@@ -51,6 +62,13 @@ pub struct DecideArgs {
     /// List all design decisions in full, not only the latest.
     #[arg(long, conflicts_with = "topic")]
     all: bool,
+    /// Before listing, wait until there is code to build on that your branch lacks. Exits with 8 if
+    /// the time is over.
+    #[arg(long, conflicts_with_all = ["topic", "all", "local"])]
+    wait: bool,
+    /// With --wait: return after this many seconds [default: 90].
+    #[arg(long, value_name = "S", requires = "wait")]
+    timeout: Option<u64>,
     #[command(flatten)]
     write: WriteArgs,
 }
@@ -87,6 +105,10 @@ pub fn run(args: DecideArgs) -> CommandResult {
             record(&request, &options)
         }
         (Some(topic), None) => list(&DesignScope::Topic(topic), &options),
+        (None, _) if args.wait => {
+            let timeout = args.timeout.map_or(DEFAULT_TIMEOUT, Duration::from_secs);
+            wait_and_list(timeout, &options)
+        }
         (None, _) if args.all => list(&DesignScope::All, &options),
         (None, _) => list(&DesignScope::Latest, &options),
     }
@@ -119,9 +141,32 @@ fn record(request: &Decide, options: &WriteOptions) -> CommandResult {
 }
 
 fn list(scope: &DesignScope, options: &WriteOptions) -> CommandResult {
+    let answer = fetch_list(scope, options)?;
+    let DesignList { decisions, work } = &answer.view;
+    let is_overview = !matches!(scope, DesignScope::Topic(_));
+    if is_overview && !decisions.shown.is_empty() && !work.has_new_code() {
+        let next = NextStep::Do(format!("write your part. {HOW_TO_WAIT}"));
+        return reply(answer.next(next), list_text, never);
+    }
+    reply(answer, list_text, never)
+}
+
+fn wait_and_list(timeout: Duration, options: &WriteOptions) -> CommandResult {
+    wait_for_code(&shell::open_repo()?, &shell::context(), options, timeout)?;
+    let mut answer = fetch_list(&DesignScope::Latest, options)?;
+    if !answer.view.work.has_new_code() {
+        let next = "no new code yet; run the same command again, or write what you need yourself";
+        answer.outcome = Outcome::No(Code::Pending);
+        answer.next = Some(NextStep::Do(next.to_owned()));
+    }
+    let why = |_: &DesignList| "No other agent has new code yet.".to_owned();
+    reply(answer, list_text, why).map_err(Failure::shown_as_result)
+}
+
+fn fetch_list(scope: &DesignScope, options: &WriteOptions) -> Result<Answer<DesignList>, Failure> {
     let session = shell::open_session(&shell::context())?;
     let session = Participant::observe(session, options)?.into_session();
-    reply(list_design(&session, scope)?, list_text, never)
+    Ok(list_design(&session, scope)?)
 }
 
 fn refusal(view: &DesignRecorded) -> String {
@@ -134,8 +179,15 @@ fn refusal(view: &DesignRecorded) -> String {
 
 fn recorded_text(view: &DesignRecorded) -> Text {
     let Some(decision) = &view.decision else {
-        let head = Text::of(Role::Pending, refusal(view));
-        return Text::lines([head].into_iter().chain(texts::design::list(&view.unseen)));
+        let mut lines = vec![Text::of(Role::Pending, refusal(view))];
+        lines.extend(texts::design::list(&view.unseen));
+        if let Some(work) = &view.work {
+            lines.extend(work_lines(work));
+            if !work.has_new_code() {
+                lines.push(Text::from(HOW_TO_WAIT));
+            }
+        }
+        return Text::lines(lines);
     };
     let verb = if view.existing {
         "Recorded before"
@@ -156,24 +208,54 @@ fn recorded_text(view: &DesignRecorded) -> Text {
 
 fn list_text(list: &DesignList) -> Text {
     let mut lines = vec![Text::from(if list.decisions.shown.is_empty() {
-        "No design decision yet. To record one: git quorum decide TOPIC CHOICE"
+        "No design decision yet. Record your whole design as one: git quorum decide TOPIC CHOICE"
     } else {
         "Design decisions:"
     })];
     lines.extend(texts::design::list(&list.decisions));
-    if !list.changes.shown.is_empty() {
-        lines.push(Text::from("Open changes:"));
+    lines.extend(work_lines(&list.work));
+    Text::lines(lines)
+}
+
+/// Lists the code of other agents, and says how to build on it or wait for it.
+fn work_lines(work: &ParallelWork) -> Vec<Text> {
+    let changes = &work.changes.shown;
+    let mut lines = Vec::new();
+    if let Some(landed) = work.landed {
+        lines.push(Text::from(format!(
+            "Code has landed that your branch lacks. If you need it: {}",
+            landed.command()
+        )));
     }
-    for change in &list.changes.shown {
+    if changes.is_empty() {
+        return lines;
+    }
+    lines.push(Text::from("Open changes:"));
+    for change in changes {
         lines.push(Text::from(format!(
             "  {} ({}): {}",
             change.change_id.short(),
             texts::design::author(&change.member, change.branch.as_deref()),
             quote::line(&change.title)
         )));
+        if let Some(commit) = change.build_on {
+            let merge = format!("    to build on it: {}", merge_command(commit));
+            lines.push(Text::from(merge));
+        }
     }
-    lines.extend(Text::left_out(list.changes.more, "more: git quorum status"));
-    Text::lines(lines)
+    lines.extend(Text::left_out(
+        work.changes.more,
+        "more: git quorum decide --all",
+    ));
+    if changes.iter().any(|it| it.build_on.is_some()) {
+        lines.push(Text::from(
+            "If you build on one, propose as usual. Your change lands after it.",
+        ));
+    }
+    lines.push(Text::from(
+        "To wait for one: git quorum wait ID --timeout 90",
+    ));
+    lines
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! `git quorum doctor`: tests whether the gate holds.
 
 mod forge;
+mod machines;
 
 use serde_json::json;
 
@@ -64,13 +65,21 @@ pub fn run(_: DoctorArgs) -> CommandResult {
     {
         answer = answer.notes(note_on_mirror(&repo, mirror.branch.as_str(), &mirror.url)?);
     }
-    if panel.is_some()
+    // The findings say why a ledger cannot be opened.
+    if (panel.is_some() || answer.view.kind == RepositoryKind::Clone)
         && let Ok(session) = Session::open(repo, &shell::context())
     {
-        // The findings say why a ledger cannot be opened.
-        answer = forge::add_findings(answer, &session)?;
-        answer = answer.notes(session.notes_on_forge()?);
-        answer = answer.notes(panel_health::note_on_update());
+        if panel.is_some() {
+            answer = forge::add_findings(answer, &session)?;
+            answer = answer.notes(session.notes_on_forge()?);
+            answer = answer.notes(panel_health::note_on_update());
+        }
+        if let Some(roster) = panel_health::roster(&session)? {
+            answer
+                .view
+                .findings
+                .extend(machines::findings(&roster, panel_health::now()));
+        }
     }
     reply(WithPanel::answer(answer, panel), text_with_panel, |it| {
         refusal(&it.view)

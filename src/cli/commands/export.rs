@@ -8,6 +8,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::export::{Exported, export_with_merges};
+use crate::client::session::published::fetch_published;
 use crate::quote;
 use crate::wording::counted;
 
@@ -44,8 +45,9 @@ pub const DATA: Data = Data::of::<Exported>();
 
 pub fn run(args: ExportArgs) -> CommandResult {
     let repo = shell::open_repo()?;
+    let fetched = fetch_published(&repo, None)?;
     let answer = export_with_merges(repo, &shell::context(), &args.folder, audit::documents)?;
-    reply(answer, exported_text, never)
+    reply(answer.notes(fetched.notes), exported_text, never)
 }
 
 fn exported_text(exported: &Exported) -> Text {

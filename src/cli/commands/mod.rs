@@ -33,6 +33,7 @@ mod join;
 mod keygen;
 mod land;
 mod log;
+mod machines;
 mod man;
 mod next;
 mod pause;
@@ -43,6 +44,7 @@ mod propose;
 mod questions;
 mod queue;
 mod reject;
+mod request_args;
 mod review;
 mod schema;
 mod serve;
@@ -128,6 +130,7 @@ command_table! {
     AllowedSigners(allowed_signers::AllowedSignersArgs) "allowed-signers" in Evidence;
 
     Team(team::TeamArgs) "team" in SetUp;
+    Machines(machines::MachinesArgs) "machines" in SetUp;
     Keygen(keygen::KeygenArgs) "keygen" in SetUp;
     Init(init::InitArgs) "init" in SetUp;
     Join(join::JoinArgs) "join" in SetUp;

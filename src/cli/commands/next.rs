@@ -22,7 +22,6 @@ use crate::id::EntryId;
 use crate::quote;
 use crate::service::attention::{attention, dismiss};
 use crate::service::health::{PanelHealth, PanelState};
-use crate::service::state::request::Actor;
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings of its first task.
@@ -253,7 +252,7 @@ fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
         }
         // What waits for the owner is among her needs.
         let requests = panel.work.requests.iter();
-        let held_up = requests.filter(|it| it.state.actor().is_some_and(|who| who != Actor::Owner));
+        let held_up = requests.filter(|it| it.waits_for_colleague());
         lines.extend(texts::request::states(
             "pull requests that wait for somebody:",
             held_up,

@@ -12,6 +12,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, progress, texts};
 use crate::client::changes::branch_change::Head;
+use crate::client::changes::origins::Origins;
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::progress::Stage;
@@ -213,6 +214,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
             .session()
             .next_step(&answer.view.proposal, Some(writer.member()));
     }
+    answer.view.proposal = Origins::of(writer.session())?.label(answer.view.proposal);
     record_owed(writer.session(), &*context.clock, [&answer.view.proposal]);
     reply(answer, proposed_text, never)
 }

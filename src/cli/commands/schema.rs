@@ -140,7 +140,10 @@ mod tests {
                 without.push(command.path);
             }
         }
-        assert_eq!(without, ["team", "charter", "man", "completions", "hook"]);
+        assert_eq!(
+            without,
+            ["team", "machines", "charter", "man", "completions", "hook"]
+        );
     }
 
     #[test]

@@ -10,6 +10,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::changes::forge::branches::ForgeBranchView;
+use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
@@ -66,6 +67,9 @@ struct WithPending<V> {
     /// The branches that a forge merges. Absent if there are none, and for one proposal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     forge_branches: Vec<ForgeBranchView>,
+    /// The machines that share the votes. Absent unless there are several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    machines: Option<MachineRoster>,
     /// What `start --again` has replaced. Absent a week later.
     #[serde(skip_serializing_if = "Option::is_none")]
     takeover: Option<ListedNeed>,
@@ -134,6 +138,10 @@ fn reply_with_panel<V: Serialize>(
     let takeover = needs::takeover(session)?.map(ListedNeed::from);
     let mut lines = Vec::from_iter(takeover.as_ref().map(needs::need_lines));
     lines.extend(text);
+    let machines = panel_health::roster(session)?;
+    if let Some(roster) = &machines {
+        lines.push(texts::machines::lines(roster, panel_health::now()));
+    }
     if let Some(health) = &panel {
         lines.push(texts::health::lines(health, panel_health::now()));
         found.notes.extend(panel_health::note_on_update());
@@ -146,6 +154,7 @@ fn reply_with_panel<V: Serialize>(
         view,
         owed,
         forge_branches,
+        machines,
         takeover,
     });
     reply(

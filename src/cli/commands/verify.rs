@@ -1,5 +1,4 @@
-//! `git quorum verify`: checks, offline and from scratch, that protected refs hold what was
-//! decided.
+//! `git quorum verify`: checks from scratch that protected refs hold what was decided.
 
 use std::time::Duration;
 
@@ -14,15 +13,18 @@ use crate::client::evidence::verify::{
     AuditedDecision, VerifiedWithMerges, Verify, require_evidence, verify_with_merges,
 };
 use crate::client::evidence::verify_wait::verify_waiting;
-use crate::client::session::published::fetch_published;
+use crate::client::session::published::{Refresh, fetch_published};
+use crate::client::session::service::has_service;
 use crate::id::EntryId;
 use crate::quote;
 use crate::wording::{override_clause, with_commas};
 
 /// Verify that protected refs hold what was decided.
 ///
-/// Recomputes every decision from the entries. Uses no cache. Uses the network only with --wait,
-/// or with --genesis in a plain clone: it then fetches that ledger, and those that it continues.
+/// Recomputes every decision from the entries. Uses no cache. In a clone of `git quorum start`, it
+/// first fetches from the panel and the forge, and says so if that fails. Elsewhere it uses the
+/// network only with --wait, or with --genesis in a plain clone: it then fetches that ledger, and
+/// those that it continues.
 /// In pull-request mode, --genesis also fetches in a clone that has joined as an observer.
 ///
 /// A branch of this clone may be behind what the remote showed: that is not a violation. It may
@@ -87,7 +89,12 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     };
     let context = shell::context();
     let repo = shell::open_repo()?;
-    let fetched = fetch_published(&repo, request.genesis.as_deref())?;
+    let fetched = if args.wait.is_some() && has_service(&repo) {
+        // The wait fetches the same, and only its last notes are true.
+        Refresh::default()
+    } else {
+        fetch_published(&repo, request.genesis.as_deref())?
+    };
     let mut answer = match args.wait.map(Duration::from_secs) {
         Some(wait) => verify_waiting(repo.clone(), &context, &request, wait)?,
         None => verify_with_merges(repo.clone(), &context, &request)?,

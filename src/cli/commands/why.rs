@@ -1,4 +1,6 @@
-//! `git quorum why`: who decided a line, a commit or a proposal. Reads; does no network.
+//! `git quorum why`: who decided a line, a commit or a proposal.
+
+use std::mem::ManuallyDrop;
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -9,10 +11,12 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::evidence::merges::origins::ForgeOrigin;
+use crate::client::evidence::records::record::MergeRecord;
 use crate::client::evidence::why::{
     LineRange, Origin, OriginState, Why, WhyView, WhyWithMerges, why_with_merges,
 };
 use crate::client::questions::design_list::DesignDecisionView;
+use crate::client::session::published::fetch_published;
 use crate::client::{Bounded, Session};
 use crate::id::EntryId;
 use crate::quote;
@@ -27,6 +31,7 @@ const IN_FULL: usize = 1;
 /// cherry-pick leads to the decision about that.
 ///
 /// For a branch in pull-request mode, it names the pull request, or says that the commit is a gap.
+/// It also shows each known defect at its line: a blocking finding that came in without a fix.
 ///
 /// Line numbers are those of the file that is checked out here. Without such a file they are those
 /// of the protected ref. Times are claims of whoever signed, and so are the authors of commits.
@@ -42,6 +47,9 @@ pub struct WhyArgs {
     /// charter that exists].
     #[arg(long = "ref", value_name = "REF")]
     name: Option<String>,
+    /// The ledger id, if this clone has not pinned it. A plain clone fetches that ledger.
+    #[arg(long, value_name = "ID")]
+    genesis: Option<String>,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -73,7 +81,12 @@ struct WhyWithDesign {
 pub const DATA: Data = Data::of::<WhyWithDesign>();
 
 pub fn run(args: WhyArgs) -> CommandResult {
-    let session = shell::open_session_to_read()?;
+    let repo = shell::open_repo()?;
+    let fetched = fetch_published(&repo, args.genesis.as_deref())?;
+    let session = match args.genesis.as_deref() {
+        None => shell::open_session_to_read()?,
+        genesis => ManuallyDrop::new(Session::open_named(repo, &shell::context(), genesis)?),
+    };
     let request = Why {
         asked: args.asked,
         folder: shell::directory_in_tree(&session.repo),
@@ -86,7 +99,7 @@ pub fn run(args: WhyArgs) -> CommandResult {
         WhyWithDesign { found, design }
     });
     reply(
-        answer,
+        answer.notes(fetched.notes),
         |it| text(&session, it),
         |it| refusal(&it.found.why, continues),
     )
@@ -94,7 +107,7 @@ pub fn run(args: WhyArgs) -> CommandResult {
 
 fn text(session: &Session, WhyWithDesign { found, design }: &WhyWithDesign) -> Text {
     let named = with_change_ids(session, &found.why);
-    let mut lines = vec![why_text(&named, &found.forge)];
+    let mut lines = vec![why_text(&named, found)];
     if let (Some(design), Some(first)) = (design, named.decisions.shown.first()) {
         let head = format!("design decisions made before {}:", first.proposal.short());
         lines.push(Text::from(head));
@@ -138,17 +151,27 @@ fn refusal(found: &WhyView, continues: bool) -> String {
     }
 }
 
-fn why_text(found: &WhyView, forge: &[ForgeOrigin]) -> Text {
+fn why_text(found: &WhyView, merges: &WhyWithMerges) -> Text {
+    let WhyWithMerges {
+        forge,
+        records,
+        known_defects,
+        ..
+    } = merges;
     let mut lines = Vec::new();
     for origin in &found.origins.shown {
         lines.extend(origin_lines(found.path.as_deref(), origin));
         let details = forge.iter().filter(|it| Some(it.commit) == origin.commit);
-        lines.extend(details.flat_map(forge_lines));
+        lines.extend(details.flat_map(|it| forge_lines(it, records)));
     }
     if found.origins.shown.is_empty() {
-        lines.extend(forge.iter().flat_map(forge_lines));
+        lines.extend(forge.iter().flat_map(|it| forge_lines(it, records)));
     }
     lines.extend(Text::left_out(found.origins.more, "more commits"));
+    for defect in known_defects {
+        let words = texts::records::defect(defect, "\n    ");
+        lines.push(Text::of(Role::Bad, "KNOWN DEFECT ").with(Role::Plain, words));
+    }
     let decisions = &found.decisions.shown;
     lines.extend(
         decisions
@@ -207,20 +230,21 @@ fn origin_lines(path: Option<&str>, origin: &Origin) -> Vec<Text> {
 }
 
 /// The merge or the gap that brought a commit.
-fn forge_lines(origin: &ForgeOrigin) -> Vec<Text> {
+fn forge_lines(origin: &ForgeOrigin, records: &[MergeRecord]) -> Vec<Text> {
     let mut lines = Vec::new();
-    if let Some(merge) = &origin.merge {
-        let words = texts::merges::merge(merge);
-        lines.push(Text::from(format!(
-            "    merged as {}: {words}",
-            merge.commit.short()
-        )));
+    if let Some(record) = records.iter().find(|it| it.commit == origin.carrier()) {
+        let mut text = Text::from(if origin.gap.is_some() {
+            "    came in as "
+        } else {
+            "    merged as "
+        });
+        text.append(texts::records::lines(record, "        "));
+        lines.push(text);
     }
     if origin.result == CommitResult::Intermediate {
         let text = "    this commit is intermediate: reviewers saw only the request's whole change";
         lines.push(Text::of(Role::Pending, text));
     }
-    lines.extend(origin.gap.iter().map(|gap| texts::merges::gap(gap, "    ")));
     lines
 }
 

@@ -1,4 +1,4 @@
-//! `git quorum withdraw`: takes back a proposal or a question.
+//! `git quorum withdraw`: withdraws a proposal, a question or a design decision.
 
 use super::review::text_of;
 use crate::cli::CommandResult;
@@ -8,18 +8,21 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::client::Writer;
 use crate::client::changes::response::ProposalAnswer;
-use crate::client::changes::review::withdraw_because;
 use crate::client::changes::stacking::withdraw_stacked;
 use crate::client::questions::ask::withdraw_question_because;
+use crate::client::questions::withdraw_design::{decision_to_withdraw, withdraw_or_repeal};
 
 /// Withdraw a proposal or a question of yours.
 ///
 /// Like a rejection, this is an opinion: other members may still decide the proposal, or answer the
 /// question. Nobody is asked to answer a withdrawn question.
+///
+/// You can also withdraw a design decision. If it is in force, you must give a reason, and it holds
+/// until reviewers have approved the withdrawal.
 #[derive(Debug, clap::Args)]
 pub struct WithdrawArgs {
     /// The id of the proposal or question; the first digits are enough. Or the short name of the
-    /// question.
+    /// question, or the topic of a design decision.
     id: String,
     /// Why you withdraw it. A proposal gets it as a comment, which needs format version 2.
     #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
@@ -34,6 +37,10 @@ pub const EXAMPLES: Examples = &[
         "Withdraw your proposal.",
     ),
     ("git quorum withdraw storage", "Withdraw your question."),
+    (
+        "git quorum withdraw cache -m 'Nothing is slow.'",
+        "Withdraw the design decision on the topic cache.",
+    ),
 ];
 
 pub const DATA: Data = Data::of::<ProposalAnswer>();
@@ -53,10 +60,14 @@ pub fn run(args: WithdrawArgs) -> CommandResult {
             let Ok(question) = writer.session().find_question(&args.id) else {
                 return Err(error.into());
             };
-            let answer = withdraw_question_because(&mut writer, question, &reason)?;
-            let text = |it: &ProposalAnswer| format!("withdrawn: {:#}", it.proposal.subject);
-            return reply(answer, text, never);
+            let Some(id) = decision_to_withdraw(writer.session(), question, &reason)? else {
+                let answer = withdraw_question_because(&mut writer, question, &reason)?;
+                let text = |it: &ProposalAnswer| format!("withdrawn: {:#}", it.proposal.subject);
+                return reply(answer, text, never);
+            };
+            id
         }
     };
-    reply(withdraw_because(&mut writer, id, &reason)?, text_of, never)
+    let answer = withdraw_or_repeal(&mut writer, id, &reason)?;
+    reply(answer, text_of, never)
 }

@@ -3,6 +3,9 @@
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::client::Bounded;
+use crate::client::changes::forge::maintainer::MaintainerAct;
+use crate::client::changes::forge::no_ci::NoCi;
+use crate::client::changes::forge::repeated::Repeated;
 use crate::client::changes::merged::MergeFact;
 use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
 use crate::client::evidence::decision_record::{
@@ -36,15 +39,15 @@ pub fn lines(dossier: &Dossier) -> Text {
     if dossier.rewrite {
         text.push_str("\n    REWRITES HISTORY");
     }
-    for fact in &dossier.reviews {
-        text.push_str(&review(fact, dossier.is_taken_back(fact)));
+    for repeated in dossier.distinct_reviews() {
+        text.push_str(&review(&repeated, dossier.is_taken_back(repeated.first)));
     }
     for words in exception_words(dossier) {
         text = text.with(Role::Bad, format!("\n    {}", quote::line(&words)));
     }
     text.push_str(&merge_lines(&dossier.merges));
-    for fact in &dossier.checks {
-        text.push_str(&check_line(fact));
+    for repeated in Repeated::all_in(&dossier.checks) {
+        text.push_str(&check_line(&repeated));
     }
     for condition in &dossier.conditions {
         if condition.kind != ConditionKind::Quorum {
@@ -183,7 +186,8 @@ pub fn signers<'a>(signers: impl IntoIterator<Item = &'a Signer>) -> String {
     with_commas(signers.into_iter().map(|signer| &signer.name))
 }
 
-fn review(fact: &ReviewFact, is_taken_back: bool) -> String {
+fn review(repeated: &Repeated<'_, ReviewFact>, is_taken_back: bool) -> String {
+    let fact = repeated.first;
     let verb = match fact.verdict {
         Verdict::Approve => "approved",
         Verdict::Reject => "REJECTED",
@@ -199,10 +203,14 @@ fn review(fact: &ReviewFact, is_taken_back: bool) -> String {
     } else {
         ""
     };
-    let by = signer(&fact.member);
+    let verdict = match fact.relayed() {
+        Some(relayed) => relayed.to_string(),
+        None => format!("{verb} by {}", signer(&fact.member)),
+    };
     let evidence = evidence(&fact.evidence);
     format!(
-        "\n    {verb} by {by}{silent}{taken_back}{}{evidence}",
+        "\n    {verdict}{}{silent}{taken_back}{}{evidence}",
+        repeated.also(),
         indented(&fact.text)
     )
 }
@@ -222,19 +230,36 @@ fn condition_line(dossier: &Dossier, condition: &ConditionReport) -> String {
     }
 }
 
+/// Returns the verb for a report that satisfies its check. Only a run can have "passed".
+pub fn pass_verb(fact: &CheckFact) -> &'static str {
+    if NoCi::of(&fact.evidence).is_some() {
+        "needed no run"
+    } else if MaintainerAct::all_in(&fact.evidence).is_empty() {
+        "passed"
+    } else {
+        "was waived"
+    }
+}
+
 /// What weakens a pass, as words that follow "passed". Empty if nothing does.
 pub fn check_marks(fact: &CheckFact) -> &'static str {
     match (fact.by_hand, fact.by_author) {
         (true, true) => " (BY HAND, from an author)",
         (true, false) => " (BY HAND)",
         (false, true) => " (from an author)",
+        (false, false) if NoCi::of(&fact.evidence).is_some() => " (NO CI RAN)",
         (false, false) => "",
     }
 }
 
-fn check_line(fact: &CheckFact) -> String {
-    let result = if fact.passed { "passed" } else { "FAILED" };
-    let by = signer(&fact.member);
+fn check_line(repeated: &Repeated<'_, CheckFact>) -> String {
+    let fact = repeated.first;
+    let result = if fact.passed {
+        pass_verb(fact)
+    } else {
+        "FAILED"
+    };
+    let by = signer(&fact.member) + &repeated.also();
     format!(
         "\n    check {} {result}{}, says {by}{}{}",
         fact.name,

@@ -39,6 +39,7 @@ pub fn decision(view: &DesignDecisionView) -> String {
     if let Some(reason) = &view.reason {
         let label = match view.state {
             DesignState::Rejected => "rejected by",
+            DesignState::Withdrawn => "reason:",
             _ => "it waits for the owner, says",
         };
         text += &format!("\n    {label} {}", quote::line(reason));

@@ -1,9 +1,15 @@
 //! Entries and their statements for people.
 
+use crate::charter::MemberName;
+use crate::client::changes::forge::maintainer::MaintainerAct;
+use crate::client::changes::forge::no_ci::NoCi;
+use crate::client::changes::forge::relayed::Relayed;
+use crate::client::changes::notices::Notice;
 use crate::client::entry::EntryView;
 use crate::client::excerpt::start_of;
-use crate::ledger::{Acknowledge, ForgeStatement, Statement, Verdict};
-use crate::quote::indented;
+use crate::client::session::witnesses::is_witness_name;
+use crate::ledger::{Acknowledge, CheckReport, ForgeStatement, Statement, Verdict};
+use crate::quote::{self, indented};
 
 /// The ids of an entry, its author and its time.
 pub fn head(entry: &EntryView) -> String {
@@ -22,14 +28,20 @@ pub fn lines(entry: &EntryView) -> String {
         let verdict = discount.map_or(String::new(), |discount| {
             format!("  (does not count: {})", discount.reason)
         });
-        text.push_str(&format!("\n  {}{verdict}", statement_text(statement)));
+        text.push_str(&format!(
+            "\n  {}{verdict}",
+            statement_text(&entry.member, statement)
+        ));
     }
     text
 }
 
 /// What an entry says, in one line.
 pub fn summary(entry: &EntryView) -> String {
-    let texts = entry.statements.iter().map(statement_text);
+    let texts = entry
+        .statements
+        .iter()
+        .map(|it| statement_text(&entry.member, it));
     let said = Vec::from_iter(texts.map(|text| start_of(&text, usize::MAX)));
     if !said.is_empty() {
         said.join("; ")
@@ -43,7 +55,7 @@ pub fn summary(entry: &EntryView) -> String {
 }
 
 /// A statement. The first line says what it does; more lines hold its text.
-pub fn statement_text(statement: &Statement) -> String {
+pub fn statement_text(member: &MemberName, statement: &Statement) -> String {
     match statement {
         Statement::Propose(s) => format!("proposes {}: {}", s.name, s.title),
         Statement::ProposeCharter(s) => format!("proposes a charter: {}", s.title),
@@ -69,15 +81,15 @@ pub fn statement_text(statement: &Statement) -> String {
                 Verdict::Reject => "rejects",
                 Verdict::Abstain => "abstains on",
             };
-            format!(
-                "{verdict} {}{}{}",
-                s.proposal.short(),
-                indented(&s.text),
-                evidence(&s.evidence)
-            )
+            let id = s.proposal.short();
+            let said = match Relayed::of(member, s) {
+                Some(relayed) => format!("records for {id}: {relayed}"),
+                None => format!("{verdict} {id}"),
+            };
+            format!("{said}{}{}", indented(&s.text), evidence(&s.evidence))
         }
         Statement::Check(s) => {
-            let result = if s.passed { "passes" } else { "fails" };
+            let result = check_result(s);
             let log = s
                 .log
                 .map_or(String::new(), |log| format!("\n    log: SHA-256 {log}"));
@@ -89,7 +101,12 @@ pub fn statement_text(statement: &Statement) -> String {
                 evidence(&s.evidence)
             )
         }
-        Statement::Comment(s) => format!("comments on {}{}", s.proposal.short(), indented(&s.text)),
+        Statement::Comment(s) => match Notice::parse(&s.text) {
+            Some(notice) if notice.is_about_attendance() && is_witness_name(member) => {
+                format!("notes on {}: {}", s.proposal.short(), quote::line(&s.text))
+            }
+            _ => format!("comments on {}{}", s.proposal.short(), indented(&s.text)),
+        },
         Statement::Override(s) => format!("overrides the quorum on {}", s.proposal.short()),
         Statement::Overrule(s) => format!("overrules {} on {}", s.member, s.proposal.short()),
         Statement::Withdraw(s) => format!("withdraws {}", s.proposal.short()),
@@ -158,4 +175,17 @@ fn acknowledgement_text(statement: &Acknowledge) -> String {
 pub fn evidence(items: &[String]) -> String {
     let lines = items.iter().map(|item| format!("\n    evidence: {item}"));
     lines.collect()
+}
+
+/// Completes "reports that the check".
+pub(super) fn check_result(report: &CheckReport) -> &'static str {
+    if !report.passed {
+        "fails"
+    } else if NoCi::of(&report.evidence).is_some() {
+        "needs no run"
+    } else if MaintainerAct::all_in(&report.evidence).is_empty() {
+        "passes"
+    } else {
+        "is waived"
+    }
 }

@@ -10,7 +10,7 @@ use crate::client::evidence::merges::commits::{
 };
 use crate::id::Oid;
 use crate::quote;
-use crate::wording::{and_more, approved_by, counted, with_commas};
+use crate::wording::{and_more, counted, with_commas};
 
 /// How many commits and files a line names.
 const NAMED: usize = 10;
@@ -60,6 +60,19 @@ pub fn counts(counts: &Counts) -> String {
 
 /// Says which value was verified, and how many merges are on the checked tree.
 pub fn details(branch: &BranchView) -> Vec<String> {
+    let mut lines = scope(branch);
+    if branch.counts.backed > 0 {
+        lines.push(format!(
+            "on the checked tree: {} of {}",
+            branch.on_checked_tree,
+            counted(branch.counts.backed, "backed change")
+        ));
+    }
+    lines
+}
+
+/// Says which value was verified, and how many commits nobody reviewed singly.
+pub fn scope(branch: &BranchView) -> Vec<String> {
     let value = branch.value.map_or("absent".to_owned(), |it| it.short());
     let mut lines = vec![format!(
         "{} ({}) is {value}, verified since {}",
@@ -72,13 +85,6 @@ pub fn details(branch: &BranchView) -> Vec<String> {
             "that is the forge's value; this clone's own {} is {}, and was not verified",
             branch.name.short(),
             local.short()
-        ));
-    }
-    if branch.counts.backed > 0 {
-        lines.push(format!(
-            "on the checked tree: {} of {}",
-            branch.on_checked_tree,
-            counted(branch.counts.backed, "backed change")
         ));
     }
     if branch.counts.intermediate > 0 {
@@ -125,39 +131,22 @@ pub fn request(request: &RequestFact) -> String {
     }
 }
 
-/// Says whether a merge is backed, and on which tree its checks ran.
-pub fn merge_result(merge: &MergeView) -> String {
+/// Says whether a merge is backed, and if it `is_checked`, on which tree its checks ran.
+pub fn merge_result(merge: &MergeView, is_checked: bool) -> String {
     let mut text = match merge.follow_up {
         Some(id) => format!("merged differently, cleared afterwards as {}", id.short()),
+        None if !is_checked => "backed".to_owned(),
         None if merge.on_checked_tree => "backed, on the checked tree".to_owned(),
         None => "backed, checked on another tree".to_owned(),
     };
+    if let Some(ledger) = merge.earlier_ledger {
+        text += &format!(", cleared in the earlier ledger {}", ledger.short());
+    }
     if !merge.intermediate.is_empty() {
         let commits = counted(merge.intermediate.len(), "intermediate commit");
         text += &format!(", after {commits}");
     }
     text
-}
-
-/// Says who approved a merge, or which ledger knows that.
-pub fn merge_reviewers(merge: &MergeView) -> String {
-    match merge.earlier_ledger {
-        Some(ledger) => format!("cleared in the earlier ledger {}", ledger.short()),
-        None => approved_by(&merge.approvals, &merge.overridden_by),
-    }
-}
-
-/// Describes a merge in one line, without its commit.
-pub fn merge(merge: &MergeView) -> String {
-    let mut parts = vec![merge_result(merge)];
-    parts.extend(merge.title.as_deref().map(quote::line));
-    parts.push(format!(
-        "clearance {}, {}",
-        merge.proposal.short(),
-        merge_reviewers(merge)
-    ));
-    parts.extend(merge.request.as_ref().map(request));
-    parts.join("; ")
 }
 
 /// Returns the word of a result, as JSON has it.

@@ -7,6 +7,7 @@ use crate::charter::RefName;
 use crate::cli::panel_health::now;
 use crate::cli::style::{Role, Text};
 use crate::client::changes::findings::Finding;
+use crate::client::changes::forge::relayed::Relayed;
 use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::progress::{Complaint, Progress, Stage};
 use crate::client::changes::proposal::ProposalView;
@@ -75,7 +76,22 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
     let mut view = &progress.proposal;
     if let Some(lower) = &progress.built_on {
         let (upper, below) = (view.change_id.short(), lower.change_id.short());
-        lines.push(format!("{upper} is built on {below}, and waits for it"));
+        if progress.waits_for_other_agent() {
+            return format!(
+                "{upper} is built on {below}, which {} must revise in another worktree\n\
+                 if nobody works there any more, read `git quorum show {below}`, fix it here, and \
+                 run: git quorum propose --wait --replaces {below}",
+                lower.author()
+            );
+        }
+        let whose = if lower.is_elsewhere() {
+            format!(" by {}", lower.author())
+        } else {
+            String::new()
+        };
+        lines.push(format!(
+            "{upper} is built on {below}{whose}, and waits for it"
+        ));
         view = lower;
     }
     let id = view.change_id.short();
@@ -144,9 +160,11 @@ fn landed(progress: &Progress) -> String {
         None if view.to.is_none() => format!("deleted {branch}"),
         None => return format!("{branch} has all of it already, from another change"),
     }];
-    if !view.approvals.is_empty() {
-        parts.push(format!("approved by {}", with_and(&view.approvals)));
+    let approvals = super::proposal::own_approvals(view);
+    if !approvals.is_empty() {
+        parts.push(format!("approved by {}", with_and(approvals)));
     }
+    parts.extend(Relayed::phrases(&view.status.relayed));
     let overriders = &view.status.overridden_by;
     if !overriders.is_empty() {
         parts.push(format!("overridden by {}", with_and(overriders)));
@@ -173,6 +191,9 @@ fn landed(progress: &Progress) -> String {
 
 /// Describes a pass in a word, unless it took a retry or is about other files than were proposed.
 fn pass_words(result: &TestResult) -> String {
+    if let Some(why) = result.no_ci {
+        return format!("did not run, because {}", why.reason());
+    }
     let mut words = vec!["passed".to_owned()];
     words.extend(result.circumstance().map(str::to_owned));
     if let TestedAs::Merged | TestedAs::InBatch = result.tested {

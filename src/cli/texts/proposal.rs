@@ -3,6 +3,7 @@
 use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};
 use crate::client::Bounded;
+use crate::client::changes::forge::relayed::Relayed;
 use crate::client::changes::lost::LostProposal;
 use crate::client::changes::objection::{FailedCheck, ObjectionView};
 use crate::client::changes::proposal::{ForcedMove, ProposalState, ProposalView};
@@ -15,6 +16,17 @@ use crate::wording::{and_more, approval_count, with_commas};
 /// A proposal: id, state, subject and title; approvals and what is missing below; then its rivals.
 pub fn lines(proposal: &ProposalView) -> Text {
     lines_with(proposal, &format!("  {}", proposal.title))
+}
+
+/// Returns the voters that approve a proposal, without those that only pass on a maintainer's act.
+pub fn own_approvals(proposal: &ProposalView) -> Vec<String> {
+    let relayed = &proposal.status.relayed;
+    proposal
+        .approvals
+        .iter()
+        .filter(|name| relayed.iter().all(|it| it.member != **name))
+        .map(ToString::to_string)
+        .collect()
 }
 
 /// Like [`lines`], but the first line ends with `end` instead of the title.
@@ -48,8 +60,10 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
         return text;
     }
     text.push_str(&approval_count(approvals.len(), proposal.quorum));
-    if !approvals.is_empty() {
-        text.push_str(&format!(" ({})", with_commas(approvals)));
+    let mut support = own_approvals(proposal);
+    support.extend(Relayed::phrases(&status.relayed));
+    if !support.is_empty() {
+        text.push_str(&format!(" ({})", with_commas(support)));
     }
     if !status.overridden_by.is_empty() {
         text.push_str(&format!(

@@ -5,6 +5,8 @@ use super::{entry, patch, proposal, question};
 use crate::cli::style::Text;
 use crate::client::Bounded;
 use crate::client::changes::background::review_base;
+use crate::client::changes::forge::relayed::Relayed;
+use crate::client::changes::forge::repeated::Repeated;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::{AboutProposal, JudgementView, Shown};
 use crate::id::{EntryId, Oid};
@@ -54,8 +56,8 @@ pub fn shown_text(shown: &Shown, is_full: bool, is_diff_next: bool) -> Text {
     if about.judgements.more > 0 {
         page.text += &format!("\n    {} earlier judgements", about.judgements.more);
     }
-    for judgement in &about.judgements.shown {
-        page.add_judgement(judgement, view.id);
+    for repeated in Repeated::all_in(&about.judgements.shown) {
+        page.add_judgement(&repeated, view.id);
     }
     if is_full {
         page.text += &proposal::votes(view.id, &about.rounds);
@@ -119,7 +121,8 @@ impl Page {
         start + &end
     }
 
-    fn add_judgement(&mut self, judgement: &JudgementView, version: EntryId) {
+    fn add_judgement(&mut self, repeated: &Repeated<'_, JudgementView>, version: EntryId) {
+        let judgement = repeated.first;
         let limit = match &judgement.statement {
             Statement::Review(review) if review.verdict == Verdict::Approve => SUPPORT_CHARS,
             Statement::Check(check) if check.passed => SUPPORT_CHARS,
@@ -132,7 +135,10 @@ impl Page {
                 match review.verdict {
                     // The proposal's summary already names all approvers.
                     Verdict::Approve if adds_nothing && !self.is_full => return,
-                    Verdict::Approve => ("approves".to_owned(), words),
+                    Verdict::Approve => match Relayed::of(&judgement.member, review) {
+                        Some(relayed) => (format!("records: {relayed}"), words),
+                        None => ("approves".to_owned(), words),
+                    },
                     Verdict::Reject => ("rejects".to_owned(), words),
                     Verdict::Abstain => ("abstains".to_owned(), words),
                 }
@@ -142,10 +148,11 @@ impl Page {
                 if is_old && check.passed && !self.is_full {
                     return;
                 }
-                let (result, text) = if check.passed {
-                    ("passes", quote::indented(&check.text))
+                let result = entry::check_result(check);
+                let text = if check.passed {
+                    quote::indented(&check.text)
                 } else {
-                    ("fails", self.start_and_end(&check.text))
+                    self.start_and_end(&check.text)
                 };
                 let mut words = text + &entry::evidence(&check.evidence);
                 if self.is_full
@@ -175,7 +182,7 @@ impl Page {
         } else {
             ""
         };
-        self.text += &format!("\n    {mark}{} {what}", judgement.member);
+        self.text += &format!("\n    {mark}{}{} {what}", judgement.member, repeated.also());
         self.add(&words, limit);
     }
 }

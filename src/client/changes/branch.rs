@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::forge::clearance::is_final;
+use super::origins::Origins;
 use super::squash_text::rank_as_title;
 use super::stack_files::{Lower, StackFiles};
 use super::status::ProposalState;
@@ -21,7 +22,7 @@ pub(super) struct Branch {
     pub commits: Vec<Oid>,
     /// The changes that have landed as other commits, the latest first.
     pub landed: Vec<Lower>,
-    /// The changes that are open or stacked, the latest first.
+    /// The changes that are open or stacked, or that another agent still revises, the latest first.
     pub open: Vec<Lower>,
     /// The changes that were decided, or replaced by a decided one, and that the commits bring again.
     pub repeated: Vec<Lower>,
@@ -63,7 +64,7 @@ impl Branch {
                 let view = session.view(session.latest_version(id))?;
                 let has_landed =
                     view.state == ProposalState::Contained || is_decided_within(session, id, from);
-                if view.is_under_way() {
+                if view.is_under_way() || (commit != tip && is_revised_elsewhere(session, id)?) {
                     branch.open.push(Lower { id, commit });
                 } else if squashes && has_landed {
                     branch.landed.push(Lower { id, commit });
@@ -112,7 +113,13 @@ impl Branch {
         from: Oid,
         replaces: &[EntryId],
     ) -> Result<Option<Lower>> {
-        let is_below = |it: &&Lower| it.commit != self.tip && !replaces.contains(&it.id);
+        let is_below = |it: &&Lower| {
+            let is_replaced = replaces.contains(&it.id)
+                || session
+                    .successor(it.id)
+                    .is_some_and(|new| replaces.contains(&session.change_id(new)));
+            it.commit != self.tip && !is_replaced
+        };
         for lower in self.open.iter().filter(is_below) {
             let above = session
                 .repo
@@ -125,6 +132,14 @@ impl Branch {
         }
         Ok(None)
     }
+}
+
+/// Returns whether another working tree has yet to land a change or its revision. A branch on top
+/// must wait for that, or it would be rejected for the other agent's faults.
+fn is_revised_elsewhere(session: &Session, id: EntryId) -> Result<bool> {
+    let latest = session.change_view(id)?;
+    Ok((latest.is_under_way() || latest.state.is_lost())
+        && Origins::of(session)?.is_elsewhere(latest.change_id))
 }
 
 /// Returns whether a change is decided, and the value `from` has that decision.

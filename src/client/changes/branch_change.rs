@@ -5,6 +5,7 @@
 
 use super::branch::Branch;
 use super::forge::clearance::merge_of;
+use super::origins::Origins;
 use super::progress::is_outdated;
 use super::proposal::{ProposalState, ProposalView};
 use super::propose::{Propose, ProposeOptions, Target, implied_ref, propose_with};
@@ -15,7 +16,7 @@ use super::stack_files::{BranchRecord, StackFiles};
 use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Context, Error, Result, Writer, has_service};
+use crate::client::{Code, Context, Error, NextStep, Result, Writer, has_service};
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
 use crate::repo::objects::history::CommitText;
@@ -170,6 +171,14 @@ pub(crate) fn propose_branch(
     Ok(id)
 }
 
+fn adds_nothing_to(change: EntryId) -> Error {
+    let id = change.short();
+    let message =
+        format!("Your branch adds no commit to {id}, which another worktree has proposed.");
+    let next = format!("commit your work first, or wait for that change: git quorum wait {id}");
+    Error::new(Code::NothingToPropose, message).next(NextStep::Do(next))
+}
+
 /// The search for the change of a branch.
 struct Search<'a> {
     session: &'a Session,
@@ -262,6 +271,12 @@ impl<'a> Search<'a> {
         let Some(((_, &commit), view)) = contained.into_iter().min_by_key(|it| it.0) else {
             return Ok(None);
         };
+        if Origins::of(session)?.is_elsewhere(view.change_id) {
+            if commit == self.head.tip {
+                return Err(adds_nothing_to(view.change_id));
+            }
+            return Ok(None);
+        }
         let is_own = commit == self.head.tip
             || (self.head.is_detached() && !self.has_new_title(&view))
             || !self.is_of_another_branch(&view, commit)?;

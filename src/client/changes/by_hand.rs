@@ -3,7 +3,10 @@
 
 use std::ffi::OsString;
 
+use super::forge::maintainer::MaintainerAct;
 use crate::charter::{Charter, MemberName};
+use crate::client::session::service::CI_CHECK;
+use crate::consensus::Tally;
 use crate::ledger::{CheckReport, limits};
 use crate::quote;
 
@@ -58,4 +61,18 @@ pub(crate) fn is_by_hand(charter: &Charter, report: &CheckReport) -> bool {
 /// Returns whether a member's report waives a check: it is an owner's pass by hand.
 pub(crate) fn is_waiver(charter: &Charter, member: &MemberName, report: &CheckReport) -> bool {
     charter.is_owner(member) && is_by_hand(charter, report)
+}
+
+/// Returns whether a report is an owner's or a maintainer's waiver of the forge's CI. That check has
+/// no command, so its waivers have no mark.
+pub(crate) fn waives_ci(
+    tally: &Tally,
+    charter: &Charter,
+    member: &MemberName,
+    report: &CheckReport,
+) -> bool {
+    report.passed
+        && report.name.as_str() == CI_CHECK
+        && tally.is_for_forge(report.proposal)
+        && (charter.may_override(member) || !MaintainerAct::all_in(&report.evidence).is_empty())
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::notices::Notice;
+use super::notices::{Notice, standing_comments};
 use super::proposal::ProposalView;
 use super::status::is_pending;
 use crate::charter::{Charter, MemberName};
@@ -41,10 +41,8 @@ pub(crate) fn statements_of_owners<'a>(
 impl Session {
     /// Returns the comments on all versions of a change.
     pub(crate) fn comments_on(&self, id: EntryId) -> Vec<ShortComment<'_>> {
-        let tally = &self.loaded.tally;
-        tally
-            .versions(id)
-            .flat_map(|version| tally.comments(version))
+        standing_comments(&self.loaded.tally, id)
+            .into_iter()
             .map(|(entry, comment)| ShortComment {
                 entry,
                 start: start_of(comment.text.trim_start(), REASON),
@@ -62,7 +60,12 @@ impl Session {
     ) -> Vec<ShortComment<'_>> {
         let dag = self.loaded.tally.dag();
         let mut comments = self.comments_on(proposal.id);
-        comments.retain(|it| !matches!(Notice::parse(&it.start), Some(Notice::HoldsApproval(_))));
+        comments.retain(|it| {
+            !matches!(
+                Notice::parse(&it.start),
+                Some(Notice::HoldsApproval(_) | Notice::SawMerge(_))
+            )
+        });
         comments.sort_by_key(|comment| (comment.entry.seq, comment.entry.id));
         let mut last: BTreeMap<_, _> = comments
             .into_iter()

@@ -28,6 +28,11 @@ pub(crate) fn is_same(finding: &Finding, earlier: &Finding) -> bool {
     finding.file == earlier.file && finding.what == earlier.what
 }
 
+/// Also accepts other words at the same line, because no line of such a file has moved.
+pub(crate) fn is_same_in_unchanged_file(finding: &Finding, earlier: &Finding) -> bool {
+    is_same(finding, earlier) || (finding.line == earlier.line && repeats(finding, earlier))
+}
+
 /// Returns whether two findings have one file, and share half of the shorter one's words.
 pub(crate) fn repeats(finding: &Finding, earlier: &Finding) -> bool {
     let (new, old) = (long_words(finding), long_words(earlier));

@@ -8,8 +8,14 @@ use serde::Serialize;
 
 use super::comments::statements_of_owners;
 use super::findings::{Finding, SignedFinding};
+use super::forge::overruling::OverrulingReason;
+use super::forge::relayed::RelayedAct;
 use super::notices::Notice;
+use super::request_versions::{
+    SignedReview, equal_proposals, last_equal_proposal, reviews_of, standing_reviews,
+};
 use super::successor::{replaced_changes, revisions};
+use crate::audit::provenance::is_for_maintainer;
 use crate::charter::{Charter, MemberName};
 use crate::client::Result;
 use crate::client::session::Session;
@@ -18,6 +24,7 @@ use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Statement, Verdict};
 use crate::repo::ObjectKind;
 use crate::store::charter_in_force;
+use crate::wording::with_and;
 
 /// How many judgements of a finding its author is shown.
 const OPINIONS: usize = 10;
@@ -32,7 +39,9 @@ pub(crate) enum FindingState {
     Fixed,
     /// Its reviewer no longer holds it.
     Retracted,
-    /// The owner does not want it reported.
+    /// A maintainer lets the change in with this defect.
+    Accepted,
+    /// The owner does not want it reported, or a maintainer says that it is wrong or fixed.
     Dismissed,
 }
 
@@ -44,9 +53,13 @@ pub(crate) enum Mark {
     Upheld,
     Refuted,
     Dismiss,
+    /// The finding's member has seen a maintainer's `accept` on the forge.
+    Accepted,
+    /// The same for a maintainer's `dismiss`.
+    Dismissed,
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SignedMark {
     pub member: MemberName,
     pub mark: Mark,
@@ -75,9 +88,17 @@ pub(crate) struct TrackedFinding {
 /// The text of a review or a comment.
 struct Said<'a> {
     member: &'a MemberName,
+    /// Its position in the member's lane.
+    seq: u64,
     /// `None` for a comment, unless that holds an approval back.
     verdict: Option<Verdict>,
     text: &'a str,
+}
+
+impl Said<'_> {
+    fn rejects(&self) -> bool {
+        self.verdict == Some(Verdict::Reject)
+    }
 }
 
 impl Mark {
@@ -88,6 +109,19 @@ impl Mark {
             Self::Upheld => "upheld",
             Self::Refuted => "refuted",
             Self::Dismiss => "dismiss",
+            Self::Accepted => "accepted",
+            Self::Dismissed => "dismissed",
+        }
+    }
+
+    /// Returns the state that the mark gives a finding, if it counts.
+    fn state(self) -> FindingState {
+        match self {
+            Self::Fixed => FindingState::Fixed,
+            Self::Retracted => FindingState::Retracted,
+            Self::Accepted => FindingState::Accepted,
+            Self::Dismiss | Self::Dismissed => FindingState::Dismissed,
+            Self::Upheld | Self::Refuted => FindingState::Open,
         }
     }
 
@@ -97,9 +131,12 @@ impl Mark {
 
     /// Returns the mark of a line, the finding's id and the reason. `None` for any other line.
     pub fn parse(line: &str) -> Option<(Self, &str, &str)> {
-        use Mark::{Dismiss, Fixed, Refuted, Retracted, Upheld};
+        use Mark::{Accepted, Dismiss, Dismissed, Fixed, Refuted, Retracted, Upheld};
         let (word, rest) = line.trim().split_once(' ')?;
-        let mut all = [Fixed, Retracted, Upheld, Refuted, Dismiss].into_iter();
+        let mut all = [
+            Fixed, Retracted, Upheld, Refuted, Dismiss, Accepted, Dismissed,
+        ]
+        .into_iter();
         let mark = all.find(|it| it.word().eq_ignore_ascii_case(word))?;
         let (id, why) = rest.split_once(':').unwrap_or((rest, ""));
         let is_id = id.len() == 8 && id.bytes().all(|it| it.is_ascii_hexdigit());
@@ -112,6 +149,10 @@ impl std::fmt::Display for SignedMark {
         match self.mark {
             Mark::Fixed => write!(f, "{} found it fixed", self.member)?,
             Mark::Dismiss => write!(f, "{} dismissed it", self.member)?,
+            // Maintainers do these, and the reason names them.
+            Mark::Accepted | Mark::Dismissed => {
+                return write!(f, "{} {}", self.mark.word(), self.why);
+            }
             mark => write!(f, "{} {} it", self.member, mark.word())?,
         }
         match self.why.as_str() {
@@ -172,23 +213,36 @@ impl TrackedFinding {
         Ok(is_removed || around.is_some_and(|it| count(&new, it) >= count(&old, it)))
     }
 
+    /// Returns the maintainers' command for which voters have overruled the finding on a proposal.
+    pub fn overruling_on(&self, tally: &Tally, id: EntryId) -> Option<OverrulingReason> {
+        let has_it = |text: &str| {
+            text.lines()
+                .filter_map(Finding::parse)
+                .any(|it| it == self.finding)
+        };
+        equal_proposals(tally, self.change)
+            .into_iter()
+            .flat_map(|it| reviews_of(tally, it))
+            .filter(|it| it.entry.member == self.member && has_it(&it.review.text))
+            .find_map(|it| OverrulingReason::covering(tally, id, it.entry))
+    }
+
     fn state_after(&self, own: &[Said<'_>], later: &[Said<'_>]) -> FindingState {
         let approves =
             |it: &Said<'_>| *it.member == self.member && it.verdict == Some(Verdict::Approve);
         let repeats = |it: &Said<'_>| it.text.contains(&self.finding.to_string());
+        let last_verdict = own
+            .iter()
+            .filter(|it| approves(it) || (*it.member == self.member && it.rejects() && repeats(it)))
+            .max_by_key(|it| it.seq);
         let mut state = FindingState::Open;
-        if self.finding.blocking && own.iter().any(approves) {
+        if self.finding.blocking && last_verdict.is_some_and(approves) {
             state = FindingState::Retracted;
         } else if later.iter().any(|it| approves(it) && !repeats(it)) {
             state = FindingState::Fixed;
         }
         for signed in &self.marks {
-            state = state.max(match signed.mark {
-                Mark::Fixed => FindingState::Fixed,
-                Mark::Retracted => FindingState::Retracted,
-                Mark::Dismiss => FindingState::Dismissed,
-                Mark::Upheld | Mark::Refuted => FindingState::Open,
-            });
+            state = state.max(signed.mark.state());
         }
         state
     }
@@ -196,10 +250,66 @@ impl TrackedFinding {
 
 /// Returns the findings in all reviews of a change, the blocking ones first.
 pub(crate) fn findings_of(tally: &Tally, charter: &Charter, id: EntryId) -> Vec<TrackedFinding> {
+    let mut findings = findings_without_maintainers(tally, charter, id);
+    let mut reviews = standing_reviews(tally, id);
+    reviews.retain(|it| is_for_maintainer(it.review));
+    for SignedReview { entry, review } in reviews {
+        for (mark, finding_id, why) in review.text.lines().filter_map(Mark::parse) {
+            if matches!(mark, Mark::Accepted | Mark::Dismissed)
+                && let Some(tracked) = findings.iter_mut().find(|it| it.id == finding_id)
+                && tracked.member == entry.member
+            {
+                tracked.state = tracked.state.max(mark.state());
+                tracked.marks.push(SignedMark {
+                    member: entry.member.clone(),
+                    mark,
+                    why: why.to_owned(),
+                });
+            }
+        }
+    }
+    apply_overrulings(tally, id, &mut findings);
+    findings
+}
+
+/// Settles the open blocking findings whose members were overruled on a proposal for maintainers.
+pub(crate) fn apply_overrulings(tally: &Tally, id: EntryId, findings: &mut [TrackedFinding]) {
+    if tally.overrulings(id).is_empty() {
+        return;
+    }
+    for tracked in findings {
+        if tracked.finding.blocking
+            && tracked.state == FindingState::Open
+            && let Some(OverrulingReason { ruling, .. }) = tracked.overruling_on(tally, id)
+        {
+            let mark = if ruling.act == RelayedAct::Dismissed {
+                Mark::Dismissed
+            } else {
+                Mark::Accepted
+            };
+            tracked.state = mark.state();
+            tracked.marks.push(SignedMark {
+                member: ruling.member,
+                mark,
+                why: format!("by {}", with_and(&ruling.maintainers)),
+            });
+        }
+    }
+}
+
+/// Returns the same findings as if no maintainer had acted. Such an act covers only one version.
+pub(crate) fn findings_without_maintainers(
+    tally: &Tally,
+    charter: &Charter,
+    id: EntryId,
+) -> Vec<TrackedFinding> {
     let change = tally.first_version(id);
     let author = tally.proposal(change).map(|it| &it.author);
-    let own = said_about(tally, change);
-    let later = Vec::from_iter(revisions(tally, change).flat_map(|it| said_about(tally, it)));
+    let last = last_equal_proposal(tally, change);
+    let equal = equal_proposals(tally, last);
+    let mut own = Vec::from_iter(equal.iter().flat_map(|it| said_about(tally, *it)));
+    own.extend(dismissals_between(tally, charter, &equal));
+    let later = Vec::from_iter(revisions(tally, last).flat_map(|it| said_about(tally, it)));
     let mut marks: BTreeMap<&str, Vec<SignedMark>> = BTreeMap::new();
     for (index, said) in own.iter().chain(&later).enumerate() {
         for (mark, id, why) in said.text.lines().filter_map(Mark::parse) {
@@ -209,15 +319,18 @@ pub(crate) fn findings_of(tally: &Tally, charter: &Charter, id: EntryId) -> Vec<
                         && charter.is_owner(said.member)
                         && is_unquoted(said.text, id)
                 }
-                Mark::Fixed if index < own.len() && said.verdict == Some(Verdict::Reject) => false,
+                Mark::Accepted | Mark::Dismissed => false,
+                Mark::Fixed if index < own.len() && said.rejects() => false,
                 _ => Some(said.member) != author,
             };
-            if counts {
-                let (member, why) = (said.member.clone(), why.to_owned());
-                marks
-                    .entry(id)
-                    .or_default()
-                    .push(SignedMark { member, mark, why });
+            let signed = SignedMark {
+                member: said.member.clone(),
+                mark,
+                why: why.to_owned(),
+            };
+            let known = marks.entry(id).or_default();
+            if counts && !known.contains(&signed) {
+                known.push(signed);
             }
         }
     }
@@ -248,6 +361,19 @@ pub(crate) fn findings_of(tally: &Tally, charter: &Charter, id: EntryId) -> Vec<
     found
 }
 
+/// Returns the owners' comments on the versions that came between some equal proposals. A fix in
+/// such a version is undone, but a dismissal still holds.
+fn dismissals_between<'a>(tally: &'a Tally, charter: &Charter, equal: &[EntryId]) -> Vec<Said<'a>> {
+    let [first, .., last] = equal else {
+        return Vec::new();
+    };
+    replaced_changes(tally, *last)
+        .take_while(|it| it != first)
+        .flat_map(|it| said_about(tally, it))
+        .filter(|it| it.verdict.is_none() && charter.is_owner(it.member))
+        .collect()
+}
+
 /// Returns whether a text has a mark for a finding that is neither indented nor in a code fence.
 fn is_unquoted(text: &str, id: &str) -> bool {
     let mut lines = text.split("```").step_by(2).flat_map(str::lines);
@@ -269,7 +395,7 @@ impl Session {
     }
 }
 
-/// Returns the findings of one change that an owner has dismissed.
+/// Returns the findings of one change that a person has dismissed.
 fn dismissed_in(tally: &Tally, id: EntryId) -> Vec<Finding> {
     let mut all = charter_in_force(tally).map_or_else(Vec::new, |it| findings_of(tally, it, id));
     all.retain(|it| it.state == FindingState::Dismissed);
@@ -284,12 +410,13 @@ pub(crate) fn dismissed_findings(tally: &Tally, charter: &Charter) -> Vec<Tracke
             && comment.text.lines().any(|it| Mark::parse(it).is_some())
         {
             let change = tally.first_version(comment.proposal);
-            changes.extend(replaced_changes(tally, change).chain([change]));
+            let versions = replaced_changes(tally, change).chain([change]);
+            changes.extend(versions.map(|it| last_equal_proposal(tally, it)));
         }
     }
     let all = changes
         .iter()
-        .flat_map(|it| findings_of(tally, charter, *it));
+        .flat_map(|it| findings_without_maintainers(tally, charter, *it));
     Vec::from_iter(all.filter(|it| it.state == FindingState::Dismissed))
 }
 
@@ -302,6 +429,7 @@ pub(crate) fn held_approvals(tally: &Tally, change: EntryId) -> BTreeSet<&Member
     held.iter().map(|it| it.member).collect()
 }
 
+/// Returns the comments and reviews on one proposal, without the approvals for a maintainer.
 fn said_about(tally: &Tally, change: EntryId) -> Vec<Said<'_>> {
     let mut all = Vec::new();
     for version in tally.versions(change) {
@@ -310,25 +438,22 @@ fn said_about(tally: &Tally, change: EntryId) -> Vec<Said<'_>> {
                 Some(Notice::HoldsApproval(review)) => (Some(Verdict::Approve), review),
                 _ => (None, comment.text.as_str()),
             };
-            let member = &entry.member;
             all.push(Said {
-                member,
+                member: &entry.member,
+                seq: entry.seq,
                 verdict,
                 text,
             });
         }
-        for entry in tally.judging(version).map(|it| tally.dag().entry(it)) {
-            for statement in &entry.statements {
-                if let Statement::Review(review) = statement
-                    && review.proposal == version
-                {
-                    all.push(Said {
-                        member: &entry.member,
-                        verdict: Some(review.verdict),
-                        text: &review.text,
-                    });
-                }
-            }
+    }
+    for SignedReview { entry, review } in reviews_of(tally, change) {
+        if !is_for_maintainer(review) {
+            all.push(Said {
+                member: &entry.member,
+                seq: entry.seq,
+                verdict: Some(review.verdict),
+                text: &review.text,
+            });
         }
     }
     all

@@ -4,11 +4,12 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::request_versions::standing_reviews;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::ledger::{Review, Statement, Verdict};
+use crate::ledger::{Review, Verdict};
 
 const BLOCKING: &str = "blocking: ";
 const NOTE: &str = "note: ";
@@ -80,22 +81,10 @@ impl std::fmt::Display for Finding {
     }
 }
 
-/// Returns each member's latest review of a change.
+/// Returns each member's latest review of a change, or else its rejection of an equal proposal.
 pub(crate) fn latest_reviews(tally: &Tally, id: EntryId) -> Vec<(MemberName, &Review)> {
-    let (dag, first) = (tally.dag(), tally.first_version(id));
-    let mut reviews = Vec::new();
-    for opinion in tally.opinions(id) {
-        let Some(entry) = dag.find(opinion.entry) else {
-            continue;
-        };
-        let mut statements = dag.entry(entry).statements.iter().rev();
-        let review = statements.find_map(|statement| match statement {
-            Statement::Review(it) if tally.first_version(it.proposal) == first => Some(it),
-            _ => None,
-        });
-        reviews.extend(review.map(|review| (opinion.member, review)));
-    }
-    reviews
+    let reviews = standing_reviews(tally, id).into_iter();
+    Vec::from_iter(reviews.map(|it| (it.entry.member.clone(), it.review)))
 }
 
 impl Session {

@@ -74,8 +74,9 @@ fn too_late(session: &Session, id: EntryId) -> Note {
     }
     Note::ToDo(format!(
         "This comes too late: a quorum has voted for the design decision {}, so it holds until it is \
-         replaced. To replace it, run `git quorum decide TOPIC CHOICE -m WHY`. If the owner has \
-         rejected it, run `git quorum answer TOPIC ANSWER -m WHY` instead.",
+         replaced or withdrawn with a reason. Run `git quorum decide TOPIC CHOICE -m WHY` or \
+         `git quorum withdraw TOPIC -m WHY`. If the owner has rejected it, run \
+         `git quorum answer TOPIC ANSWER -m WHY` instead.",
         id.short()
     ))
 }

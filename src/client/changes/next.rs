@@ -135,7 +135,8 @@ impl Session {
         for (index, proposal) in lost.iter().enumerate() {
             tasks.push(self.lost_task(proposal, index < MERGES_TRIED));
         }
-        let stacked = self.stacked_changes(Some(member))?;
+        let mut stacked = self.stacked_changes(Some(member))?;
+        stacked.retain(|it| !origins.is_elsewhere(it.id));
         tasks.extend(stacked.iter().filter_map(stacked_task));
         let (mut to_review, mut to_vote, mut to_land) = (Vec::new(), Vec::new(), Vec::new());
         let mut waiting = 0;

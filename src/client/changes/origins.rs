@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 
 use super::proposal::ProposalView;
-use super::stack_files::StackFiles;
+use super::stack_files::{StackFiles, Stage};
+use super::status::Origin;
 use crate::charter::{MemberName, RefName};
 use crate::client::{Bounded, Result, Session, has_service};
 use crate::id::EntryId;
@@ -12,11 +13,6 @@ use crate::id::EntryId;
 /// The origins of changes, by their change ids.
 #[derive(Default)]
 pub(crate) struct Origins(BTreeMap<EntryId, Origin>);
-
-struct Origin {
-    branch: String,
-    is_elsewhere: bool,
-}
 
 impl Origins {
     /// Finds none in other clones, whose working trees may belong to members that review each other.
@@ -26,15 +22,30 @@ impl Origins {
             return Ok(origins);
         }
         let (head, here) = (repo.head()?, repo.worktree_git_dir().canonicalize().ok());
-        for record in StackFiles::of(session).branches()? {
+        let files = StackFiles::of(session);
+        for record in files.branches()? {
             let is_other = record.worktree != here && record.worktree.is_some_and(|it| it.exists());
             let origin = Origin {
                 branch: RefName::shorten(&record.name).to_owned(),
                 is_elsewhere: is_other && head != Some(record.name),
             };
+            // Any agent's sync can propose a stacked change, which gives it a new id.
+            if let Some(stacked) = files.get(record.change)?
+                && let Stage::Proposed(id) = stacked.stage
+            {
+                origins.0.insert(id, origin.clone());
+            }
             origins.0.insert(record.change, origin);
         }
         Ok(origins)
+    }
+
+    /// Adds its origin to the view of a change.
+    pub fn label(&self, mut view: ProposalView) -> ProposalView {
+        if let Some(origin) = self.0.get(&view.change_id) {
+            view.status.origin = Some(origin.clone());
+        }
+        view
     }
 
     /// Returns the short name of a change's branch, or a name for a detached `HEAD`.

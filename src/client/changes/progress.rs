@@ -11,6 +11,7 @@ use super::findings::Finding;
 use super::forge::clearance::why_stale;
 use super::notices::is_disputed;
 use super::objection::{failed_version, failures};
+use super::origins::Origins;
 use super::proposal::{ProposalState, ProposalView};
 use super::retry::{due_retries, is_retried};
 use super::status::{Blocker, Duty};
@@ -132,7 +133,7 @@ impl Progress {
             && let Ok(lower) = session.view(session.latest_version(lowest))
             && (lower.state.is_open() || lower.state.is_lost())
         {
-            built_on = Some(lower);
+            built_on = Some(Origins::of(session)?.label(lower));
         }
         let deciding = built_on.as_ref().unwrap_or(&proposal);
         let reason = why_person(session, deciding)?;
@@ -153,7 +154,9 @@ impl Progress {
             not_read_by: BTreeSet::new(),
             stood_in_for: BTreeSet::new(),
             notes: Vec::new(),
-            may_get_findings: stage == Stage::Objection && has_silent_voter(session, deciding)?,
+            may_get_findings: stage == Stage::Objection
+                && !deciding.is_elsewhere()
+                && has_silent_voter(session, deciding)?,
             is_repeatable: stage == Stage::Outdated && is_repeatable(session, &proposal),
             proposal: proposal.clone(),
             built_on: built_on.clone(),
@@ -192,6 +195,17 @@ impl Progress {
         }
     }
 
+    /// Returns whether the change is built on one that another agent must revise.
+    pub fn waits_for_other_agent(&self) -> bool {
+        self.built_on
+            .as_ref()
+            .is_some_and(ProposalView::is_elsewhere)
+            && matches!(
+                self.stage,
+                Stage::Objection | Stage::FailedCheck | Stage::Outdated
+            )
+    }
+
     /// Returns what the author does next. `None` after the landing.
     pub fn next(&self, session: &Session) -> Option<NextStep> {
         let view = &self.proposal;
@@ -201,6 +215,7 @@ impl Progress {
             (Stage::Pending, _) => Some(NextStep::ProposeAndWait),
             (Stage::NeedsPerson, _) => Some(NextStep::AskOwner(lower.unwrap_or(view.change_id))),
             (Stage::Objection | Stage::FailedCheck, None) => Some(NextStep::FixAndPropose),
+            _ if self.waits_for_other_agent() => Some(NextStep::ProposeAndWait),
             (_, Some(lower)) => Some(NextStep::Do(format!(
                 "fix {0} on its own branch and run `git quorum propose --wait` there; then do the same \
                  here. If it has no branch, fix it here, and make both one change: \

@@ -12,14 +12,17 @@ use super::ref_standing::RefStanding;
 use super::rivals::KnownRivals;
 use super::stack_files::StackFiles;
 pub use super::status::ProposalState;
-use super::status::{Status, rejections};
+use super::status::{Origin, Status, rejections};
 use crate::charter::MemberName;
+use crate::client::design::DesignText;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::Session;
+use crate::client::session::service::has_service;
 use crate::client::withdrawn_question::withdraws_question;
 use crate::consensus::{ConditionKind, ConditionReport, Proposal, ProposalReport, State, Subject};
 use crate::id::{EntryId, Oid};
+use crate::quote;
 
 /// A proposal in a few fields.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -84,13 +87,22 @@ pub struct ProposalView {
 }
 
 impl ProposalView {
-    /// Returns who wrote the change, quoted for a line: the login for a pull request, and otherwise
-    /// the proposer.
+    /// Returns who wrote the change, quoted for a line: an agent's branch, the login for a pull
+    /// request, and otherwise the proposer.
     pub(crate) fn author(&self) -> String {
-        match &self.status.request {
-            Some(request) => request.real_author(&self.proposer),
-            None => self.proposer.to_string(),
+        match (&self.status.origin, &self.status.request) {
+            (Some(origin), _) => format!("branch {}", quote::line(&origin.branch)),
+            (None, Some(request)) => request.real_author(&self.proposer),
+            (None, None) => self.proposer.to_string(),
         }
+    }
+
+    /// Returns whether its origin is known, and is another working tree.
+    pub(crate) fn is_elsewhere(&self) -> bool {
+        self.status
+            .origin
+            .as_ref()
+            .is_some_and(|it| it.is_elsewhere)
     }
 
     /// Returns whether the change can still land without a new proposal, and needs more than `land`
@@ -141,7 +153,8 @@ impl Session {
         let content = tally.content(proposal);
         let change = content.as_ref_change();
         let rivals = self.conflicting_rivals(proposal, known);
-        let status = self.status(proposal, &report, standing);
+        let mut status = self.status(proposal, &report, standing);
+        status.origin = self.origin_of_design(id);
         let batch = tally.deciding_batch(id);
         if let Some(batch) = batch {
             // The checks of a part ran on its batch.
@@ -188,6 +201,17 @@ impl Session {
             rivals,
             open_steps: OpenSteps::of(&status),
             status,
+        })
+    }
+
+    /// Returns the branch that a design decision names. In a team, that claim must not hide the
+    /// member who signed it.
+    fn origin_of_design(&self, id: EntryId) -> Option<Origin> {
+        let answer = self.loaded.tally.content_of(id)?.as_answer()?;
+        let branch = DesignText::of(answer)?.branch?;
+        has_service(&self.repo).then(|| Origin {
+            branch: branch.to_owned(),
+            is_elsewhere: false,
         })
     }
 

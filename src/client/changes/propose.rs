@@ -10,6 +10,7 @@ use super::draft::Wanted;
 use super::forge::clearance::{forge_state, is_final};
 use super::guards::refuse_hazard;
 use super::merged::shown_paths;
+use super::origins::Origins;
 use super::overruling::check_may_override;
 use super::proposal::{ProposalState, ProposalView};
 pub use super::propose_request::{Propose, ProposeOptions, Target};
@@ -25,6 +26,7 @@ use crate::client::design::is_design_decision;
 use crate::client::error::{Error, Result};
 use crate::client::has_service;
 use crate::client::session::Session;
+use crate::client::session::machines::Machine;
 use crate::client::session::writer::Writer;
 use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement, Retry};
 use crate::consensus::Subject;
@@ -196,7 +198,19 @@ pub fn propose_with(
     propose_stacked(writer)?;
     let mut answer = Proposed::of_change(writer, id, existing)?;
     answer.view.replaces = replaced.map(|replaced| replaced.id).or(old);
-    Ok(answer.notes(notes))
+    Ok(answer
+        .notes(notes)
+        .notes(note_on_machines(writer.session())?))
+}
+
+/// A single panel keeps a change private until its reviewers have approved it.
+fn note_on_machines(session: &Session) -> Result<Option<Note>> {
+    if Machine::all_in(session.charter()?.1).is_empty() {
+        return Ok(None);
+    }
+    let text = "The commit is published on the forge before the reviews, because the other \
+                machines read it there.";
+    Ok(Some(Note::ToDo(text.to_owned())))
 }
 
 fn check_guards(session: &Session, prepared: &Prepared) -> Result<()> {
@@ -271,6 +285,10 @@ fn carry_out(
     match prepared {
         Prepared::Waits { commit, lower } => {
             let (id, existing) = stack(writer, intent.clone(), (commit, lower), order.replaces)?;
+            // The note says how to take over the lower change, so it must be the author's own.
+            if Origins::of(writer.session())?.is_elsewhere(lower.id) {
+                return Ok((id, existing, Vec::new()));
+            }
             Ok((id, existing, vec![Note::BuiltOn(lower.id)]))
         }
         Prepared::Open(id) => {

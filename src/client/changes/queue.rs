@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::Blocker;
 use crate::charter::RefName;
@@ -74,10 +75,14 @@ pub struct Conflict {
 /// Lists what is in line for each protected ref. `limit` bounds the number of changes.
 pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
     let Bounded { shown, more } = session.open_proposals(limit)?;
+    let origins = Origins::of(session)?;
     let mut by_ref: BTreeMap<RefName, Vec<ProposalView>> = BTreeMap::new();
     for proposal in shown {
         if let Some(name) = proposal.subject.ref_name() {
-            by_ref.entry(name.clone()).or_default().push(proposal);
+            by_ref
+                .entry(name.clone())
+                .or_default()
+                .push(origins.label(proposal));
         }
     }
     let mut refs = Vec::new();
@@ -92,7 +97,7 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
     let view = Queue {
         refs,
         more,
-        waiting_for_authors: lost,
+        waiting_for_authors: lost.map(|it| origins.label(it)),
     };
     Ok(session.daily_answer(view, None))
 }

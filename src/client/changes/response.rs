@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::last_word::notes_on_last_word;
+use super::origins::Origins;
 use super::proposal::ProposalView;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
@@ -27,7 +28,7 @@ impl ProposalAnswer {
         let view = Self {
             id,
             entries: writer.appended().to_vec(),
-            proposal: session.view(id)?,
+            proposal: Origins::of(session)?.label(session.view(id)?),
         };
         let next = session.next_step(&view.proposal, Some(writer.member()));
         let notes = notes_on_last_word(session, &view.proposal, writer.member());

@@ -7,8 +7,12 @@ use serde::Serialize;
 
 use super::background::{Background, review_base};
 use super::cited_answers::CitedAnswer;
+use super::forge::repeated::Repeatable;
 use super::merged::shown_paths;
+use super::notices::{is_bookkeeping, standing_comments};
+use super::origins::Origins;
 use super::proposal::ProposalView;
+use super::request_versions::{equal_proposals, rejections_of_version};
 use crate::audit::judgements::said_about;
 use crate::charter::{MemberName, ProposedCharter};
 use crate::client::answer::Answer;
@@ -94,6 +98,16 @@ pub struct JudgementView {
     pub is_taken_back: bool,
 }
 
+impl Repeatable for JudgementView {
+    fn signer(&self) -> &MemberName {
+        &self.member
+    }
+
+    fn says_the_same(&self, other: &Self) -> bool {
+        self.statement == other.statement && self.is_taken_back == other.is_taken_back
+    }
+}
+
 /// How a proposal was decided.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct DecisionView {
@@ -163,10 +177,26 @@ fn next_to_judge(tally: &Tally, proposal: EntryId) -> NextStep {
 }
 
 /// Everything that members said about a proposal in any version, votes aside. The earliest comes
-/// first.
+/// first. Of equal proposals, this has the rejections and comments that still apply.
 fn judgements(tally: &Tally, id: EntryId) -> Vec<JudgementView> {
+    let rejections = rejections_of_version(tally, id);
+    let comments = standing_comments(tally, id);
+    let earlier = equal_proposals(tally, id)
+        .into_iter()
+        .filter(|it| *it != id);
+    let mut all = Vec::from_iter(earlier.flat_map(|it| said_about(tally, it)));
+    all.retain(|said| match said.statement {
+        Statement::Review(_) => rejections.iter().any(|it| it.entry.id == said.entry.id),
+        Statement::Comment(_) => comments.iter().any(|(entry, _)| entry.id == said.entry.id),
+        _ => false,
+    });
+    all.extend(said_about(tally, id));
     let mut views = Vec::new();
-    for said in said_about(tally, id) {
+    for said in all {
+        if matches!(said.statement, Statement::Comment(it) if is_bookkeeping(tally, said.entry, it))
+        {
+            continue;
+        }
         views.push(JudgementView {
             entry: said.entry.id,
             member: said.entry.member.clone(),
@@ -217,7 +247,7 @@ fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
     let report = session.report(id)?;
     let tally = &session.loaded.tally;
     let decision = tally.decision(id);
-    let proposal = session.view(id)?;
+    let proposal = Origins::of(session)?.label(session.view(id)?);
     let files = paths(session, review_base(&proposal), proposal.to);
     let cited = tally.ref_change(id).into_iter().flat_map(|it| &it.because);
     Ok(AboutProposal {

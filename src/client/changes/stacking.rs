@@ -1,6 +1,7 @@
 //! Stacks a change, proposes it when its turn comes, or gives it up.
 
 use super::draft::expected_value;
+use super::origins::Origins;
 use super::overruling::check_may_override;
 use super::propose_request::Target;
 use super::proposed_value::{Order, Prepared, approve_own, withdraw_once};
@@ -123,11 +124,12 @@ pub(crate) fn withdraw_stacked(
     };
     close(writer, record.id(), Stage::Withdrawn)?;
     let session = writer.session();
+    let origins = Origins::of(session)?;
     Ok(session.stacked(typed)?.map(|proposal| {
         let view = ProposalAnswer {
             id: proposal.id,
             entries: Vec::new(),
-            proposal,
+            proposal: origins.label(proposal),
         };
         Answer::yes(view).notes(session.daily_notes(Some(writer.member())))
     }))
@@ -184,8 +186,10 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
         StackFiles::of(writer.session()).save(&record)?;
         if let Stage::Proposed(proposal) = record.stage {
             let stacked = record.id();
-            let notes = &mut writer.workspace_mut().session.notes;
-            notes.push(Note::StackedProposed { stacked, proposal });
+            if !Origins::of(writer.session())?.is_elsewhere(stacked) {
+                let notes = &mut writer.workspace_mut().session.notes;
+                notes.push(Note::StackedProposed { stacked, proposal });
+            }
             writer.finish(&[])?;
             return Ok(true);
         }

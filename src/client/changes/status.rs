@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::forge::clearance::forge_state;
+use super::forge::relayed::Relayed;
 use super::forge::request::RequestView;
 use super::no_result::could_not_check;
 use super::notices::{could_not_review, needs_person};
@@ -121,6 +122,9 @@ pub struct Status {
     /// The members whose override replaces the approvals of a quorum.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overridden_by: Vec<MemberName>,
+    /// The approvals that members have signed for maintainers, and that are not their own opinions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) relayed: Vec<Relayed>,
     /// The member that renewed it in place of its author.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub renewed_by: Option<MemberName>,
@@ -136,6 +140,10 @@ pub struct Status {
     /// Its pull request. Absent unless a forge merges the ref, and until a local change has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request: Option<RequestView>,
+    /// Where it was proposed. For a change, only `Origins::label` sets this, because that reads
+    /// many files.
+    #[serde(skip)]
+    pub(crate) origin: Option<Origin>,
     /// Whether a forge merges its ref.
     #[serde(skip)]
     pub(crate) is_for_forge: bool,
@@ -145,6 +153,15 @@ pub struct Status {
     /// Whether `land` can move the ref to this very decision.
     #[serde(skip)]
     pub(super) lands_directly: bool,
+}
+
+/// Where a change was proposed, in a clone whose agents are all one member.
+#[derive(Debug, Clone)]
+pub(crate) struct Origin {
+    /// The short name of its branch, or a name for a detached `HEAD`.
+    pub branch: String,
+    /// Whether that was in another working tree, and this one has not taken the branch.
+    pub is_elsewhere: bool,
 }
 
 /// What a stacked change waits for.
@@ -172,11 +189,13 @@ impl Status {
             replaced_by: None,
             objections: Vec::new(),
             overridden_by: Vec::new(),
+            relayed: Vec::new(),
             renewed_by: None,
             no_result: None,
             needs_person: None,
             stack: None,
             request: None,
+            origin: None,
             is_for_forge: false,
             lacks: (Need::Nothing, BTreeSet::new()),
             lands_directly: false,

@@ -26,7 +26,10 @@ pub(crate) fn successor(tally: &Tally, id: EntryId) -> Option<EntryId> {
     loop {
         let first = old.id;
         let seq = tally.dag().entry(old.place.entry).seq;
-        let mut later = tally.proposals_by(&old.proposer, seq + 1);
+        let end = last_seq_of_request(tally, first).unwrap_or(u64::MAX);
+        let mut later = tally
+            .proposals_by(&old.proposer, seq + 1)
+            .take_while(|new| tally.dag().entry(new.place.entry).seq <= end);
         let replaces = later.find(|new| {
             let replaced = replaced_by(tally, new);
             tally.first_version(new.id) == new.id
@@ -39,6 +42,16 @@ pub(crate) fn successor(tally: &Tally, id: EntryId) -> Option<EntryId> {
         latest = Some(tally.current_version(new.id));
         old = new;
     }
+}
+
+/// Returns where in its lane the last proposal for a request is. No later one replaces a version of
+/// that request, so a search need not read the rest of the lane. `None` if `id` names no request.
+fn last_seq_of_request(tally: &Tally, id: EntryId) -> Option<u64> {
+    tally.named_request(id)?;
+    let versions = tally.proposals_of_same_request(id).into_iter();
+    versions
+        .filter_map(|it| Some(tally.dag().entry(tally.proposal(it)?.place.entry).seq))
+        .max()
 }
 
 /// The proposal that the entry of another one withdraws, and so replaces.

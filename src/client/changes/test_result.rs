@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::by_hand::is_by_hand;
+use super::by_hand::{is_by_hand, waives_ci};
 use super::forge::clearance::present_report;
+use super::forge::no_ci::NoCi;
 use super::objection::{failed_version, failures, signed_report};
 use super::retry::{REMEMBERED, SECOND_RUN, is_check_retried};
 use crate::charter::MemberName;
@@ -49,6 +50,9 @@ pub(crate) struct TestResult {
     /// Why the check ran again after a failure. Absent if it did not.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry: Option<RetryCause>,
+    /// Why the forge's CI did not have to run. Absent for every other result.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub no_ci: Option<NoCi>,
     /// The position of the report in its member's lane.
     #[serde(skip)]
     seq: u64,
@@ -142,6 +146,7 @@ impl TestResult {
         let first = tally.first_version(change);
         let proposed = tally.ref_change(version)?;
         let report = signed_report(tally, version, result)?;
+        let charter = charter_in_force(tally)?;
         let head = head_of_report(report);
         let tested = if head.is_some() {
             TestedAs::Head
@@ -172,8 +177,10 @@ impl TestResult {
             base: if head.is_some() { None } else { proposed.from },
             together_with,
             remembered: report.evidence.iter().any(|it| it.starts_with(REMEMBERED)),
-            by_hand: is_by_hand(charter_in_force(tally)?, report),
+            by_hand: is_by_hand(charter, report)
+                || waives_ci(tally, charter, &result.member, report),
             retry,
+            no_ci: NoCi::of(&report.evidence),
             seq: tally.dag().entry(tally.dag().find(result.entry)?).seq,
         })
     }
@@ -210,6 +217,9 @@ impl TestResult {
 
     /// Says all of it in a sentence without its subject, as in "passed after a retry: version …".
     pub fn describe(&self) -> String {
+        if let Some(why) = self.no_ci {
+            return format!("did not run for {}, because {}", self.files(), why.reason());
+        }
         let mut text = if self.passed { "passed" } else { "failed" }.to_owned();
         if let Some(circumstance) = self.circumstance() {
             text += &format!(" {circumstance}");

@@ -2,7 +2,9 @@
 //! accounts (`ledger-spec/pull-requests.md`, section 2).
 
 use super::file::broken_rule;
-use crate::charter::{AccountId, Charter, Forge, ForgeAccount, ForgeBranch, MemberName, RefName};
+use crate::charter::{
+    AccountId, Charter, Forge, ForgeAccount, ForgeBranch, MemberName, RefName, RefPattern,
+};
 use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep, Note};
 use crate::consensus::Tally;
@@ -90,6 +92,22 @@ fn add_account(forge: &mut Forge, member: &MemberName, account: &AccountId) -> R
         }
     }
     Ok(())
+}
+
+/// Warns if a ledger for pull requests protects a new branch in direct mode.
+pub(super) fn unreviewed_branches(added: &[RefPattern], next: &Charter) -> Option<Note> {
+    let forge = next.forge();
+    if forge.branches.is_empty() {
+        return None;
+    }
+    let is_listed = |it: &RefPattern| it.exact().is_some_and(|name| forge.branch(&name).is_some());
+    let pattern = added
+        .iter()
+        .find(|it| it.as_str().starts_with("refs/heads/") && !is_listed(it))?;
+    Some(Note::ToDo(format!(
+        "No panel will review the pull requests for {pattern}. For that, the owner runs instead: \
+         git quorum start --protect BRANCH"
+    )))
 }
 
 /// Returns a note for each standing rule that ends because its member is no owner under `next`.

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::edit::CharterEdit;
 use super::file::{CharterFile, in_version};
 use super::flow::refuse_dead_steps;
-use super::forge::{ForgeEdit, ending_rules, with_forge_edits};
+use super::forge::{ForgeEdit, ending_rules, unreviewed_branches, with_forge_edits};
 use super::policy::note_on_lists;
 use super::warnings::all_charter_warnings;
 use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshold};
@@ -111,6 +111,7 @@ fn notes_about(session: &Session, asked: &NextCharter, next: &Charter) -> Result
     let warnings = all_charter_warnings(next).into_iter().map(Note::Charter);
     let mut notes: Vec<_> = warnings.collect();
     notes.extend(missing_refs(&session.repo, &added)?);
+    notes.extend(unreviewed_branches(&added, next));
     notes.extend(unguarded_requirements(in_force, next));
     notes.extend(ending_rules(&session.loaded.tally, next));
     notes.extend(note_on_lists(&in_force.workflow().lines, next));

@@ -15,6 +15,9 @@ const HEADER: &str = "design decision";
 
 const BY_BRANCH: &str = " by branch ";
 
+/// The choice of a repeal, which withdraws the design decision that it supersedes.
+pub(crate) const REPEAL: &str = "No rule: the earlier decision on this topic is withdrawn.";
+
 /// Returns the question whose answers are the design decisions on a topic.
 pub(crate) fn topic(name: MemberName) -> Ask {
     Ask {
@@ -36,6 +39,21 @@ pub(crate) fn is_design_decision(tally: &Tally, id: EntryId) -> bool {
         return false;
     };
     tally.question(answer.question).is_some_and(is_topic) && DesignText::of(answer).is_some()
+}
+
+/// Returns the reason that a repeal gives. `None` for any other proposal.
+pub(crate) fn reason_of_repeal(tally: &Tally, id: EntryId) -> Option<&str> {
+    let answer = tally.content_of(id)?.as_answer()?;
+    if answer.base == answer.question || !is_design_decision(tally, id) {
+        return None;
+    }
+    let text = DesignText::of(answer)?.text;
+    let (choice, reason) = text.split_once('\n').unwrap_or((text, ""));
+    (choice == REPEAL).then_some(reason)
+}
+
+pub(crate) fn is_repeal(tally: &Tally, id: EntryId) -> bool {
+    reason_of_repeal(tally, id).is_some()
 }
 
 /// What the description of a design decision says.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::form::{DesignText, is_design_decision, is_topic};
+use super::form::{DesignText, is_design_decision, is_repeal, is_topic};
 use crate::charter::MemberName;
 use crate::client::withdrawn_question::withdraws_question;
 use crate::consensus::{Proposal, Slot, State, Subject, Tally};
@@ -25,7 +25,7 @@ pub(crate) enum DesignState {
     Rejected,
     /// Another one on its topic has taken its place.
     Replaced,
-    /// Its author has withdrawn it.
+    /// Its author has withdrawn it, or a quorum has repealed it.
     Withdrawn,
 }
 
@@ -43,6 +43,9 @@ pub(crate) struct DesignDecision<'a> {
     pub question: &'a Ask,
     pub answer: &'a AnswerProposal,
     pub state: DesignState,
+    /// The decided one whose place it takes.
+    pub replaces: Option<EntryId>,
+    /// The one that has taken its place, or its repeal.
     pub replaced_by: Option<EntryId>,
 }
 
@@ -72,11 +75,6 @@ impl<'a> DesignDecision<'a> {
         let answer = format!("{title}\n{text}");
         format!("{}\nQuestion: {}", answer.trim_end(), self.question.title)
     }
-
-    /// Returns the decided one whose place it takes.
-    pub fn replaces(&self) -> Option<EntryId> {
-        (self.answer.base != self.answer.question).then_some(self.answer.base)
-    }
 }
 
 /// The design decisions of a ledger. Each comes after those that its author knew.
@@ -96,17 +94,19 @@ impl<'a> Design<'a> {
                     continue;
                 };
                 let is_listed = if tally.is_decided(proposal.id) {
-                    !withdraws_question(tally, proposal)
+                    !withdraws_question(tally, proposal) && !is_repeal(tally, proposal.id)
                 } else {
                     is_design_decision(tally, proposal.id)
                 };
                 if is_listed {
                     let (state, replaced_by) = fate(tally, proposal);
+                    let was_open = answer.base == id || is_repeal(tally, answer.base);
                     all.push(DesignDecision {
                         proposal,
                         question,
                         answer,
                         state,
+                        replaces: (!was_open).then_some(answer.base),
                         replaced_by,
                     });
                 }
@@ -141,6 +141,13 @@ impl<'a> Design<'a> {
         self.0.iter().find(|it| it.id() == id)
     }
 
+    /// Returns those that `decide` has recorded under a name.
+    pub fn on_topic(&self, name: &MemberName) -> Vec<DesignDecision<'a>> {
+        let mut found = self.0.clone();
+        found.retain(|it| it.topic() == name && is_topic(it.question));
+        found
+    }
+
     /// Returns those that are in force or pending.
     pub fn current(&self) -> impl Iterator<Item = &DesignDecision<'a>> {
         self.0.iter().filter(|it| it.state.is_current())
@@ -150,7 +157,7 @@ impl<'a> Design<'a> {
         self.0.iter().filter(|it| it.state == DesignState::InForce)
     }
 
-    /// Returns a digest that changes whenever one comes into force. `None` if none is in force.
+    /// Returns a digest that changes with the ones in force. `None` if there are none.
     pub fn digest(&self) -> Option<Digest> {
         let mut ids = Vec::from_iter(self.in_force().map(|it| *it.id().bytes()));
         ids.sort_unstable();
@@ -184,6 +191,9 @@ fn fate(tally: &Tally, proposal: &Proposal) -> (DesignState, Option<EntryId>) {
         }
     };
     match successor {
+        Some(new) if tally.is_decided(id) && is_repeal(tally, new) => {
+            (DesignState::Withdrawn, successor)
+        }
         Some(_) => (DesignState::Replaced, successor),
         None => (state, None),
     }

@@ -7,12 +7,16 @@ use serde::Serialize;
 
 use super::amendments::{AmendmentFact, Amendments, ObjectionFact};
 use crate::audit::cherry_picks::cherry_picks;
-use crate::audit::grounds::grounds;
+use crate::audit::grounds::{Grounds, grounds};
 use crate::audit::judgements::judging;
 use crate::charter::{MemberKind, MemberName};
-use crate::client::changes::by_hand::is_by_hand;
+use crate::client::changes::by_hand::{is_by_hand, waives_ci};
+use crate::client::changes::forge::maintainer::MaintainerAct;
+use crate::client::changes::forge::relayed::{Relayed, RelayedAct};
+use crate::client::changes::forge::repeated::{Repeatable, Repeated};
 use crate::client::changes::merged::{MergeFact, merges};
 use crate::client::changes::status::renewer;
+use crate::client::session::witnesses::{Witnesses, is_witness_name};
 use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Entry, Round, Statement, Verdict};
@@ -91,6 +95,48 @@ impl Dossier {
             && last.is_some_and(|last| last.verdict != Verdict::Approve)
     }
 
+    /// Returns the last review of each member.
+    pub(crate) fn last_reviews(&self) -> Vec<&ReviewFact> {
+        let by_member = BTreeMap::from_iter(self.reviews.iter().map(|it| (&it.member.name, it)));
+        by_member.into_values().collect()
+    }
+
+    /// Returns the standing approvals that members have signed for maintainers.
+    pub(crate) fn relayed(&self) -> Vec<Relayed> {
+        self.last_reviews()
+            .into_iter()
+            .filter_map(ReviewFact::relayed)
+            .collect()
+    }
+
+    /// Returns the reviews, with the equal ones of witnesses joined. If one of those is retracted,
+    /// all stay apart.
+    pub(crate) fn distinct_reviews(&self) -> Vec<Repeated<'_, ReviewFact>> {
+        if self
+            .taken_back_by()
+            .iter()
+            .any(|it| is_witness_name(&it.name))
+        {
+            return self.reviews.iter().map(Repeated::once).collect();
+        }
+        Repeated::all_in(&self.reviews)
+    }
+
+    /// Returns the maintainers whose approvals on the forge stand, as enough witnesses confirm.
+    pub(crate) fn approving_maintainers(&self, tally: &Tally) -> Vec<MaintainerAct> {
+        let mut claims = Vec::new();
+        for review in self.last_reviews() {
+            if review
+                .relayed()
+                .is_some_and(|it| it.act == RelayedAct::Approved)
+            {
+                let acts = MaintainerAct::all_in(&review.evidence);
+                claims.extend(acts.into_iter().map(|act| (&review.member.name, act)));
+            }
+        }
+        Witnesses::for_proposal(tally, self.proposal).confirmed(claims)
+    }
+
     /// Returns the passes that count for a check: the last report of each member that satisfies it.
     pub(crate) fn counted_passes(&self) -> Vec<&CheckFact> {
         let mut last = BTreeMap::new();
@@ -120,6 +166,7 @@ impl Dossier {
                 member.kind == Some(MemberKind::Human) && member.domain != self.proposer.domain;
             if review.verdict == Verdict::Approve
                 && !self.is_taken_back(review)
+                && review.relayed().is_none()
                 && (is_holder
                     || is_other_person
                     || self.overrides.iter().any(|it| it.member == member.name))
@@ -166,9 +213,24 @@ pub struct ReviewFact {
 }
 
 impl ReviewFact {
+    /// Returns `None` if the review is its member's own opinion.
+    pub(crate) fn relayed(&self) -> Option<Relayed> {
+        Relayed::read(&self.member.name, self.verdict, &self.text, &self.evidence)
+    }
+
     /// Whether the review gives neither a reason nor evidence.
     pub fn is_silent(&self) -> bool {
         self.text.trim().is_empty() && self.evidence.is_empty()
+    }
+}
+
+impl Repeatable for ReviewFact {
+    fn signer(&self) -> &MemberName {
+        &self.member.name
+    }
+
+    fn says_the_same(&self, other: &Self) -> bool {
+        self.verdict == other.verdict && self.text == other.text && self.evidence == other.evidence
     }
 }
 
@@ -187,7 +249,8 @@ pub struct CheckFact {
     pub evidence: Vec<String>,
     /// The SHA-256 of the log. `None` if there is none.
     pub log: Option<Digest>,
-    /// Whether it is a pass for which the command that the charter names did not run. Absent if not.
+    /// Whether it is a pass for which the command that the charter names did not run, or a waiver
+    /// of the forge's CI. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub by_hand: bool,
     /// Whether it is a pass on a batch, for a check with `not_author`, from the fault domain of the
@@ -198,6 +261,19 @@ pub struct CheckFact {
     pub time: String,
     /// The entry that contains it.
     pub entry: EntryId,
+}
+
+impl Repeatable for CheckFact {
+    fn signer(&self) -> &MemberName {
+        &self.member.name
+    }
+
+    fn says_the_same(&self, other: &Self) -> bool {
+        self.name == other.name
+            && self.passed == other.passed
+            && self.text == other.text
+            && self.evidence == other.evidence
+    }
 }
 
 /// How a proposal was decided.
@@ -212,7 +288,8 @@ pub struct DecisionFact {
     pub quorum: usize,
     /// How many members could vote.
     pub voters: usize,
-    /// The members whose approvals counted for the quorum.
+    /// The members whose approvals counted for the quorum, without those that only passed on a
+    /// maintainer's act.
     pub approvals: Vec<Signer>,
     /// The members whose override replaced the approvals of a quorum, for a batch in any part.
     /// Absent if there are none.
@@ -339,7 +416,10 @@ fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
                     text: check.text.clone(),
                     evidence: check.evidence.clone(),
                     log: check.log,
-                    by_hand: charter.is_some_and(|charter| is_by_hand(charter, check)),
+                    by_hand: charter.is_some_and(|charter| {
+                        is_by_hand(charter, check)
+                            || waives_ci(tally, charter, &entry.member, check)
+                    }),
                     by_author,
                     time: rfc3339(entry.time),
                     entry: entry.id,
@@ -348,6 +428,17 @@ fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
             _ => {}
         }
     }
+}
+
+/// Returns the grounds of a decision, without the objectors that approved only for maintainers.
+pub(super) fn own_grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
+    let mut found = grounds(tally, charter, id);
+    if tally.is_for_forge(id) {
+        for relayed in Relayed::all_on(tally, id) {
+            found.approvers.remove(&relayed.member);
+        }
+    }
+    found
 }
 
 fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
@@ -368,7 +459,7 @@ fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
     times.sort_unstable();
     let quorum = charter.threshold().q;
     let time = *times.get(quorum.saturating_sub(1)).or(times.last())?;
-    let grounds = grounds(tally, decision.charter, id);
+    let grounds = own_grounds(tally, decision.charter, id);
     Some(DecisionFact {
         batch,
         charter: decision.charter,

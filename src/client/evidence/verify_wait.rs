@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::verify::{VerifiedWithMerges, Verify, verify_with_merges};
+use crate::client::session::service::has_service;
 use crate::client::session::{Session, check_whole};
-use crate::client::{Answer, Context, Result, Retry, choose_remote};
+use crate::client::{Answer, Context, Note, Result, Retry, choose_remote};
 use crate::id::Oid;
 use crate::repo::Repo;
 
@@ -47,7 +48,7 @@ pub(crate) fn verify_waiting(
                 };
                 if left.is_zero() || answer.view.forge_branches.iter().all(|it| it.passes) {
                     let problems = session.notes.into_iter().filter(|it| it.is_not_fetched());
-                    return Ok(answer.notes(problems));
+                    return Ok(answer.notes(problems).notes(fetched.notes));
                 }
                 last = Some((fetched, answer));
             }
@@ -62,6 +63,8 @@ pub(crate) fn verify_waiting(
 struct Fetched {
     ledger: BTreeMap<String, Oid>,
     branches: Vec<Option<Oid>>,
+    /// Says what is stale despite the fetch.
+    notes: Vec<Note>,
 }
 
 /// Fetches the ledger first. A branch that is older than the ledger would look rewritten.
@@ -70,10 +73,21 @@ fn fetch(session: &mut Session, remote: Option<&str>) -> Result<Fetched> {
         session.fetch(remote)?;
     }
     let ledger = session.repo.list(&[session.loaded.refs.prefix()])?;
+    let notes = session.fetch_from_forge()?;
+    // A clone of `start` has both the forge's value and the panel's copy by now.
+    let source = if has_service(&session.repo) {
+        None
+    } else {
+        remote
+    };
     let mut branches = Vec::new();
     for period in session.loaded.tally.periods() {
-        let branch = session.fetch_forge_branch(&period.name, remote)?;
+        let branch = session.fetch_forge_branch(&period.name, source)?;
         branches.push(branch.found.value);
     }
-    Ok(Fetched { ledger, branches })
+    Ok(Fetched {
+        ledger,
+        branches,
+        notes,
+    })
 }

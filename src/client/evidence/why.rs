@@ -10,6 +10,9 @@ use serde::Serialize;
 use super::decision_record::{Dossier, dossier};
 use super::merges::commits::RequestFact;
 use super::merges::origins::{ForgeOrigin, Periods};
+use super::records::defects::{KnownDefect, LineNow};
+use super::records::record::MergeRecord;
+use super::records::recorder::Recorder;
 use crate::audit::cherry_picks::cherry_picks;
 use crate::audit::{Arrival, RefHistory, arrivals, decisions_about, known_values};
 use crate::charter::{RefName, RefPattern};
@@ -60,6 +63,13 @@ pub(crate) struct WhyWithMerges {
     /// How the listed commits came into a branch that a forge merges. Absent if none did.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub forge: Vec<ForgeOrigin>,
+    /// The rows that the audit has for these merges and decisions. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub records: Vec<MergeRecord>,
+    /// The known defects at the lines, in the file, or of the change that was asked about. Absent if
+    /// there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub known_defects: Vec<KnownDefect>,
 }
 
 /// How something came into the protected ref.
@@ -113,6 +123,7 @@ pub struct LineRange {
 }
 
 /// The commit or file that the caller asks about.
+#[derive(Clone)]
 enum Query {
     Commit(Oid),
     /// A file, and lines of it if any were named.
@@ -147,7 +158,8 @@ pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer
         None => first_ref(session)?,
     };
     let mut history = RefHistory::new(&session.loaded.tally, session.loaded.objects(), &name);
-    let (path, mut origins) = match parse_query(session, request, value)? {
+    let query = parse_query(session, request, value)?;
+    let (path, mut origins) = match query.clone() {
         Query::Commit(commit) => (None, vec![Origin::new(Some(commit))]),
         Query::File(path, lines) => {
             let origins = origins_of_lines(session, value, &path, lines, &mut history)?;
@@ -155,8 +167,9 @@ pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer
         }
     };
     trace_origins(session, (&name, value), &mut origins, history)?;
-    let forge = trace_merges(&Periods::of(session, &name, Some(value))?, &mut origins)?;
-    let mut answer = explain(session, (name, value), path, origins)?;
+    let periods = Periods::of(session, &name, Some(value))?;
+    let forge = trace_merges(&periods, &mut origins)?;
+    let mut answer = explain(session, (name.clone(), value), path, origins)?;
     if let Some(next) = suggest_other_branch(session, request, &answer.view)? {
         answer = answer.next(next);
     } else if forge.iter().any(|origin| origin.gap.is_some()) {
@@ -164,7 +177,70 @@ pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer
             "to examine the gaps: git quorum audit".to_owned(),
         ));
     }
-    Ok(answer.map(|why| WhyWithMerges { why, forge }))
+    let recorder = Recorder::new(session, &name, Some(value));
+    let records = recorder.records(&forge, &answer.view.decisions.shown)?;
+    let known_defects = match &query {
+        Query::Commit(_) => defects_of(&records),
+        Query::File(path, lines) => {
+            let earlier = answer
+                .view
+                .origins
+                .shown
+                .iter()
+                .filter_map(|it| it.moved_from.as_deref());
+            let paths = earlier.chain([path.as_str()]).collect();
+            let defects = recorder.defects_in(&paths, &periods, &records)?;
+            defects_at(session, value, path, *lines, defects)?
+        }
+    };
+    Ok(answer.map(|why| WhyWithMerges {
+        why,
+        forge,
+        records,
+        known_defects,
+    }))
+}
+
+fn defects_of(records: &[MergeRecord]) -> Vec<KnownDefect> {
+    records
+        .iter()
+        .flat_map(|it| it.known_defects.clone())
+        .collect()
+}
+
+/// Returns the defects that are now at these lines of a file, and those about the file as a whole.
+fn defects_at(
+    session: &Session,
+    value: Oid,
+    path: &str,
+    lines: Option<LineRange>,
+    defects: Vec<KnownDefect>,
+) -> Result<Vec<KnownDefect>> {
+    if defects.is_empty() {
+        return Ok(defects);
+    }
+    let here = session.repo.lines_here(value, path)?.unwrap_or_default();
+    let is_asked = |line| {
+        lines.is_none_or(|LineRange { first, last }| {
+            (first..=last)
+                .filter_map(|it| here.in_commit(it))
+                .find(|it| *it >= line)
+                == Some(line)
+        })
+    };
+    let mut found = Vec::new();
+    for mut defect in defects {
+        defect.now = defect.line_in(session.loaded.objects(), value, path)?;
+        let is_shown = match defect.now {
+            LineNow::Present { line } => is_asked(line),
+            LineNow::Changed => lines.is_none() && defect.finding.file == path,
+            LineNow::Unknown => true,
+        };
+        if is_shown {
+            found.push(defect);
+        }
+    }
+    Ok(found)
 }
 
 /// Corrects the origins that a forge has merged, since no chain of decisions leads to them. Returns
@@ -219,7 +295,18 @@ fn add_merge(
             answer.notes.push(Note::ToDo(text));
         }
     }
-    Ok(answer.map(|why| WhyWithMerges { why, forge }))
+    let mut records = Vec::new();
+    if let Some(change) = tally.ref_change(id) {
+        let recorder = Recorder::new(session, &change.name, present_value(session, &change.name)?);
+        records = recorder.records(&forge, &answer.view.decisions.shown)?;
+    }
+    let known_defects = defects_of(&records);
+    Ok(answer.map(|why| WhyWithMerges {
+        why,
+        forge,
+        records,
+        known_defects,
+    }))
 }
 
 /// Suggests another protected branch if this one lacks what was asked about.
@@ -431,12 +518,15 @@ fn proposal_with_prefix(session: &Session, typed: &str) -> Result<Option<EntryId
     Ok(Some(id))
 }
 
+fn present_value(session: &Session, name: &RefName) -> Result<Option<Oid>> {
+    match session.loaded.tally.period(name) {
+        Some(_) => Ok(session.forge_value(name)?.value),
+        None => session.ref_value(name.as_str()),
+    }
+}
+
 fn existing_value(session: &Session, name: &RefName) -> Result<Oid> {
-    let value = match session.loaded.tally.period(name) {
-        Some(_) => session.forge_value(name)?.value,
-        None => session.ref_value(name.as_str())?,
-    };
-    value.ok_or_else(|| {
+    present_value(session, name)?.ok_or_else(|| {
         let message = format!("{name} is absent, so it has no lines and no commits.");
         Error::new(Code::NotFound, message).next(NextStep::Sync)
     })

@@ -194,11 +194,11 @@ pub(crate) fn withdraw_question_because(
         .question(question)
         .is_some_and(is_topic)
     {
-        let message = "This is a topic of design decisions. You can withdraw a pending one by its id, \
-                       and replace one that is in force.";
+        let message = "This is a topic. Only a design decision that is pending or in force can \
+                       be withdrawn.";
         let next = match session.answer_under_way(question) {
             Some(pending) => NextStep::Withdraw(pending),
-            None => NextStep::Do("replace it: git quorum decide TOPIC CHOICE -m WHY".to_owned()),
+            None => NextStep::Do("see what holds: git quorum decide".to_owned()),
         };
         return Err(Error::new(Code::WouldNotCount, message).next(next));
     }

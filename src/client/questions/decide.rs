@@ -10,8 +10,9 @@ use super::design_list::DesignDecisionView;
 use super::seen_design::SeenDesign;
 use crate::charter::{MemberName, RefName};
 use crate::client::changes::draft::approve;
+use crate::client::changes::parallel_work::ParallelWork;
 use crate::client::design::{
-    Design, DesignDecision, DesignState, DesignText, is_topic, reserving_question, topic,
+    Design, DesignDecision, DesignState, DesignText, REPEAL, is_topic, reserving_question, topic,
 };
 use crate::client::{Answer, Bounded, Code, Error, NextStep, Result, Session, Writer, has_service};
 use crate::consensus::{Subject, Tally};
@@ -33,6 +34,13 @@ pub(crate) struct Decide {
     pub details: String,
 }
 
+impl Decide {
+    fn text(&self) -> String {
+        let whole = format!("{}\n{}", self.choice.trim(), self.details.trim());
+        whole.trim_end().to_owned()
+    }
+}
+
 /// What came of `decide`.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct DesignRecorded {
@@ -43,6 +51,9 @@ pub(crate) struct DesignRecorded {
     /// The design decisions that arrived since this working tree last looked. If there are any,
     /// nothing was recorded.
     pub unseen: Bounded<DesignDecisionView>,
+    /// The code of other agents. Absent if the design decision was recorded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub work: Option<ParallelWork>,
 }
 
 /// Records a design decision and pushes it, unless one has arrived that is not among those `seen`.
@@ -55,23 +66,16 @@ pub(crate) fn decide(
     request: &Decide,
 ) -> Result<Answer<DesignRecorded>> {
     let session = writer.session();
-    let whole = format!("{}\n{}", request.choice.trim(), request.details.trim());
-    let branch = own_branch(session)?;
-    let text = DesignText {
-        branch: branch.as_deref(),
-        text: whole.trim_end(),
-    };
-    check_text(request, text)?;
+    check_choice(request)?;
     check_not_reserved(&session.loaded.tally, &request.topic)?;
     let design = Design::of(&session.loaded.tally);
     let unseen = seen.unseen(&design);
     if !unseen.is_empty() {
         return not_recorded(session, &unseen);
     }
-    let mut on_topic = design.all().to_vec();
-    on_topic.retain(|it| *it.topic() == request.topic && is_topic(it.question));
+    let on_topic = design.on_topic(&request.topic);
     let latest = on_topic.iter().rfind(|it| it.state.is_current());
-    if let Some(same) = latest.filter(|it| it.text() == text.text) {
+    if let Some(same) = latest.filter(|it| it.text() == request.text()) {
         let id = same.id();
         if same.proposal.author != *writer.member() {
             return recorded(writer, seen, id, true);
@@ -79,16 +83,36 @@ pub(crate) fn decide(
         // An earlier call may have ended before its push.
         return complete(writer, seen, id, true);
     }
+    let id = sign(writer, request, &mut seen)?;
+    complete(writer, seen, id, false)
+}
+
+/// Signs a design decision or a repeal, if the earlier ones allow that. Pushes nothing.
+pub(super) fn sign(
+    writer: &mut Writer,
+    request: &Decide,
+    seen: &mut SeenDesign,
+) -> Result<EntryId> {
+    let session = writer.session();
+    let whole = request.text();
+    let branch = own_branch(session)?;
+    let text = DesignText {
+        branch: branch.as_deref(),
+        text: &whole,
+    };
+    check_length(text)?;
+    let design = Design::of(&session.loaded.tally);
+    let on_topic = design.on_topic(&request.topic);
     if let Some(last) = on_topic.last() {
         check_not_rejected(session, last, text.text)?;
     }
+    let latest = on_topic.iter().rfind(|it| it.state.is_current());
     if let Some(old) = latest {
         check_may_replace(old, request, writer.member())?;
     }
     check_room(&design, writer.member(), &request.topic)?;
     let question = latest.map(|it| it.answer.question);
-    let id = propose(writer, question, &request.topic, text, &mut seen)?;
-    complete(writer, seen, id, false)
+    propose(writer, question, &request.topic, text, seen)
 }
 
 /// Publishes a design decision that the member has signed, and reports what came of it.
@@ -135,12 +159,21 @@ fn own_branch(session: &Session) -> Result<Option<String>> {
     Ok(head.map(|name| RefName::shorten(&name).replace(char::is_control, "?")))
 }
 
-fn check_text(request: &Decide, text: DesignText<'_>) -> Result<()> {
+fn check_choice(request: &Decide) -> Result<()> {
     if request.choice.trim().is_empty() {
         let next = format!("git quorum decide {} CHOICE", request.topic);
         let next = NextStep::Do(format!("say what you choose: {next}"));
         return Err(Error::new(Code::BadInput, "The choice is empty.").next(next));
     }
+    if request.text().lines().next() == Some(REPEAL) {
+        let message = "These words withdraw a design decision, so they cannot be a choice.";
+        let next = format!("to do that: git quorum withdraw {} -m WHY", request.topic);
+        return Err(Error::new(Code::BadInput, message).next(NextStep::Do(next)));
+    }
+    Ok(())
+}
+
+fn check_length(text: DesignText<'_>) -> Result<()> {
     let excess = text.description().len().saturating_sub(limits::TEXT_BYTES);
     if excess > 0 {
         let message = format!("The choice and its details are {excess} bytes too long.");
@@ -150,7 +183,7 @@ fn check_text(request: &Decide, text: DesignText<'_>) -> Result<()> {
     Ok(())
 }
 
-fn check_not_reserved(tally: &Tally, name: &MemberName) -> Result<()> {
+pub(super) fn check_not_reserved(tally: &Tally, name: &MemberName) -> Result<()> {
     let Some(question) = reserving_question(tally, name) else {
         return Ok(());
     };
@@ -294,7 +327,7 @@ fn rivals(tally: &Tally, id: EntryId) -> Vec<DesignDecision<'_>> {
     rivals
 }
 
-fn find_decision(tally: &Tally, id: EntryId) -> Option<DesignDecision<'_>> {
+pub(super) fn find_decision(tally: &Tally, id: EntryId) -> Option<DesignDecision<'_>> {
     let question = tally.content_of(id)?.as_answer()?.question;
     let design = Design::on(tally, [(question, tally.question(question)?)]);
     design.get(id).copied()
@@ -309,11 +342,10 @@ fn not_recorded(
         decision: None,
         existing: false,
         unseen: session.design_excerpt(unseen),
+        work: Some(ParallelWork::latest(session)?),
     };
-    let next = match unseen {
-        [_] => "build on it, and decide only what it leaves open",
-        _ => "build on them, and decide only what they leave open",
-    };
+    let next = "follow what is decided; if your choice is still needed and fits, run the same \
+                command again";
     let answer = Answer::no(Code::RefMoved, view).next(NextStep::Do(next.to_owned()));
     Ok(answer.notes(session.daily_notes(None)))
 }
@@ -330,7 +362,8 @@ fn recorded(
     };
     seen.mark(&[decision])?;
     let next = if has_service(&session.repo) {
-        let words = "build on it without waiting; a later command tells you if reviewers reject it";
+        let words =
+            "build on it now, and propose shared code first; a later command reports a rejection";
         (decision.state == DesignState::Pending).then(|| NextStep::Do(words.to_owned()))
     } else {
         session.next_step(&session.view(id)?, Some(writer.member()))
@@ -339,6 +372,7 @@ fn recorded(
         decision: Some(session.design_view(&decision)),
         existing,
         unseen: Bounded::default(),
+        work: None,
     };
     let notes = session.daily_notes(Some(writer.member()));
     Ok(Answer::yes(view).next(next).notes(notes))

@@ -7,8 +7,8 @@ use super::seen_design::SeenDesign;
 use crate::charter::MemberName;
 use crate::client::changes::findings::Finding;
 use crate::client::changes::notices::needs_person;
-use crate::client::changes::origins::Origins;
-use crate::client::design::{Design, DesignDecision, DesignState};
+use crate::client::changes::parallel_work::{ParallelWork, short_name};
+use crate::client::design::{Design, DesignDecision, DesignState, reason_of_repeal};
 use crate::client::excerpt::clipped;
 use crate::client::{Answer, Bounded, Code, Error, NextStep, Result, Session};
 use crate::id::EntryId;
@@ -24,12 +24,8 @@ const TEXTS_BYTES: usize = 3_400;
 /// The bytes of a listed design decision beside its topic, its author and its words.
 const LINE_BYTES: usize = 30;
 
-/// The longest reason for a rejection, and the longest name of a branch or title of a change.
+/// The longest reason for a rejection.
 const REASON_BYTES: usize = 600;
-const NAME_BYTES: usize = 60;
-
-/// How many open changes a listing has.
-const CHANGES: usize = 10;
 
 /// A design decision, or the decided answer to a question.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -54,7 +50,7 @@ pub(crate) struct DesignDecisionView {
     pub replaces: Option<EntryId>,
     /// The one that has taken its place.
     pub replaced_by: Option<EntryId>,
-    /// Who rejects it and why, or why it waits for the owner.
+    /// Who rejects it and why, why it waits for the owner, or why it was withdrawn.
     pub reason: Option<String>,
 }
 
@@ -63,21 +59,8 @@ pub(crate) struct DesignDecisionView {
 pub(crate) struct DesignList {
     /// The design decisions, the earliest first. The earliest ones are left out first.
     pub decisions: Bounded<DesignDecisionView>,
-    /// The changes that have not landed yet.
-    pub changes: Bounded<ChangeUnderWay>,
-}
-
-/// A change that has not landed yet.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ChangeUnderWay {
-    /// The id of its first version.
-    pub change_id: EntryId,
-    /// The beginning of its title.
-    pub title: String,
-    /// The member that proposed it.
-    pub member: MemberName,
-    /// Its branch. `None` unless it was proposed in this clone of a panel.
-    pub branch: Option<String>,
+    #[serde(flatten)]
+    pub work: ParallelWork,
 }
 
 /// Which design decisions to list.
@@ -110,34 +93,16 @@ pub(crate) fn list_design(session: &Session, scope: &DesignScope) -> Result<Answ
         DesignScope::Latest => session.design_excerpt(&listed),
         _ => Bounded::first(listed.clone(), usize::MAX).map(|it| session.design_view(&it)),
     };
-    let changes = match scope {
-        DesignScope::Topic(_) => Bounded::default(),
-        DesignScope::Latest => Bounded::last(changes_under_way(session)?, CHANGES),
-        DesignScope::All => Bounded::last(changes_under_way(session)?, usize::MAX),
+    let work = match scope {
+        DesignScope::Topic(_) => ParallelWork::default(),
+        DesignScope::Latest => ParallelWork::latest(session)?,
+        DesignScope::All => ParallelWork::all(session)?,
     };
     listed.retain(|it| it.state.is_current());
     if !listed.is_empty() {
         SeenDesign::read(&session.repo)?.mark(&listed)?;
     }
-    Ok(session.daily_answer(DesignList { decisions, changes }, None))
-}
-
-fn changes_under_way(session: &Session) -> Result<Vec<ChangeUnderWay>> {
-    let origins = Origins::of(session)?;
-    let mut open = session.open_proposals(usize::MAX)?.shown;
-    open.retain(|it| it.subject.ref_name().is_some() && it.parts.is_empty());
-    open.sort_by_cached_key(|it| session.time_of(it.change_id));
-    let changes = open.into_iter().map(|it| ChangeUnderWay {
-        change_id: it.change_id,
-        title: clipped(it.title, NAME_BYTES),
-        member: it.proposer,
-        branch: origins.branch(it.change_id).map(short_name),
-    });
-    Ok(changes.collect())
-}
-
-fn short_name(branch: &str) -> String {
-    clipped(branch.to_owned(), NAME_BYTES)
+    Ok(session.daily_answer(DesignList { decisions, work }, None))
 }
 
 impl Session {
@@ -146,7 +111,11 @@ impl Session {
         let reason = match decision.state {
             DesignState::Rejected => self.first_objection(decision.id()),
             DesignState::Pending => needs_person(tally, decision.id()),
-            _ => None,
+            DesignState::Withdrawn => decision
+                .replaced_by
+                .and_then(|repeal| reason_of_repeal(tally, repeal))
+                .map(str::to_owned),
+            DesignState::InForce | DesignState::Replaced => None,
         };
         let branch = decision.design_text().and_then(|it| it.branch);
         DesignDecisionView {
@@ -158,7 +127,7 @@ impl Session {
             member: decision.proposal.proposer.clone(),
             branch: branch.map(short_name),
             time: rfc3339(tally.dag().entry(decision.proposal.place.entry).time),
-            replaces: decision.replaces(),
+            replaces: decision.replaces,
             replaced_by: decision.replaced_by,
             reason: reason.map(|it| clipped(it, REASON_BYTES)),
         }

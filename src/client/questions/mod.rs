@@ -7,3 +7,4 @@ pub(crate) mod design_list;
 pub(crate) mod design_news;
 pub mod list;
 pub(crate) mod seen_design;
+pub(crate) mod withdraw_design;

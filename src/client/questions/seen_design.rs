@@ -36,6 +36,10 @@ impl SeenDesign {
         self.ids.is_empty()
     }
 
+    pub(super) fn contains(&self, id: EntryId) -> bool {
+        self.ids.contains(&id)
+    }
+
     /// Returns the design decisions in force or pending that the working tree was not shown.
     pub(super) fn unseen<'a>(&self, design: &Design<'a>) -> Vec<DesignDecision<'a>> {
         let unseen = design.current().filter(|it| !self.ids.contains(&it.id()));

@@ -17,6 +17,7 @@ use crate::client::changes::status::{Blocker, ProposalState};
 use crate::client::design::is_topic;
 use crate::client::error::Result;
 use crate::client::session::Session;
+use crate::client::session::machines::Machine;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Entry, Statement};
@@ -221,6 +222,12 @@ impl Moment {
         events.extend(remarks(session, &added).into_values());
         for branch in &mut self.branches {
             let earlier = before.branches.iter().find(|it| it.name == branch.name);
+            if let Some(earlier) = earlier
+                && branch.rewritten
+                && may_be_behind(session, earlier, branch)?
+            {
+                branch.rewritten = earlier.rewritten;
+            }
             if let (Some(earlier), Some(_)) = (earlier, &branch.error) {
                 // Otherwise the old gaps would be news once the missing commits have arrived.
                 branch.clone_from(earlier);
@@ -230,6 +237,20 @@ impl Moment {
         }
         Ok(events)
     }
+}
+
+/// Returns whether a branch may only look rewritten, because other machines have signed a newer
+/// value. A real rewrite takes a value away that a quorum of them has had.
+fn may_be_behind(
+    session: &Session,
+    earlier: &ForgeBranchView,
+    now: &ForgeBranchView,
+) -> Result<bool> {
+    let (Some(old), Some(new)) = (earlier.value, now.value) else {
+        return Ok(false);
+    };
+    let has_machines = !Machine::all_in(session.charter()?.1).is_empty();
+    Ok(has_machines && (old == new || session.loaded.objects().is_ancestor(old, new)?))
 }
 
 fn gap_event(branch: &ForgeBranchView) -> Option<Event> {
@@ -270,6 +291,8 @@ fn remarks(session: &Session, entries: &BTreeMap<EntryId, &Entry>) -> BTreeMap<E
                 {
                     Event::of_proposal(session, latest, EventKind::NeedsPerson, why.to_owned())
                 }
+                // The merge has an event of its own.
+                Some(Notice::SawMerge(_)) => continue,
                 _ => Event::of_proposal(session, latest, EventKind::Commented, comment.start),
             };
             events.insert(comment.entry.id, event.by(Some(&comment.entry.member)));

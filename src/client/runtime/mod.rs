@@ -15,4 +15,5 @@ pub(crate) mod seen_tasks;
 pub mod sync;
 pub mod tick;
 pub mod wait;
+pub(crate) mod wait_for_code;
 pub mod watch;

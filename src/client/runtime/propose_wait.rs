@@ -192,7 +192,10 @@ fn follow(
             }
             _ => false,
         };
-        let goes_on = progress.stage == Stage::Pending || progress.may_get_findings || lacks_merge;
+        let goes_on = progress.stage == Stage::Pending
+            || progress.may_get_findings
+            || progress.waits_for_other_agent()
+            || lacks_merge;
         if goes_on && !step.is_last && report(&progress).is_continue() {
             return Ok(ControlFlow::Continue(()));
         }

@@ -11,6 +11,8 @@ use super::sync::WaitingView;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::lost::LostProposal;
+use crate::client::changes::origins::Origins;
+use crate::client::changes::parallel_work::ParallelWork;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -75,11 +77,12 @@ pub fn wait(
     };
     CloneNode::open(repo, context, options, plan)?.run(|step| {
         let (session, member) = (&step.member.session, step.member.name.as_ref());
+        let origins = Origins::of(session)?;
         if let Some(stacked) = session.stacked(&request.proposal)? {
             let view = Waited {
                 id: stacked.id,
                 objection: String::new(),
-                proposal: stacked,
+                proposal: origins.label(stacked),
                 waiting: step.member.waiting.iter().map(WaitingView::of).collect(),
                 lost: None,
                 outage: step.outage,
@@ -111,7 +114,7 @@ pub fn wait(
         };
         let mut view = Waited {
             id,
-            proposal: session.view(id)?,
+            proposal: origins.label(session.view(id)?),
             waiting: step.member.waiting.iter().map(WaitingView::of).collect(),
             objection: session.objection(id),
             lost: None,
@@ -125,7 +128,11 @@ pub fn wait(
             progress(&view);
             return Ok(ControlFlow::Continue(()));
         }
-        let next = session.next_step(proposal, member);
+        let next = if proposal.is_elsewhere() && proposal.status.needs_person.is_none() {
+            step_for_other_agent(session, proposal, goes_on)?
+        } else {
+            session.next_step(proposal, member)
+        };
         let answer = if proposal.is_done() {
             Answer::yes(view).next(next)
         } else if goes_on {
@@ -141,6 +148,28 @@ pub fn wait(
             answer.notes(session.daily_notes(member)),
         ))
     })
+}
+
+/// Returns the next step of an agent that has waited for the change of another working tree.
+fn step_for_other_agent(
+    session: &Session,
+    change: &ProposalView,
+    goes_on: bool,
+) -> Result<Option<NextStep>> {
+    let words = if change.is_done() {
+        let Some(landed) = ParallelWork::latest(session)?.landed else {
+            return Ok(None);
+        };
+        format!("to build on it: {}", landed.command())
+    } else if goes_on {
+        "run the same command again".to_owned()
+    } else {
+        format!(
+            "it belongs to {}; to wait for code that you can build on: git quorum decide --wait",
+            change.author()
+        )
+    };
+    Ok(Some(NextStep::Do(words)))
 }
 
 /// Returns what to do if a stacked change, or one below it, goes no further without its author.

@@ -87,7 +87,7 @@ impl Session {
         Ok(FetchedBranch { found, note })
     }
 
-    fn fetch_branch(&self, remote: &str, name: &RefName) -> Result<ProtectedValue> {
+    pub(super) fn fetch_branch(&self, remote: &str, name: &RefName) -> Result<ProtectedValue> {
         let repo = with_limits_for(&self.repo, remote);
         let listed = repo.ls_remote(remote, &[name.as_str()])?;
         let mut value = listed.get(name.as_str()).copied();

@@ -1,6 +1,7 @@
 //! What a clone knows about a panel on another machine.
 
 use super::identity::OWNER_SETTING;
+use super::machines::witnesses;
 use super::project::{LEDGER_FILE, named_ledger};
 use super::service::{AUTHORS, FORGE_MEMBER, OWNER_MEMBER, has_service};
 use super::{MEMBER_KEY, Session};
@@ -54,7 +55,7 @@ impl Session {
             return false;
         };
         is_founded_by_start(&dag.entry(genesis).member, &first.charter)
-            && has_mirror_member(present)
+            && (has_mirror_member(present) || witnesses(present).next().is_some())
             && !has_service(&self.repo)
     }
 }

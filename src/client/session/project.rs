@@ -21,8 +21,10 @@ const FILE_BYTES: u64 = 4096;
 pub(crate) enum Naming {
     /// The commit has no such file.
     Absent,
-    /// The file has no id, or something else has its path. That is how an owner opts out.
+    /// The file has only comments, or `.quorum` is no directory. That is how an owner opts out.
     Declined,
+    /// The file has other content than an id, is too large, or is no regular file.
+    Unreadable,
     Ledger(EntryId),
 }
 
@@ -36,20 +38,33 @@ impl Naming {
             Some(file) if file.is_regular() && objects.size_of(file.oid)? <= FILE_BYTES => {
                 Ok(Self::parse(&objects.expect(file.oid, ObjectKind::Blob)?))
             }
-            _ => Ok(Self::Declined),
+            Some(_) => Ok(Self::Unreadable),
+            None => Ok(Self::Declined),
         }
     }
 
-    /// Takes the first line that is an id.
+    /// Takes the first line that is an id. Accepts a byte order mark and any line ending.
     pub fn parse(bytes: &[u8]) -> Self {
         let text = String::from_utf8_lossy(bytes);
-        let id = text.lines().find_map(|line| line.trim().parse().ok());
-        id.map_or(Self::Declined, Self::Ledger)
+        let mut naming = Self::Declined;
+        for line in text.split(['\u{feff}', '\r', '\n']).map(str::trim) {
+            if let Ok(ledger) = line.parse() {
+                return Self::Ledger(ledger);
+            }
+            if !line.is_empty() && !line.starts_with('#') {
+                naming = Self::Unreadable;
+            }
+        }
+        naming
     }
 
     /// Returns whether the file must be written for this ledger.
     pub fn is_outdated_for(self, ledger: EntryId) -> bool {
-        self != Self::Declined && self != Self::Ledger(ledger)
+        match self {
+            Self::Absent => true,
+            Self::Declined | Self::Unreadable => false,
+            Self::Ledger(named) => named != ledger,
+        }
     }
 }
 
@@ -111,6 +126,26 @@ mod tests {
         for text in [text.replace('\n', "\r\n"), text] {
             assert_eq!(Naming::parse(text.as_bytes()), Naming::Ledger(ledger));
         }
+    }
+
+    #[test]
+    fn a_damaged_file_is_never_taken_for_an_opt_out() {
+        let ledger = EntryId::new([7; 32]);
+        for (text, naming) in [
+            (format!("\u{feff}{ledger}\r\n"), Naming::Ledger(ledger)),
+            (format!("# ours\r{ledger}\r"), Naming::Ledger(ledger)),
+            (format!("<<<<<<< HEAD\n{ledger}\n"), Naming::Ledger(ledger)),
+            (format!("{ledger} # ours\n"), Naming::Unreadable),
+            (format!("\"{ledger}\"\n"), Naming::Unreadable),
+            (ledger.short(), Naming::Unreadable),
+            ("\u{feff}# none\r\n\r\n".to_owned(), Naming::Declined),
+            (String::new(), Naming::Declined),
+        ] {
+            assert_eq!(Naming::parse(text.as_bytes()), naming, "{text}");
+        }
+        let text = ledger_file(ledger);
+        let utf16 = Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+        assert_eq!(Naming::parse(&utf16), Naming::Unreadable);
     }
 
     #[test]

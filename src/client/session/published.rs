@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::service::has_service;
 use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
 use crate::client::{Code, Context, Error, NextStep, Note, Result};
 use crate::id::{EntryId, Oid};
@@ -171,12 +172,17 @@ impl Refresh {
     }
 }
 
-/// Fetches the ledger that an auditor names.
+/// Fetches the ledger that an auditor names. A clone of `start` always fetches its panel's ledger.
 ///
-/// Uses no network in a repository that has this ledger under the names of a server, or that pins a
-/// ledger, unless it [observes a forge](observes_forge). If the fetch fails and an earlier one has
-/// brought the ledger, a note says so.
+/// Uses no network in any other repository that has this ledger under the names of a server, or
+/// that pins a ledger, unless it [observes a forge](observes_forge). If the fetch fails and an
+/// earlier one has brought the ledger, a note says so.
 pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
+    if has_service(repo)
+        && let Some(pin) = pinned_ledger(repo)?
+    {
+        return fetch_from_panel(repo, pin);
+    }
     let Some(asked) = asked else {
         return Ok(Refresh::default());
     };
@@ -202,6 +208,25 @@ pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refres
             has_fetched: false,
         }
     }))
+}
+
+fn fetch_from_panel(repo: &Repo, ledger: EntryId) -> Result<Refresh> {
+    // The command loads the ledger again, and reports a failure with its hint.
+    let Ok(loaded) = load(repo, ledger, Trust::Cache) else {
+        return Ok(Refresh::default());
+    };
+    let mut session = Session {
+        repo: repo.clone(),
+        loaded,
+        pinned: true,
+        notes: Vec::new(),
+    };
+    let has_fetched = session.fetch_panel_news()?;
+    Ok(Refresh {
+        notes: session.notes,
+        failure: None,
+        has_fetched,
+    })
 }
 
 /// Returns whether a clone has joined the ledger `asked` as an observer, and that ledger has a branch
@@ -257,7 +282,7 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
     })
 }
 
-fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Error {
+pub(crate) fn not_published(remote: &str, asked: &str, geneses: &Geneses) -> Error {
     let remote = quote::line(remote);
     if geneses.0.is_empty() {
         let message = format!("{remote} has no ledger, so there is no evidence to check.");

@@ -13,12 +13,22 @@ pub(crate) const OWNER_MEMBER: &str = "owner";
 /// The member that proposes the merges of commits from the forge.
 pub(crate) const FORGE_MEMBER: &str = "forge";
 
+/// The name of the charter's check that stands for the forge's CI.
+pub(crate) const CI_CHECK: &str = "ci";
+
+/// The name of the charter's requirement that a maintainer's approval on the forge can meet.
+pub(crate) const MAINTAINER_REQUIREMENT: &str = "maintainer";
+
 /// Where the keys and the sign state of authors are, in the git directory. Sandboxes of agents can
 /// write there.
 pub(crate) const AUTHORS: &str = "quorum-author";
 
 /// Returns how a clone gets a member. After `stop --remove`, the author's key is still there.
 pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
+    if has_service(repo) && matches!(repo.config(REMOTE_KEY), Ok(Some(_))) {
+        let advice = "this clone only runs a panel, so work in another one, or open a pull request";
+        return NextStep::Do(advice.to_owned());
+    }
     if repo.git_dir().join(AUTHORS).exists() {
         return NextStep::Do("to protect this clone: git quorum start".to_owned());
     }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// The largest file that is parsed, in bytes.
-const FILE_BYTES: usize = 1 << 20;
+pub(super) const FILE_BYTES: usize = 1 << 20;
 
 /// How many values the aliases of one file may stand for, and how many bytes all its texts may have.
 const REPEATED_VALUES: usize = 100_000;
@@ -28,6 +28,8 @@ pub(super) fn parse(text: &str) -> Result<Vec<Value>, String> {
         },
         // Otherwise `on` and `yes` are truth values.
         strict_booleans: true,
+        // A short commit id, such as 1234e567, looks like an infinite number.
+        non_finite_float_policy: serde_saphyr::options::NonFiniteFloatPolicy::AsString,
         with_snippet: false,
     };
     let text = text.trim_start_matches('\u{feff}');

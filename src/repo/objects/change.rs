@@ -152,7 +152,7 @@ impl Objects {
     }
 
     /// Does what [`Objects::changed_files`] does, for two trees.
-    pub(super) fn changed_files_of_trees(
+    pub(crate) fn changed_files_of_trees(
         &self,
         old: Option<Oid>,
         new: Option<Oid>,

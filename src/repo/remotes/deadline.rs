@@ -112,11 +112,8 @@ fn parse_timeout(text: &str) -> Option<Duration> {
 
 #[cfg(test)]
 mod tests {
-    use std::fs::Permissions;
-    use std::os::unix::fs::PermissionsExt as _;
-
     use super::*;
-    use crate::repo::testing::Sandbox;
+    use crate::repo::testing::{Sandbox, executable};
     use crate::repo::{Expect, RefPush, Timeout, TransportError};
 
     /// Far more than a deadline takes on a busy machine, and less than the remote stays silent.
@@ -155,7 +152,7 @@ mod tests {
         std::fs::create_dir_all(&hooks).unwrap();
         for name in ["pre-push", "commit-msg"] {
             std::fs::write(hooks.join(name), "#!/bin/sh\nsleep 0.2\n").unwrap();
-            std::fs::set_permissions(hooks.join(name), Permissions::from_mode(0o755)).unwrap();
+            executable(&hooks.join(name));
         }
         let commit = sandbox.commit_text(&repo, &[], &[("f", "1")]);
         let deadline = Instant::now();

@@ -11,6 +11,7 @@ mod listener;
 mod poll;
 pub(super) mod push;
 pub(super) mod push_report;
+mod ssh_alias;
 pub(super) mod submodules;
 pub(super) mod transport;
 pub(super) mod unattended;

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::last_listing::{LastListing, PollMemory};
+use super::last_listing::{LastListing, PollMemory, Polls};
 use super::transport::{checked, fetch_options, is_rate_limited};
 use crate::id::Oid;
 use crate::repo::{Repo, RepoError, TransportError};
@@ -87,27 +87,18 @@ impl Repo {
             return self.ls_remote(remote, patterns);
         };
         let mut polls = memory.lock();
-        if let Some(last) = &polls.last
-            && !polls.lacks_prefixes
-            // The user's own service has no other refs, so a probe would save nothing.
-            && !self.is_service(remote)?
+        // While a remote fails, each poll tries only one connection.
+        let earlier = polls.last.take();
+        if let Some(last) = earlier
             && last.remote == remote
             && last.patterns == patterns
+            // The user's own service has no other refs, so a probe would save nothing.
+            && !self.is_service(remote)?
+            && let Some(now) = self.list_by_probe(&mut polls, remote, patterns)?
+            && named(&now, patterns).eq(named(&last.refs, patterns))
         {
-            match self.probe(checked(remote)?, patterns) {
-                Err(error) => {
-                    polls.last = None;
-                    return Err(error);
-                }
-                Ok(Probe::Listed(now)) if named(&now, patterns).eq(named(&last.refs, patterns)) => {
-                    return Ok(last.refs.clone());
-                }
-                Ok(Probe::OtherProtocol) => polls.lacks_prefixes = true,
-                Ok(Probe::Listed(_) | Probe::Failed) => {}
-            }
+            return Ok(polls.last.insert(last).refs.clone());
         }
-        // While a remote fails, each poll tries only one connection.
-        polls.last = None;
         let refs = self.ls_remote(remote, patterns)?;
         polls.last = Some(LastListing {
             remote: remote.to_owned(),
@@ -129,22 +120,35 @@ impl Repo {
         let memory = self.polls.clone().unwrap_or_default();
         let mut polls = memory.lock();
         let has_answered = std::mem::take(&mut polls.has_answered);
-        let mut probed = None;
-        if has_answered && !polls.lacks_prefixes {
-            match self.probe(checked(remote)?, patterns)? {
-                Probe::Listed(refs) => probed = Some(refs),
-                Probe::OtherProtocol => polls.lacks_prefixes = true,
-                Probe::Failed => {}
-            }
-        }
-        let refs = match probed {
-            Some(refs) => refs,
-            None => self.ls_remote(remote, patterns)?,
-        };
+        let refs =
+            if has_answered && let Some(refs) = self.list_by_probe(&mut polls, remote, patterns)? {
+                refs
+            } else {
+                self.ls_remote(remote, patterns)?
+            };
         polls.has_answered = true;
         Ok(named(&refs, patterns)
             .map(|(name, oid)| (name.clone(), *oid))
             .collect())
+    }
+
+    /// Returns what a probe lists, or `None` if `git ls-remote` must run. Remembers a remote that
+    /// cannot be probed.
+    fn list_by_probe(
+        &self,
+        polls: &mut Polls,
+        remote: &str,
+        patterns: &[&str],
+    ) -> Result<Option<BTreeMap<String, Oid>>, TransportError> {
+        if polls.lacks_prefixes {
+            return Ok(None);
+        }
+        match self.probe(checked(remote)?, patterns)? {
+            Probe::Listed(refs) => return Ok(Some(refs)),
+            Probe::OtherProtocol => polls.lacks_prefixes = true,
+            Probe::Failed => {}
+        }
+        Ok(None)
     }
 
     /// Asks for the refs that begin like the patterns. Fetches no object and moves no ref.

@@ -1,8 +1,11 @@
 //! Talks to a remote while nobody is there to answer a prompt.
 //!
-//! A key or a token stays in its file. Arguments and variables hold only the path.
+//! A key or a token stays in its file. Arguments and variables hold only the path. The exception is
+//! the hourly token of an App, which is in a variable so that it never reaches a disk.
 
 use std::path::Path;
+
+use git_quorum_forge::Token;
 
 use crate::quote::shell_path;
 use crate::repo::settings::cache::SettingsCache;
@@ -10,10 +13,11 @@ use crate::repo::{Repo, RepoError};
 
 /// A credential helper that reads `TOKEN` or `USER:TOKEN` from the file that it is given. Most
 /// forges ignore the user beside a token. `read` and `printf` are built into the shell, so no process
-/// gets the token as an argument.
+/// gets the token as an argument. If the file names an App, see [`Repo::with_app_token`].
 const TOKEN_HELPER: &str = r#"!token() {
     test "$2" = get || return 0
     read -r line <"$1"
+    case $line in "app "*) line=$QUORUM_APP_TOKEN ;; esac
     case $line in *:*) ;; *) line=x-access-token:$line ;; esac
     printf 'username=%s\npassword=%s\n' "${line%%:*}" "${line#*:}"
 }; token"#;
@@ -89,6 +93,13 @@ impl Repo {
         })
     }
 
+    /// Returns the same repository, with the present token of the App in a [`Login::Token`].
+    pub(crate) fn with_app_token(&self, token: &Token) -> Repo {
+        let mut repo = self.clone();
+        repo.env.set("QUORUM_APP_TOKEN", token.expose());
+        repo
+    }
+
     /// Makes [`Repo::unattended`] use the present `GIT_SSH_COMMAND` from now on, or none.
     pub(crate) fn keep_ssh_command(&self) -> Result<(), RepoError> {
         let command = self.env.get("GIT_SSH_COMMAND").unwrap_or_default();
@@ -96,7 +107,7 @@ impl Repo {
     }
 
     /// Returns the shell command with which the user's git starts ssh.
-    fn ssh_command(&self) -> Result<String, RepoError> {
+    pub(super) fn ssh_command(&self) -> Result<String, RepoError> {
         let variable = self
             .env
             .get("GIT_SSH_COMMAND")
@@ -181,10 +192,14 @@ mod tests {
         repo.set_config("credential.helper", helper).unwrap();
         repo.set_config("core.askPass", "echo").unwrap();
         let url = "https://forge.invalid:8443/a/b.git";
-        let unattended = repo.unattended(url, Login::Token(&file)).unwrap();
+        let unattended = repo
+            .unattended(url, Login::Token(&file))
+            .unwrap()
+            .with_app_token(&Token::new("hourly").unwrap());
         for (text, sent) in [
             ("s3cret\n", "username=x-access-token password=s3cret"),
             ("bot:s3:cret", "username=bot password=s3:cret"),
+            ("app 7\nkey", "username=x-access-token password=hourly"),
         ] {
             std::fs::write(&file, text).unwrap();
             assert_eq!(credential(&unattended, url).as_deref(), Some(sent));

@@ -139,3 +139,43 @@ fn of_many_files_the_first_ones_are_quoted_and_the_next_ones_named() {
     assert_eq!(text.matches("From ").count(), MOST_FILES);
     assert!(text.contains("are not text: d26/AGENTS.md, ") && text.ends_with("…\n"));
 }
+
+#[test]
+fn includes_start_at_the_real_file_stay_in_the_tree_and_appear_once() {
+    let text = at_top(&[
+        ("AGENTS.md", LINK, b"docs/agents"),
+        ("docs/agents", FILE, b"@style @missing @../../top @out @."),
+        ("docs/style", FILE, b"@./style @../AGENTS.md @../money"),
+        ("docs/out", LINK, b"../../top"),
+        ("money", FILE, b"cents"),
+        ("top", FILE, b"never included"),
+    ]);
+    assert_eq!(
+        text.split_once(INCLUDED).unwrap().1,
+        "From docs/style (included by docs/agents):\n    | @./style @../AGENTS.md @../money\n\
+         From money (included by docs/agents):\n    | cents\n"
+    );
+}
+
+#[test]
+fn includes_end_after_five_hops() {
+    let chain = Vec::from_iter((1..9).map(|it| (it.to_string(), format!("@{}", it + 1))));
+    let mut base = vec![("CLAUDE.md", FILE, &b"@1"[..])];
+    base.extend(
+        chain
+            .iter()
+            .map(|(path, text)| (path.as_str(), FILE, text.as_bytes())),
+    );
+    assert_eq!(at_top(&base).matches("(included by").count(), 5);
+}
+
+#[test]
+fn an_included_file_takes_no_room_from_a_file_that_the_owner_guards() {
+    let rules = format!("@long {} last", "x".repeat(TOTAL_BYTES - 1000));
+    let text = at_top(&[
+        ("AGENTS.md", FILE, rules.as_bytes()),
+        ("long", FILE, &[b'y'; TOTAL_BYTES]),
+    ]);
+    assert!(text.contains(" last\n") && text.ends_with("does not fit here.\n"));
+    assert!(text.len() < TOTAL_BYTES + 300);
+}

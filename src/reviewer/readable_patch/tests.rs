@@ -13,7 +13,13 @@ fn patch(base: Files<'_>, change: Files<'_>) -> RunResult<ReadablePatch> {
     let from = sandbox.commit_text(&repo, &[], base);
     let to = sandbox.commit_text(&repo, &[from], change);
     let patch = repo.patch(Some(from), Some(to), Pathspecs::default())?;
-    ReadablePatch::of(&repo.objects()?, Some(from), patch.files(), LIMIT)
+    ReadablePatch::of(
+        &repo.objects()?,
+        Some(from),
+        Some(from),
+        patch.files(),
+        LIMIT,
+    )
 }
 
 fn notebook(source: &str, output: &str) -> String {

@@ -13,17 +13,18 @@ use crate::client::file::{directory_of, json_line};
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::{Context, Error, Result, WriteOptions};
 use crate::id::Digest;
-use crate::service::forge::{DryPush, MirrorState};
+use crate::repo::Repo;
+use crate::service::forge::{DryPush, MirrorState, Standby};
 use crate::service::panel::opening::{fetched_session, open_clone};
 use crate::service::panel::proof::{Bench, Proof};
 use crate::service::panel::report::{Report, context_of_panel, request_in};
 use crate::service::panel::settings::Settings;
 use crate::service::panel::{
-    Link, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers,
+    Link, LoopEnd, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers,
 };
 use crate::service::restore::ensure_may_sign;
 use crate::service::state::signed::{SignedSettings, unsigned};
-use crate::service::state::{PanelHome, StateFile};
+use crate::service::state::{MachineState, PanelHome, StateFile, check_signature};
 use crate::store::lazily_despite_damage;
 
 /// How often the service looks for new panels and requests.
@@ -136,6 +137,10 @@ impl Keeper<'_> {
         directory_of(&self.file)
     }
 
+    fn home(&self) -> PanelHome {
+        PanelHome(self.directory().to_owned())
+    }
+
     /// Returns whether the ledger's home is in the panel's directory, and not on a team's server.
     fn is_home(&self) -> bool {
         self.directory().join("repo.git").exists()
@@ -154,7 +159,7 @@ impl Keeper<'_> {
         let mut settings = Settings::parse(signed.text(), &self.file, &self.serve.host)?;
         settings.name.clone_from(&self.name);
         self.prove(&signed, &settings, report)?;
-        if PanelHome(self.directory().to_owned()).is_untried() {
+        if self.home().is_untried() {
             report.failure = None;
             self.save(report)?;
             // The next request of `start` opens the panel.
@@ -175,14 +180,53 @@ impl Keeper<'_> {
         {
             mirror.paused = true;
         }
-        let panel = Panel::open(&settings, &self.context, self.serve, &self.link)?;
-        report.failure = None;
         let polling = if self.is_home() {
             Polling::OnPush
         } else {
             Polling::Every(self.serve.interval)
         };
-        panel.run(&self.link, polling, Some(&mut || self.save(report)))
+        loop {
+            self.stand_by(&settings, report)?;
+            if self.has_ended() {
+                return Ok(());
+            }
+            let panel = Panel::open(&settings, &self.context, self.serve, &self.link)?;
+            report.failure = None;
+            if panel.run(&self.link, polling, Some(&mut || self.save(report)))? == LoopEnd::Stopped
+            {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Blocks while this is a machine that the charter does not list, unless the panel is ended.
+    fn stand_by(&self, settings: &Settings, report: &mut Report) -> Result<()> {
+        let (Some(mirror), Some(_)) = (&settings.mirror, &settings.pull_requests) else {
+            return Ok(());
+        };
+        let repo = Repo::discover_with(&settings.clone, settings.git(&self.serve.git)?)?;
+        let read_ledger = || fetched_session(&repo, &self.context, &WriteOptions::default());
+        let mut session = read_ledger()?;
+        let mut standby = Standby::new(mirror, &session, &self.context)?;
+        while !self.has_ended()
+            && let Some(state) = MachineState::of(&self.home(), session.charter()?.1)
+            && state != MachineState::Admitted
+        {
+            report.failure = None;
+            self.save(report)?;
+            if state == MachineState::Removed {
+                standby.publish_lanes(&session)?;
+                self.tell("An owner has removed this machine, so it signs nothing.".to_owned());
+                self.rest(Duration::MAX);
+            } else {
+                self.rest(standby.poll_interval);
+                let has_news = standby.take_lanes()?;
+                if has_news {
+                    session = read_ledger()?;
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Checks the signature. Completes the proof if the settings are new, or `start` has asked.
@@ -194,9 +238,9 @@ impl Keeper<'_> {
     ) -> Result<()> {
         // The unchecked settings must not say where the charter comes from.
         let clone = self.directory().join("clone");
-        let repo = crate::repo::Repo::discover_with(&clone, self.serve.git.clone())?;
+        let repo = Repo::discover_with(&clone, self.serve.git.clone())?;
         let session = fetched_session(&repo, &self.context, &WriteOptions::default())?;
-        signed.check(&session, self.is_home())?;
+        check_signature(signed, &self.home(), &session, self.is_home())?;
         let commands = json_line(&session.charter()?.1.workflow().steps)?;
         let basis = Some(Digest::of((commands + signed.text()).as_bytes()));
         if report.basis == basis && report.request == self.request {
@@ -208,7 +252,7 @@ impl Keeper<'_> {
             report.proof = Proof::default();
         }
         report.proof.complete(&Bench {
-            settings,
+            settings: &settings.under(&session.loaded.tally, &self.serve.host)?,
             session: &crate::client::Session::open(repo, &self.context)?,
             host: &host,
             isolation: &isolation,

@@ -7,6 +7,7 @@ use super::progress::Progress;
 use crate::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use crate::client::changes::attention::Need;
 use crate::client::changes::forge::branches::ForgeBranchView;
+use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Duty;
 use crate::client::design::is_design_decision;
@@ -15,6 +16,8 @@ use crate::client::{Bounded, NextStep, Note, Result};
 use crate::id::{EntryId, Oid};
 use crate::service::attention::attention;
 use crate::service::health::PanelHealth;
+use crate::service::own_machine::roster;
+use crate::service::state::PanelHome;
 
 /// How many changes a board has. Anybody may make a thousand proposals.
 const CHANGES: usize = 200;
@@ -26,6 +29,8 @@ pub(crate) struct Board {
     pub ledger: EntryId,
     pub voters: Vec<MemberName>,
     pub threshold: Threshold,
+    /// `None` unless there are several.
+    pub machines: Option<MachineRoster>,
     /// The protected refs that exist.
     pub refs: Bounded<(String, Oid)>,
     /// The changes that are open, or that wait for their authors. The newest comes first.
@@ -67,10 +72,12 @@ impl Reader {
         shown.retain(|it| !is_design_decision(&session.loaded.tally, it.id));
         let shown = shown.into_iter().map(|view| self.progress(view));
         let shown = shown.collect::<Result<_>>()?;
+        let panel = self.panel_directory.clone().map(PanelHome);
         Ok(Board {
             ledger: session.ledger(),
             voters: charter.voters().map(|it| it.name.clone()).collect(),
             threshold: charter.threshold(),
+            machines: roster(session, panel.as_ref())?,
             refs: Bounded::first(self.refs(charter)?, FEW),
             changes: Bounded { shown, more },
             needs,

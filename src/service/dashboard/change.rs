@@ -12,6 +12,7 @@ use crate::client::changes::diff::patch_of;
 use crate::client::changes::finding_likeness::latest_forms;
 use crate::client::changes::finding_state::{TrackedFinding, findings_of};
 use crate::client::changes::findings::SignedFinding;
+use crate::client::changes::notices::standing_comments;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::charter_difference;
 use crate::client::changes::successor::replaced_changes;
@@ -99,7 +100,7 @@ impl Reader {
 
     fn comments(&self, id: EntryId) -> Vec<Comment> {
         let tally = &self.session.loaded.tally;
-        let all = tally.versions(id).flat_map(|it| tally.comments(it));
+        let all = standing_comments(tally, id).into_iter();
         all.map(|(entry, comment)| Comment {
             entry: entry.id,
             member: entry.member.clone(),

@@ -13,6 +13,9 @@ use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::notices::is_disputed;
 use crate::client::changes::status::{ProposalState, Status};
 use crate::client::evidence::decision_record::{Dossier, dossier};
+use crate::client::evidence::records::defects::{
+    KnownDefect, blocking_findings, known_defects, may_have_defects,
+};
 use crate::consensus::{State, Subject};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
@@ -39,7 +42,35 @@ pub(crate) struct Landed {
 /// Among how many landed changes notes are looked for.
 const NOTED: usize = 50;
 
+/// The same for known defects. The audit has all of them.
+pub(crate) const SEARCHED_FOR_DEFECTS: usize = 200;
+
 impl Reader {
+    /// Returns the known defects of the last landed changes, the newest first.
+    pub fn known_defects(&self) -> Result<Vec<KnownDefect>> {
+        let tally = &self.session.loaded.tally;
+        let objects = self.session.loaded.objects();
+        let values = self.session.protected_values()?;
+        let mut defects = Vec::new();
+        for id in self
+            .landed(SEARCHED_FOR_DEFECTS)?
+            .into_iter()
+            .take(SEARCHED_FOR_DEFECTS)
+        {
+            if may_have_defects(tally, id, |_| true)
+                && let Some(record) = dossier(tally, objects, id)
+                && let Some(value) = record.subject.ref_name().and_then(|it| values.get(it))
+            {
+                let findings = blocking_findings(&self.session, &record)?;
+                for mut defect in known_defects(tally, &record, &findings) {
+                    defect.now = defect.line_in(objects, *value, &defect.finding.file)?;
+                    defects.push(defect);
+                }
+            }
+        }
+        Ok(defects)
+    }
+
     /// Returns the open notes of the last landed changes, if their branch still has those lines.
     pub fn open_notes(&self) -> Result<Vec<TrackedFinding>> {
         let (session, tally) = (&self.session, &self.session.loaded.tally);

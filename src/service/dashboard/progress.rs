@@ -6,6 +6,7 @@ use super::Reader;
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::findings::SignedFinding;
+use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::test_result::{TestResult, TestedAs, test_results};
 use crate::consensus::{ConditionKind, ConditionReport};
@@ -44,6 +45,8 @@ pub(crate) enum StepState {
     /// A job of the panel works on it.
     Running,
     Passed,
+    /// The member has approved only to pass on a maintainer's act.
+    Relayed(RelayedAct),
     /// The reviewer program has answered. Its panel signs an approval only with those of the others.
     Unsigned,
     Abstained,
@@ -100,7 +103,15 @@ impl Reader {
             let state = match opinion.verdict {
                 // A new charter can end an approval.
                 Verdict::Approve if view.open_steps.reviewers.contains(&opinion.member) => continue,
-                Verdict::Approve => StepState::Passed,
+                Verdict::Approve => match view
+                    .status
+                    .relayed
+                    .iter()
+                    .find(|it| it.member == opinion.member)
+                {
+                    Some(relayed) => StepState::Relayed(relayed.act),
+                    None => StepState::Passed,
+                },
                 Verdict::Reject => StepState::Failed,
                 Verdict::Abstain => StepState::Abstained,
             };

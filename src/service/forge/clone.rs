@@ -159,14 +159,14 @@ impl RequestClone for OpenClone<'_, '_> {
         Ok(())
     }
 
-    fn history<'s>(&'s mut self, period: &'s Period, value: Oid) -> Result<impl History> {
-        Branch::walk(self.session, period, value, &mut self.state.memo)
+    fn histories<'s>(&'s mut self, branches: &[(&'s Period, Oid)]) -> Result<Vec<impl History>> {
+        Branch::walk_all(self.session, branches, &mut self.state.memo)
     }
 
-    fn proposal(&mut self, period: &Period, new: &NewProposal) -> Result<RefProposal> {
+    fn proposal(&mut self, new: &NewProposal) -> Result<RefProposal> {
         let loaded = &self.session.loaded;
         let charter = self.session.charter()?.1;
-        let draft = ForgeDraft::new(period, charter, new.from, &new.title, &new.text);
+        let draft = ForgeDraft::new(&new.period, charter, new.from, &new.title, &new.text);
         Ok(request_proposal(
             &loaded.tally,
             loaded.objects(),

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use git_quorum_forge::{Error as ApiError, Forge};
+use git_quorum_forge::Forge;
 
 use super::condition::ForgeResult;
 use super::intake::Findings;
 use super::publication::{Offer, Updates};
 use crate::charter::RefName;
-use crate::client::{Code, Result};
+use crate::client::Result;
 use crate::id::Oid;
 use crate::repo::{Objects, RefPush, RepoError};
 
@@ -83,17 +83,5 @@ impl Commits for Objects {
     fn restores(&self, commit: Oid, old: Oid, new: Oid) -> RepoResult<bool> {
         let repo = self.repo();
         Ok(repo.commits_between(&[new], old)? != repo.commits_between(&[new, commit], old)?)
-    }
-}
-
-/// Returns the code for a call of the API that has failed.
-pub(crate) fn code_of_api_error(error: &ApiError) -> Code {
-    match error {
-        ApiError::Unauthorized | ApiError::Forbidden { .. } => Code::AccessDenied,
-        ApiError::NotFound => Code::NoRemoteRepository,
-        ApiError::RateLimited { .. } => Code::RateLimited,
-        ApiError::Unreachable { .. } => Code::Unreachable,
-        ApiError::Invalid { .. } => Code::Usage,
-        _ => Code::Transport,
     }
 }

@@ -14,7 +14,7 @@ use super::publishing::{Publishing, Reception};
 use super::relay::Relay;
 use super::requests::tracker::{RequestClone, RequestTracker};
 use super::requests::{RequestSettings, SigningPlan};
-use super::schedule::{Contact, Schedule};
+use super::schedule::{Contact, Pace, Schedule};
 use super::settings::MirrorSettings;
 use super::task::{Report, Task};
 use crate::charter::{MemberName, RefName};
@@ -205,7 +205,8 @@ impl Driver {
 
     /// The same for [`Driver::begin_relay`].
     pub fn until_relay(&self, now: i64) -> Option<Duration> {
-        self.relay.as_ref()?.pause(&self.schedule, now)
+        let pace = self.requests().map_or(Pace::Idle, |it| it.pace(now));
+        self.relay.as_ref()?.pause(&self.schedule, pace, now)
     }
 
     /// Brings the next poll forward.
@@ -244,6 +245,11 @@ impl Driver {
             Mode::Unknown => {}
             Mode::Direct(mirror) => mirror.update(clone, step.tally, &mut self.schedule, step.now),
             Mode::Requests(requests) => {
+                requests.set_has_lanes(
+                    self.relay
+                        .as_ref()
+                        .is_some_and(|it| it.is_current(step.now)),
+                );
                 return requests.update(clone, step.tally, step.reading, step.now);
             }
         }
@@ -254,11 +260,12 @@ impl Driver {
     fn choose_mode(&mut self, clone: &mut impl PanelClone, step: &Step<'_>) -> Result<()> {
         let settings = &self.settings;
         if let Some(table) = &settings.requests
-            && let Some(period) = step.tally.period(&clone.branch()?)
+            && step.tally.period(&clone.branch()?).is_some()
         {
-            if self.requests().is_none_or(|it| it.period != period) {
+            let periods = step.tally.periods();
+            if self.requests().is_none_or(|it| it.periods != periods) {
                 let proposer = &settings.mirror.member;
-                let requests = RequestTracker::new(table, period, proposer, &settings.members);
+                let requests = RequestTracker::new(table, periods, proposer, &settings.members);
                 self.mode = Mode::Requests(Box::new(requests));
                 self.schedule.begin_mode();
             }

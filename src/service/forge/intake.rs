@@ -2,22 +2,24 @@
 //! (`ledger-spec/steps.md`, "Members on a forge"). `updates.rs` repairs the published refs.
 //!
 //! No ref of the panel's clone gets a value from the forge. An entry counts only once the gate has
-//! taken it. Each lane is a push of its own, so a bad lane holds up no other.
+//! taken it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::publication::present_refs;
-use super::remote::ForgeRemote;
+use super::lacking::{GateView, RefGroup, commit_of, is_undecided, linked};
+use super::publication::{ever_had_forge_branch, is_for_machines, present_refs};
+use super::remote::{ForgeRemote, deletion, forward, words_of};
 use super::rival::{find_rival, unknown_lanes};
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::session::Session;
+use crate::consensus::{Tally, leads_to};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LaneRef};
 use crate::quote;
-use crate::repo::{Expect, PushStatus, RefPush};
+use crate::repo::RefPush;
 use crate::service::state::Rival;
-use crate::store::{Budget, KeptChain, Purpose, keeper_of, lane_of, purpose_of_ref};
+use crate::store::{keeper_of, lane_of};
 
 /// The most refs that one push deletes.
 const MAX_DELETIONS: usize = 100;
@@ -26,6 +28,8 @@ const MAX_DELETIONS: usize = 100;
 pub(super) struct Intake<'a> {
     /// Gets the forge's entries in memory only.
     session: Session,
+    /// The ledger without them.
+    known: Tally,
     forge: &'a ForgeRemote,
     /// The panel's remote, which has the gate.
     home: &'a str,
@@ -33,7 +37,7 @@ pub(super) struct Intake<'a> {
     listed: &'a BTreeMap<String, Oid>,
     /// The refs that the panel publishes.
     published: BTreeMap<String, Oid>,
-    /// The lanes whose objects could not be fetched.
+    /// The refs whose objects could not be fetched.
     unfetched: BTreeSet<String>,
     findings: Findings,
 }
@@ -63,6 +67,7 @@ impl<'a> Intake<'a> {
     ) -> Result<Self> {
         Ok(Self {
             published: present_refs(&session)?,
+            known: session.loaded.tally.clone(),
             session,
             forge,
             home,
@@ -77,25 +82,30 @@ impl<'a> Intake<'a> {
         let listed = self.listed;
         self.findings.has_open_change = !self.session.open_proposals(1)?.shown.is_empty();
         let lanes = unknown_lanes(&self.session.loaded, listed);
-        self.unfetched = self.forge.fetch_each(&lanes).into_keys().collect();
-        self.findings.must_repeat = !self.unfetched.is_empty();
+        let mut chains = self.changed_chains();
+        self.fetch(&[lanes, chains.clone()].concat());
+        chains.retain(|name| !self.unfetched.contains(name));
         // First, because a member's lane would bring a rival's entries to the gate, and hide them.
         self.findings.rival = find_rival(&mut self.session.loaded, listed, own)?;
         if self.findings.rival.is_some() {
             self.findings.must_repeat = true;
             return Ok(self.findings);
         }
+        let mut ends = Vec::new();
         for (name, value) in listed {
             if let Some(LaneRef::Lane(member)) = self.session.loaded.refs.read(name)
                 && !own.contains(&member)
-                && self.session.charter()?.1.member(&member).is_some()
+                && !self.unfetched.contains(name)
             {
-                self.take_lane(name, *value, &member)?;
+                ends.extend(self.read_lane(name, *value, &member)?);
             }
         }
+        let mut groups = self.gate().lacking(&ends, &chains);
+        self.fetch_commits(&mut groups);
+        self.offer(&groups);
         for (name, value) in listed {
             if let Some(LaneRef::Proposal(id)) = self.session.loaded.refs.read(name)
-                && let Some(commit) = self.commit_of(id)
+                && let Some(commit) = commit_of(&self.session.loaded.tally, id)
                 && (commit != *value || self.is_spent(name, id))
             {
                 self.delete(name, *value);
@@ -104,86 +114,107 @@ impl<'a> Intake<'a> {
         Ok(self.findings)
     }
 
-    fn take_lane(&mut self, name: &str, value: Oid, member: &MemberName) -> Result<()> {
-        if self.unfetched.contains(name) {
-            return Ok(());
+    fn gate(&self) -> GateView<'_> {
+        GateView {
+            known: &self.known,
+            loaded: &self.session.loaded,
+            home: self.home,
+            listed: self.listed,
         }
+    }
+
+    /// Returns the `kept/` refs that may have the only copy of a cleared commit.
+    fn changed_chains(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for (name, value) in self.listed {
+            if let Some(LaneRef::Kept(_)) = self.session.loaded.refs.read(name)
+                && self.gate().value(name) != Some(*value)
+                && ever_had_forge_branch(&self.known)
+            {
+                names.push(name.clone());
+            }
+        }
+        names
+    }
+
+    /// Returns the entry to which a lane of the gate should move. Notes what is wrong with it.
+    fn read_lane(
+        &mut self,
+        name: &str,
+        value: Oid,
+        member: &MemberName,
+    ) -> Result<Option<EntryIndex>> {
         let read = self.session.loaded.load_lane(name, value, member)?;
         let dag = self.session.loaded.tally.dag();
         let last_good = match read {
             Ok(tip) => Some(tip),
             Err(problem) => problem.last_good.and_then(|id| dag.find(id)),
         };
-        match last_good {
-            Some(tip) if lane_of(dag, tip) == name => self.offer(name, tip)?,
-            // The member could never push her first entry.
-            _ => self.delete(name, value),
+        let Some(tip) = last_good.filter(|it| lane_of(dag, *it) == name) else {
+            if self.session.charter()?.1.member(member).is_some() {
+                // The member could never push her first entry.
+                self.delete(name, value);
+            }
+            return Ok(None);
+        };
+        let Some(end) = self.gate().wanted_end(tip) else {
+            return Ok(None);
+        };
+        match self.published.get(name).and_then(|oid| dag.find_oid(*oid)) {
+            Some(at_home) if dag.reaches(end, at_home) => Ok(None),
+            Some(at_home) if !dag.reaches(at_home, end) => {
+                self.refuse(member, "its lane there does not build on the panel's");
+                Ok(None)
+            }
+            _ => Ok(Some(end)),
         }
-        Ok(())
     }
 
-    /// Pushes a lane with its member's proposals to the gate, unless that has them.
-    fn offer(&mut self, lane: &str, tip: EntryIndex) -> Result<()> {
-        let mut refs = self.lacking_proposals(tip);
-        let dag = self.session.loaded.tally.dag();
-        let member = dag.entry(tip).member.clone();
-        match self.published.get(lane).and_then(|oid| dag.find_oid(*oid)) {
-            Some(at_home) if dag.reaches(tip, at_home) => {}
-            Some(at_home) if !dag.reaches(at_home, tip) => {
-                self.refuse(&member, "its lane there does not build on the panel's");
-                return Ok(());
-            }
-            _ => {
-                refs.insert(lane.to_owned(), dag.entry(tip).oid);
+    /// Fetches the proposed commits of the groups, and leaves out those that do not arrive.
+    fn fetch_commits(&mut self, groups: &mut Vec<RefGroup>) {
+        let mut names = Vec::new();
+        for (name, value) in groups.iter().flat_map(|it| &it.refs) {
+            if let Some(LaneRef::Proposal(_)) = self.session.loaded.refs.read(name)
+                && self.listed.get(name) == Some(value)
+            {
+                names.push(name.clone());
             }
         }
-        if refs.is_empty() {
-            return Ok(());
+        self.fetch(&names);
+        for group in groups.iter_mut() {
+            group.refs.retain(|name, _| !self.unfetched.contains(name));
         }
-        let mut pushes = Vec::new();
-        for (name, value) in refs {
-            if name != lane && !self.fetch(&name) {
-                return Ok(());
+        groups.retain(|it| !it.refs.is_empty());
+    }
+
+    /// Pushes all groups at once, because one lane can hold the votes that another one needs. If
+    /// the gate refuses that, each group gets a push of its own.
+    fn offer(&mut self, groups: &[RefGroup]) {
+        if groups.len() > 1 && self.push(groups).is_ok() {
+            return;
+        }
+        for group in groups {
+            if let Err(why) = self.push(std::slice::from_ref(group)) {
+                self.refuse(&group.member, &why);
             }
-            pushes.push(RefPush {
-                name,
-                old: Expect::Any,
-                new: Some(value),
-                rewrite: false,
-            });
         }
-        let report = self.session.repo.push(self.home, &pushes, true)?;
-        self.findings.has_relayed |= report.is_ok();
+    }
+
+    /// Pushes to the gate. The error says why nothing has moved.
+    fn push(&mut self, groups: &[RefGroup]) -> std::result::Result<(), String> {
         // A busy gate refuses too, so even a refused lane is offered again.
         self.findings.must_repeat = true;
-        let refused = report.refs.values().find_map(|status| match status {
-            PushStatus::RemoteRejected(why) => Some(report.remote_lines.first().unwrap_or(why)),
-            _ => None,
-        });
-        if let Some(why) = refused {
-            self.refuse(&member, why);
+        let refs = BTreeMap::from_iter(groups.iter().flat_map(|it| &it.refs));
+        let pushes = Vec::from_iter(refs.into_iter().map(|(name, value)| forward(name, *value)));
+        let pushed = self.session.repo.push(self.home, &pushes, true);
+        let report = pushed.map_err(|error| error.to_string())?;
+        if !report.is_ok() {
+            let words = words_of(&report);
+            // The gate's further lines are advice for the pusher.
+            return Err(Vec::from_iter(words.lines().take(2).map(str::trim)).join(" "));
         }
+        self.findings.has_relayed = true;
         Ok(())
-    }
-
-    /// Returns the refs on the forge that the gate lacks for the proposals in a lane.
-    fn lacking_proposals(&self, tip: EntryIndex) -> BTreeMap<String, Oid> {
-        let loaded = &self.session.loaded;
-        let dag = loaded.tally.dag();
-        let mut lacking = BTreeMap::new();
-        for (name, value) in self.listed {
-            if let Some(LaneRef::Proposal(id)) = loaded.refs.read(name)
-                && let Some(proposal) = loaded.tally.proposal(id)
-                && proposal.proposer == dag.entry(tip).member
-                && dag.reaches(proposal.place.entry, tip)
-                && self.commit_of(id) == Some(*value)
-                && self.is_undecided(id)
-                && !self.is_at_home(name)
-            {
-                lacking.insert(name.clone(), *value);
-            }
-        }
-        lacking
     }
 
     /// Returns whether the forge has no more use for a proposed commit.
@@ -194,52 +225,47 @@ impl<'a> Intake<'a> {
         let is_vetoed = objections.any(|it| {
             it.is_about_this_change && charter.is_some_and(|rules| rules.may_override(&it.member))
         });
-        is_vetoed || (!self.is_undecided(id) && !self.is_at_home(name) && self.is_replaced(id))
+        if is_vetoed && !is_for_machines(tally, id) {
+            return true;
+        }
+        !is_undecided(tally, id)
+            && self.gate().value(name).is_none()
+            && self.has_published_entries()
+            && !self.awaits_link(id)
     }
 
-    /// Returns whether the forge has all that an auditor needs in place of a proposal's own ref.
-    fn is_replaced(&self, id: EntryId) -> bool {
+    /// Returns whether the lanes on the forge lead to all entries of the gate.
+    fn has_published_entries(&self) -> bool {
         let loaded = &self.session.loaded;
-        self.published.iter().all(|(name, own)| {
-            let theirs = self.listed.get(name).copied();
-            // The forge may refuse the commits of other proposals for ever.
-            match (loaded.refs.read(name), keeper_of(loaded, id)) {
-                _ if theirs == Some(*own) => true,
-                (Some(LaneRef::Kept(member)), Some((keeper, decision))) if member == *keeper => {
-                    let mut budget = Budget::default();
-                    let mut chain = KeptChain::new(loaded, keeper, &mut budget);
-                    // A chain that cannot be read keeps nothing.
-                    let found = chain.find(theirs, &BTreeSet::from([decision]));
-                    found.is_ok_and(|it| !it.is_empty())
-                }
-                (Some(LaneRef::Kept(_) | LaneRef::Proposal(_)), _) => true,
-                _ => false,
-            }
-        })
+        let dag = loaded.tally.dag();
+        let ends = |refs: &BTreeMap<String, Oid>| {
+            let lanes = refs
+                .iter()
+                .filter(|(name, _)| loaded.refs.owner(name).is_some());
+            Vec::from_iter(lanes.filter_map(|(_, value)| dag.find_oid(*value)))
+        };
+        let on_forge = ends(self.listed);
+        ends(&self.published)
+            .into_iter()
+            .all(|own| leads_to(dag, &on_forge, own))
     }
 
-    fn is_undecided(&self, id: EntryId) -> bool {
-        let tally = &self.session.loaded.tally;
-        let purpose = tally.proposal(id).map(|it| purpose_of_ref(tally, it));
-        matches!(purpose, Some(Purpose::Deciding | Purpose::Renewing))
-    }
-
-    fn is_at_home(&self, name: &str) -> bool {
+    /// Returns whether the forge lacks the link that takes the place of a proposal's own ref.
+    fn awaits_link(&self, id: EntryId) -> bool {
         let loaded = &self.session.loaded;
-        loaded
-            .tips
-            .contains_key(&loaded.refs.incoming(self.home, name))
+        let Some((keeper, decision)) = keeper_of(loaded, id) else {
+            return false;
+        };
+        let name = loaded.refs.kept(keeper);
+        let chain = self.listed.get(&name).copied();
+        (loaded.tally.is_for_forge(id) || self.published.contains_key(&name))
+            && linked(loaded, keeper, chain, &BTreeSet::from([decision])).is_empty()
     }
 
-    fn commit_of(&self, id: EntryId) -> Option<Oid> {
-        self.session.loaded.tally.ref_change(id)?.to
-    }
-
-    /// Fetches the objects of a ref. Returns whether that has worked.
-    fn fetch(&mut self, name: &str) -> bool {
-        let is_fetched = self.forge.fetch_refs(&[name.to_owned()]).is_ok();
-        self.findings.must_repeat |= !is_fetched;
-        is_fetched
+    fn fetch(&mut self, names: &[String]) {
+        self.unfetched
+            .extend(self.forge.fetch_each(names).into_keys());
+        self.findings.must_repeat |= !self.unfetched.is_empty();
     }
 
     fn refuse(&mut self, member: &MemberName, why: &str) {
@@ -252,12 +278,7 @@ impl<'a> Intake<'a> {
     /// Deletes a ref, unless the panel publishes it, or somebody moves it meanwhile.
     fn delete(&mut self, name: &str, value: Oid) {
         if self.findings.deletions.len() < MAX_DELETIONS && !self.published.contains_key(name) {
-            self.findings.deletions.push(RefPush {
-                name: name.to_owned(),
-                old: Expect::Is(value),
-                new: None,
-                rewrite: true,
-            });
+            self.findings.deletions.push(deletion(name, value));
         }
     }
 }

@@ -5,6 +5,7 @@
 //! the `schedule` allows one. Only tasks use the network, and no step waits for one. `running` gives
 //! the driver threads, a real `clone` and the real `network`. The simulator gives it models.
 
+mod api_error;
 mod clone;
 pub(super) mod condition;
 pub(super) mod connection;
@@ -13,10 +14,16 @@ pub(super) mod driver;
 mod follow;
 #[cfg(test)]
 mod forge_branch_tests;
+mod git_login;
+mod identity;
 pub(super) mod intake;
+mod lacking;
+#[cfg(test)]
+mod machines_tests;
 mod network;
 pub(super) mod publication;
 mod publishing;
+mod ref_limit;
 mod relay;
 mod remote;
 pub(crate) mod requests;
@@ -24,16 +31,20 @@ mod rival;
 mod running;
 mod schedule;
 mod settings;
+mod standby;
 pub(super) mod task;
 mod updates;
 
+pub(crate) use api_error::code_of_api_error;
 pub(crate) use clone::CloneState;
 pub(crate) use condition::MirrorCondition;
-pub(crate) use connection::code_of_api_error;
 pub(crate) use direct::delivery::Delivery;
 pub(crate) use direct::dry_push::{DryPush, ForgeBranch, dry_push, is_forge_ahead};
 pub(crate) use direct::state::MirrorState;
+pub(crate) use git_login::GitLogin;
+pub(crate) use identity::Identity;
 pub(crate) use remote::ForgeRemote;
 pub(crate) use rival::{find_rival, load_lanes, unknown_lanes};
 pub(crate) use running::{Alarms, RunningDriver};
 pub(crate) use settings::MirrorSettings;
+pub(crate) use standby::Standby;

@@ -35,6 +35,8 @@ pub(super) struct Network {
     /// The last comparison that found nothing to push. Refs can differ for good, as after a refused
     /// commit, and would otherwise be fetched and judged at each poll.
     settled: RefCell<Option<(Offer, Listing)>>,
+    /// What the gate did not take at the last poll.
+    refusals: RefCell<Vec<String>>,
 }
 
 impl Network {
@@ -53,6 +55,7 @@ impl Network {
             stop: Arc::default(),
             api: RefCell::default(),
             settled: RefCell::default(),
+            refusals: RefCell::default(),
         })
     }
 
@@ -129,6 +132,10 @@ impl Connection for Network {
         {
             findings.rival = None;
         }
+        // A forge moves the refs of a push one by one, so a lane can show before its commits.
+        let earlier = self.refusals.replace(findings.refusals.clone());
+        findings.must_repeat |= findings.refusals != earlier;
+        findings.refusals.retain(|it| earlier.contains(it));
         Ok(findings)
     }
 

@@ -3,9 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::lacking::{commit_of, is_undecided};
 use crate::client::Result;
 use crate::client::changes::attention::{need_of_change, owner_of};
 use crate::client::changes::proposal::ProposalView;
+use crate::client::session::machines::Machine;
 use crate::client::session::published::{Geneses, landed_ref};
 use crate::client::session::{Session, usual_remote};
 use crate::consensus::{Subject, Tally};
@@ -70,7 +72,7 @@ pub(crate) struct Updates {
     pub refs: Vec<RefPush>,
     /// The proposals whose commits these updates bring.
     pub proposals: BTreeSet<EntryId>,
-    /// Whether a ref was left out because it could not be fetched. The next visit tries again.
+    /// Whether a ref was left out, for example after a failed fetch. The next visit tries again.
     pub is_partial: bool,
 }
 
@@ -116,11 +118,47 @@ impl Publisher {
     }
 }
 
-/// Returns the refs of the present ledger, with the commits that an owner must read.
+/// Returns the refs of the present ledger, with the commits that others must read.
 pub(super) fn present_refs(session: &Session) -> Result<BTreeMap<String, Oid>> {
     let mut refs = refs_to_publish(&session.loaded, false)?;
-    refs.extend(proposals_for_owners(session)?);
+    let tally = &session.loaded.tally;
+    if has_machines(tally, tally.charter_in_force()) {
+        refs.extend(proposals_for_machines(&session.loaded));
+    } else {
+        refs.extend(proposals_for_owners(session)?);
+    }
     Ok(refs)
+}
+
+/// Returns the refs of the undecided commits that the gate has, whichever machine proposed them.
+fn proposals_for_machines(loaded: &Loaded) -> BTreeMap<String, Oid> {
+    let tally = &loaded.tally;
+    let mut refs = BTreeMap::new();
+    for (name, &commit) in &loaded.tips {
+        if let Some((_, digits)) = name.rsplit_once("/proposal/")
+            && let Ok(id) = digits.parse()
+            && commit_of(tally, id) == Some(commit)
+            && is_undecided(tally, id)
+            && is_for_machines(tally, id)
+        {
+            refs.insert(loaded.refs.proposal(id), commit);
+        }
+    }
+    refs
+}
+
+/// Returns whether other machines get the commit of a proposal before anybody has reviewed it. The
+/// author of a local change from the time of a single panel has not agreed to that.
+pub(super) fn is_for_machines(tally: &Tally, id: EntryId) -> bool {
+    has_machines(tally, tally.charter_in_force())
+        && tally.proposal(id).is_some_and(|proposal| {
+            has_machines(tally, proposal.charter) || tally.named_request(id).is_some()
+        })
+}
+
+fn has_machines(tally: &Tally, charter: EntryId) -> bool {
+    let node = tally.dag().charter(charter);
+    node.is_some_and(|it| !Machine::all_in(&it.charter).is_empty())
 }
 
 /// Returns the refs of the proposed commits that an owner must read, perhaps on another machine.
@@ -202,7 +240,7 @@ fn refs_to_publish(loaded: &Loaded, is_rewritten_later: bool) -> Result<BTreeMap
 }
 
 /// Earlier periods count too, because an audit still walks them.
-fn ever_had_forge_branch(tally: &Tally) -> bool {
+pub(super) fn ever_had_forge_branch(tally: &Tally) -> bool {
     let mut charters = tally.dag().lineage(tally.charter_in_force());
     charters.any(|(_, node)| !node.charter.forge().branches.is_empty())
 }

@@ -8,14 +8,20 @@ use std::time::Duration;
 
 use super::connection::{Connection, Listing};
 use super::intake::Findings;
-use super::schedule::Schedule;
+use super::schedule::{Pace, Schedule};
+use crate::backoff::time_left;
 use crate::client::Result;
+
+/// For how long the lanes count as current after a poll. It covers two idle pauses.
+const CURRENT: Duration = Duration::from_secs(180);
 
 /// What the driver remembers of the relay's polls.
 pub(super) struct Relay {
     /// The next poll.
     poll: RelayPoll,
     is_polling: bool,
+    /// When the last two polls ended, the older first. `None` for one that has failed.
+    read_at: [Option<i64>; 2],
     pub findings: Findings,
 }
 
@@ -54,17 +60,28 @@ impl Relay {
                 settled: None,
             },
             is_polling: false,
+            read_at: [None; 2],
             findings: Findings::default(),
         }
     }
 
     /// Returns the time until the next poll. `None` while one runs, and after a rival was found.
-    pub fn pause(&self, schedule: &Schedule, now: i64) -> Option<Duration> {
+    pub fn pause(&self, schedule: &Schedule, mut pace: Pace, now: i64) -> Option<Duration> {
         if self.is_polling || self.findings.rival.is_some() {
             return None;
         }
-        let is_busy = self.findings.has_open_change || self.findings.has_relayed;
-        Some(schedule.until_relay(is_busy, now))
+        if self.findings.has_open_change || self.findings.has_relayed {
+            pace = pace.max(Pace::Busy);
+        }
+        Some(schedule.until_relay(pace, now))
+    }
+
+    /// Returns whether the panel knows the lanes on the forge. That takes two polls, because what
+    /// the first one brings must still get from the gate into the panel's clone.
+    pub fn is_current(&self, now: i64) -> bool {
+        self.read_at
+            .iter()
+            .all(|it| !time_left(*it, CURRENT, now).is_zero())
     }
 
     pub fn begin_poll(&mut self) -> RelayPoll {
@@ -74,6 +91,7 @@ impl Relay {
 
     pub fn record(&mut self, polled: Result<Option<RelayNews>>, schedule: &mut Schedule, now: i64) {
         self.is_polling = false;
+        self.read_at = [self.read_at[1], polled.is_ok().then_some(now)];
         schedule.end_relay(polled.is_err(), now);
         match polled {
             Ok(None) => {}

@@ -1,9 +1,10 @@
 //! The repository on the forge: all that a panel does there with Git.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use super::condition::{ForgeResult, MirrorCondition};
+use super::git_login::{GitLogin, Transfer};
+use super::ref_limit::RefLimit;
 use super::settings::MirrorSettings;
 use crate::charter::RefName;
 use crate::client::{Code, Error, Result};
@@ -20,18 +21,21 @@ pub(super) const LEDGERS: &str = "refs/quorum/*";
 /// A connection to the forge. Nothing prompts, and no branch is forced.
 #[derive(Clone)]
 pub(crate) struct ForgeRemote {
-    /// The clone of the panel, which logs in to the forge.
+    /// The clone of the panel, for local work.
     pub repo: Repo,
+    login: GitLogin,
+    ref_limit: RefLimit,
     url: String,
-    token_file: Option<PathBuf>,
 }
 
 impl ForgeRemote {
     pub fn new(clone: &Repo, settings: &MirrorSettings) -> Result<Self> {
+        let login = GitLogin::new(clone, &settings.url, settings.login())?;
         Ok(Self {
-            repo: clone.unattended(&settings.url, settings.login())?,
+            repo: login.repo.clone(),
+            login,
+            ref_limit: RefLimit::default(),
             url: settings.url.clone(),
-            token_file: settings.token_file.clone(),
         })
     }
 
@@ -43,21 +47,18 @@ impl ForgeRemote {
     /// Returns the values of the refs that match these patterns. After [`Repo::polling`], the forge
     /// sends its other refs only once.
     pub fn list_matching(&self, patterns: &[&str]) -> ForgeResult<BTreeMap<String, Oid>> {
-        let listed = self.repo.list_by_prefix(&self.url, patterns);
-        listed.map_err(|error| self.condition_of(error))
+        self.run(|repo| repo.list_by_prefix(&self.url, patterns))
     }
 
     /// Returns the values of the refs below a prefix.
     pub fn poll(&self, prefix: &str) -> Result<BTreeMap<String, Oid>> {
-        Ok(self
-            .repo
-            .list_by_prefix(&self.url, &[&format!("{prefix}*")])?)
+        let list = |repo: &Repo| repo.list_by_prefix(&self.url, &[&format!("{prefix}*")]);
+        Ok(self.login.run(list)??)
     }
 
     /// Fetches the commits of these refs. No ref gets them, so a crash leaves no lock behind.
     pub fn fetch_refs(&self, names: &[String]) -> ForgeResult<()> {
-        let fetched = self.repo.fetch(&self.url, names);
-        fetched.map_err(|error| self.condition_of(error))
+        self.run(|repo| repo.fetch(&self.url, names))
     }
 
     /// Fetches as many of these refs as possible. Returns the others, each with its failure.
@@ -67,17 +68,17 @@ impl ForgeRemote {
 
     /// Uploads the files of Git LFS that a move of the branch needs.
     pub fn push_lfs_files(&self, branch: &RefName, old: Option<Oid>, new: Oid) -> ForgeResult<()> {
-        let pushed = self
-            .repo
-            .push_lfs_files(&self.url, branch.as_str(), (old, new));
-        pushed.map_err(|error| self.condition_of(error))
+        self.run(|repo| repo.push_lfs_files(&self.url, branch.as_str(), (old, new)))
     }
 
-    /// Updates refs in one push, which need not be atomic. Fails with `Pending` if somebody has
-    /// just moved one of them.
+    /// Updates refs in one push if the forge allows that, but not atomically. Fails with `Pending`
+    /// if somebody has just moved one of them.
     pub fn push(&self, updates: &[RefPush]) -> ForgeResult<()> {
-        let pushed = self.repo.push(&self.url, updates, false);
-        let report = pushed.map_err(|error| self.condition_of(error))?;
+        self.ref_limit.push(updates, |part| self.push_once(part))
+    }
+
+    fn push_once(&self, updates: &[RefPush]) -> ForgeResult<()> {
+        let report = self.run(|repo| repo.push(&self.url, updates, false))?;
         if report.is_ok() {
             return Ok(());
         }
@@ -90,16 +91,47 @@ impl ForgeRemote {
         if results.any(|status| matches!(status, PushStatus::Unreported(_))) {
             let code = Some(Code::Unreachable);
             Err(MirrorCondition::Unreachable { words, code })
+        } else if self.has_lost_race(updates, &report)? {
+            Err(MirrorCondition::Pending)
         } else {
             Err(MirrorCondition::Refused { words })
         }
     }
 
+    /// Returns whether somebody else has moved a refused ref during the push. Each forge and each
+    /// version of Git has other words for that, so this asks for the values.
+    fn has_lost_race(&self, updates: &[RefPush], report: &PushReport) -> ForgeResult<bool> {
+        let mut expected = BTreeMap::new();
+        for RefPush { name, old, .. } in updates {
+            if let Some(PushStatus::RemoteRejected(_)) = report.refs.get(name) {
+                match old {
+                    Expect::Any => continue,
+                    Expect::Absent => expected.insert(name.as_str(), None),
+                    Expect::Is(value) => expected.insert(name.as_str(), Some(value)),
+                };
+            }
+        }
+        if expected.is_empty() {
+            return Ok(false);
+        }
+        let listed = self.list_matching(&Vec::from_iter(expected.keys().copied()))?;
+        Ok(expected
+            .into_iter()
+            .any(|(name, old)| listed.get(name) != old))
+    }
+
     /// Logs in as for a push, and sends nothing.
     pub fn rehearse_push(&self, branch: &RefName, commit: Oid) -> ForgeResult<()> {
         let pushed = forward(branch.as_str(), commit);
-        let report = self.repo.rehearse_push(&self.url, &pushed);
-        report.map(drop).map_err(|error| self.condition_of(error))
+        self.run(|repo| repo.rehearse_push(&self.url, &pushed))
+            .map(drop)
+    }
+
+    fn run<T>(&self, command: impl Fn(&Repo) -> Transfer<T>) -> ForgeResult<T> {
+        match self.login.run(command) {
+            Ok(result) => result.map_err(|error| self.condition_of(error)),
+            Err(error) => Err(condition_without_login(error)),
+        }
     }
 
     fn condition_of(&self, error: TransportError) -> MirrorCondition {
@@ -125,15 +157,7 @@ impl ForgeRemote {
 
     /// Removes the token from a text, because a forge can repeat what it was sent.
     fn without_token(&self, text: &str) -> String {
-        let file = self.token_file.as_ref();
-        // If the file cannot be read, git has not sent its token either.
-        let saved = file.and_then(|it| std::fs::read_to_string(it).ok());
-        let line = saved.as_deref().and_then(|it| it.lines().next());
-        let line = line.unwrap_or_default().trim();
-        match line.split_once(':').map_or(line, |(_user, token)| token) {
-            "" => quote::without_credentials(text),
-            token => quote::without_credentials(&text.replace(token, "***")),
-        }
+        quote::without_credentials(&self.login.redact(text))
     }
 }
 
@@ -165,8 +189,30 @@ pub(super) fn forward(name: &str, value: Oid) -> RefPush {
     }
 }
 
-/// Returns what the forge printed, and the first ref that did not move.
-fn words_of(report: &PushReport) -> String {
+/// Returns a deletion that fails if the ref no longer has the value that was judged.
+pub(super) fn deletion(name: &str, old: Oid) -> RefPush {
+    RefPush {
+        name: name.to_owned(),
+        old: Expect::Is(old),
+        new: None,
+        rewrite: true,
+    }
+}
+
+/// Says why an App has got no token.
+fn condition_without_login(error: Error) -> MirrorCondition {
+    let words = error.message;
+    match error.code {
+        Code::Unreachable | Code::RateLimited => {
+            let code = Some(error.code);
+            MirrorCondition::Unreachable { words, code }
+        }
+        _ => MirrorCondition::Denied { words },
+    }
+}
+
+/// Returns what the remote printed, and the first ref that did not move.
+pub(super) fn words_of(report: &PushReport) -> String {
     let failed = report.refs.iter().find_map(|(name, status)| match status {
         PushStatus::Ok | PushStatus::UpToDate => None,
         PushStatus::Rejected(why)

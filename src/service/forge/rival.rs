@@ -3,13 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use super::updates::SEARCHED_COMMITS;
 use crate::charter::{MemberName, PublicKey};
 use crate::client::Result;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Dag;
 use crate::service::state::Rival;
 use crate::store::Loaded;
+
+/// Below how many commits of rubbish the panel still looks for an entry.
+pub(super) const SEARCHED_COMMITS: usize = 100;
 
 /// Returns the lanes in a listing of the forge whose values the ledger lacks.
 pub(crate) fn unknown_lanes(loaded: &Loaded, listed: &BTreeMap<String, Oid>) -> Vec<String> {
@@ -59,7 +61,7 @@ pub(crate) fn load_lanes(loaded: &mut Loaded, listed: &BTreeMap<String, Oid>) ->
     Ok(())
 }
 
-fn key_of(dag: &Dag, charter: EntryId, member: &MemberName) -> Option<PublicKey> {
+pub(super) fn key_of(dag: &Dag, charter: EntryId, member: &MemberName) -> Option<PublicKey> {
     Some(dag.charter(charter)?.charter.member(member)?.key)
 }
 

@@ -17,10 +17,6 @@ const LONGEST_REFUSAL: u32 = 12;
 /// The least pause between two deletions, in push intervals. A forge may refuse them for ever.
 const DELETION_PAUSE: u32 = 3;
 
-/// The pauses between two polls of the relay while a change is open, and otherwise.
-const RELAY_BUSY: Duration = Duration::from_secs(15);
-const RELAY_IDLE: Duration = Duration::from_secs(60);
-
 /// GitHub advises this pause after a write through its API. It also keeps the limit of 80 a minute.
 const WRITE_PAUSE: Duration = Duration::from_secs(1);
 
@@ -30,6 +26,9 @@ const HOUR: Duration = Duration::from_secs(3600);
 
 /// How many of them only urgent writes may use.
 const URGENT_RESERVE: usize = 50;
+
+/// How many more of them comments leave to statuses and merges.
+const ORDINARY_RESERVE: usize = 100;
 
 /// After so many ordinary writes with their pauses, a visit reads the forge again.
 const WRITES_PER_VISIT: usize = 10;
@@ -61,12 +60,24 @@ struct Polls {
     outage: Option<Backoff>,
 }
 
-/// Whether a write through the API may use the reserve.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// How often the relay polls.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Pace {
+    Idle,
+    /// A change is open, or another machine may propose one.
+    Busy,
+    /// Other machines are about to answer. A clearance takes four such exchanges.
+    Hurried,
+}
+
+/// Which writes through the API go first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Urgency {
-    Ordinary,
     /// It takes a green status away.
     Urgent,
+    Ordinary,
+    /// It only explains, as a comment does.
+    Low,
 }
 
 /// What a visit has cost, and whether it could read the forge.
@@ -156,9 +167,12 @@ impl Schedule {
         }
     }
 
-    /// `is_busy` says whether a change is open.
-    pub fn until_relay(&self, is_busy: bool, now: i64) -> Duration {
-        let usual = if is_busy { RELAY_BUSY } else { RELAY_IDLE };
+    pub fn until_relay(&self, pace: Pace, now: i64) -> Duration {
+        let usual = Duration::from_secs(match pace {
+            Pace::Idle => 60,
+            Pace::Busy => 15,
+            Pace::Hurried => 3,
+        });
         let poll = time_left(self.relay.last, usual.min(self.poll_interval), now);
         poll.max(self.relay.outage.unwrap_or_default().left(now))
     }
@@ -255,6 +269,7 @@ impl Schedule {
             return Duration::ZERO;
         };
         let limit = match urgency {
+            Urgency::Low => WRITES_PER_HOUR - URGENT_RESERVE - ORDINARY_RESERVE,
             Urgency::Ordinary => WRITES_PER_HOUR - URGENT_RESERVE,
             Urgency::Urgent => WRITES_PER_HOUR,
         };
@@ -333,11 +348,11 @@ mod tests {
         let mut schedule = schedule();
         let pauses = [false, true, true, true, true, true, true].map(|has_failed| {
             schedule.end_relay(has_failed, 0);
-            schedule.until_relay(true, 0).as_secs()
+            schedule.until_relay(Pace::Busy, 0).as_secs()
         });
         assert_eq!(pauses, [15, 15, 20, 40, 80, 160, 300]);
         schedule.end_relay(false, 0);
-        assert_eq!(schedule.until_relay(false, 0).as_secs(), 60);
+        assert_eq!(schedule.until_relay(Pace::Idle, 0).as_secs(), 60);
     }
 
     #[test]

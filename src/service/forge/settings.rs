@@ -37,7 +37,7 @@ pub(crate) struct MirrorSettings {
     pub paused: bool,
     /// A private key without a passphrase, for an ssh address.
     pub ssh_key: Option<PathBuf>,
-    /// A file with `TOKEN` or `USER:TOKEN`, for an HTTP address.
+    /// A file with `TOKEN`, `USER:TOKEN` or an App's key, for an HTTP address.
     pub token_file: Option<PathBuf>,
     poll_interval: Option<NonZeroU64>,
     push_interval: Option<NonZeroU64>,

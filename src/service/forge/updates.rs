@@ -2,19 +2,22 @@
 //!
 //! One rule decides each ref: a push may replace anything, except evidence that the panel lacks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::condition::{ForgeResult, MirrorCondition};
 use super::publication::{LedgerCopy, Offer, Selection, Updates};
-use super::remote::{ForgeRemote, forward};
+use super::remote::{ForgeRemote, deletion, forward};
+use super::rival::{SEARCHED_COMMITS, key_of, load_lanes, unknown_lanes};
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{Expect, RefPush, RepoError};
-use crate::store::{Budget, KeptChain, KeptError, Loaded, Trust, kept_versions, load};
+use crate::store::{
+    Budget, KeptChain, KeptError, Loaded, Trust, is_exempt_from_ref, kept_versions, load,
+};
 
-/// Below how many commits of rubbish the panel still looks for an entry.
-pub(super) const SEARCHED_COMMITS: usize = 100;
+/// The most `proposal/` refs in one push. A member's flood of them must not make the push fail.
+const MAX_PROPOSALS: usize = 500;
 
 /// A ref whose value on the forge is not the panel's.
 struct Difference<'a> {
@@ -32,6 +35,8 @@ struct Comparison<'a> {
     listed: &'a BTreeMap<String, Oid>,
     selection: &'a Selection,
     updates: Updates,
+    /// How many of them set a `proposal/` ref.
+    proposal_refs: usize,
 }
 
 impl Offer {
@@ -46,6 +51,7 @@ impl Offer {
             listed,
             selection: &self.selection,
             updates: Updates::default(),
+            proposal_refs: 0,
         };
         for (age, copy) in self.publication.0.iter().enumerate() {
             // Only the present ledger has a cache.
@@ -85,7 +91,7 @@ impl Comparison<'_> {
             };
             match found.kind {
                 Some(LaneRef::Proposal(id)) if !self.selection.allows(id) => {}
-                Some(LaneRef::Kept(_)) => to_judge.push(found),
+                Some(LaneRef::Kept(_) | LaneRef::Proposal(_)) => to_judge.push(found),
                 _ if found.has_diverged => to_judge.push(found),
                 _ => self.set(&found, ours),
             }
@@ -101,18 +107,15 @@ impl Comparison<'_> {
         &mut self,
         copy: &LedgerCopy,
         trust: Trust,
-        mut differences: Vec<Difference<'_>>,
+        differences: Vec<Difference<'_>>,
     ) -> ForgeResult<()> {
+        let mut loaded = load(&self.forge.repo, copy.ledger, trust).map_err(failure)?;
         let diverged = differences.iter().filter(|it| it.has_diverged);
-        let unfetched = self
-            .forge
-            .fetch_each(&Vec::from_iter(diverged.map(|it| it.name.to_owned())));
-        let loaded = load(&self.forge.repo, copy.ledger, trust);
-        let mut loaded = loaded.map_err(|error| MirrorCondition::Failed {
-            words: error.to_string(),
-        })?;
-        // Lanes come first, because they may hold the decisions that the links of `kept/` name.
-        differences.sort_by_key(|it| loaded.refs.owner(it.name).is_none());
+        let mut names = BTreeSet::from_iter(diverged.map(|it| it.name.to_owned()));
+        names.extend(unknown_lanes(&loaded, self.listed));
+        let unfetched = self.forge.fetch_each(&Vec::from_iter(names));
+        // Any lane may hold a withdrawal, or the decision that a link of `kept/` names.
+        load_lanes(&mut loaded, self.listed).map_err(failure)?;
         for found in differences {
             // A ref that has moved since it was listed must not hold the others up either.
             if let Some(theirs) = found.theirs
@@ -124,6 +127,11 @@ impl Comparison<'_> {
             let wanted = match &found.kind {
                 Some(LaneRef::Lane(member)) => Some(lane_value(&mut loaded, member, &found)?),
                 Some(LaneRef::Kept(member)) => self.kept_value(&loaded, member, &found)?,
+                Some(LaneRef::Proposal(id))
+                    if loaded.tally.is_for_forge(*id) && is_exempt_from_ref(&loaded.tally, *id) =>
+                {
+                    None
+                }
                 _ => Some(found.ours),
             };
             if let Some(value) = wanted
@@ -180,18 +188,31 @@ impl Comparison<'_> {
 
     fn set(&mut self, found: &Difference<'_>, value: Oid) {
         if let Some(LaneRef::Proposal(id)) = found.kind {
+            if self.proposal_refs == MAX_PROPOSALS {
+                self.updates.is_partial = true;
+                return;
+            }
+            self.proposal_refs += 1;
             self.updates.proposals.insert(id);
         }
         let refs = &mut self.updates.refs;
         for (other, old) in self.listed {
             if is_in_the_way(other, found.name) {
-                refs.push(replace(other, *old, None));
+                refs.push(deletion(other, *old));
             }
         }
-        refs.push(match found.theirs {
-            Some(theirs) if found.has_diverged => replace(found.name, theirs, Some(value)),
-            _ => forward(found.name, value),
+        refs.push(RefPush {
+            name: found.name.to_owned(),
+            old: found.theirs.map_or(Expect::Absent, Expect::Is),
+            new: Some(value),
+            rewrite: found.has_diverged,
         });
+    }
+}
+
+fn failure(error: impl ToString) -> MirrorCondition {
+    MirrorCondition::Failed {
+        words: error.to_string(),
     }
 }
 
@@ -206,8 +227,10 @@ fn lane_value(
     for _ in 0..SEARCHED_COMMITS {
         if let Ok(theirs) = loaded.load_lane(found.name, commit, member)? {
             let dag = loaded.tally.dag();
+            // A member can propose a charter that gives this name another key, and sign with that.
+            let key = |entry| key_of(dag, dag.entry(entry).charter, member);
             return Ok(match dag.find_oid(found.ours) {
-                Some(ours) if !dag.reaches(theirs, ours) => commit,
+                Some(ours) if !dag.reaches(theirs, ours) && key(theirs) == key(ours) => commit,
                 _ => found.ours,
             });
         }
@@ -229,14 +252,4 @@ fn is_in_the_way(other: &str, name: &str) -> bool {
 fn is_below(name: &str, directory: &str) -> bool {
     let rest = name.strip_prefix(directory);
     rest.is_some_and(|rest| rest.starts_with('/'))
-}
-
-/// Returns an update that fails if the ref no longer has the value that was judged.
-fn replace(name: &str, old: Oid, new: Option<Oid>) -> RefPush {
-    RefPush {
-        name: name.to_owned(),
-        old: Expect::Is(old),
-        new,
-        rewrite: true,
-    }
 }

@@ -15,6 +15,7 @@ use super::queue::Wake;
 use super::runner::{Link, PanelNews, Serve};
 use super::settings::Settings;
 use super::survey::{Sources, Survey, date, main_branch};
+use super::team_settings::TeamDuties;
 use super::testers::Testers;
 use crate::client::note::Note;
 use crate::client::runtime::events::{Event, EventKind, Moment};
@@ -47,10 +48,20 @@ pub(crate) enum Polling {
     OnPush,
 }
 
+/// Why the loop of a panel has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LoopEnd {
+    Stopped,
+    /// The ledger has changed its settings or its members, so it must be opened again.
+    Reassigned,
+}
+
 type Ready<'a> = Option<&'a mut dyn FnMut() -> Result<()>>;
 
 pub(crate) struct Panel<'a> {
     settings: Settings,
+    /// What the ledger has contributed to these settings.
+    assignment: Option<TeamDuties>,
     context: &'a Context,
     /// Syncs and lands, and has no key.
     observer: CloneNode<'a>,
@@ -91,6 +102,7 @@ impl<'a> Panel<'a> {
             ..WriteOptions::default()
         };
         let session = fetched_session(&repo, context, &options)?;
+        let settings = &settings.under(&session.loaded.tally, &request.host)?;
         check_members(settings, &session, context)?;
         let directory = Directory::open(&settings.directory, &host.options.scratch)?;
         host.options.scratch = directory.scratch().to_owned();
@@ -122,6 +134,10 @@ impl<'a> Panel<'a> {
         if settings.testers.is_empty() && !checks_with_commands(session.charter()?.1).is_empty() {
             reason += ". The panel has no [testers.NAME], so other members must run the checks";
         }
+        if settings.pull_requests.is_none() && !session.loaded.tally.periods().is_empty() {
+            reason += ". The panel has no [pull_requests], so it reviews no pull request. To add a \
+                       reviewer on another machine: git quorum machines -h";
+        }
         let forge = start_driver(settings, &session, context, &link.queue.waker)?;
         let duties = LoopOptions {
             lander: settings.land.then(Lander::default),
@@ -130,6 +146,7 @@ impl<'a> Panel<'a> {
         };
         let panel = Self {
             settings: settings.clone(),
+            assignment: settings.assignment(&session.loaded.tally),
             context,
             moment: (Moment::of(&session)?, 0),
             observer: CloneNode::of(session, context, &options, duties)?,
@@ -155,7 +172,7 @@ impl<'a> Panel<'a> {
 
     /// Runs until the queue says stop, or until a sync fails for good. Calls `ready` after the first
     /// round: until then, the recorded health is that of an earlier run.
-    pub fn run(mut self, link: &Link, polling: Polling, ready: Ready<'_>) -> Result<()> {
+    pub fn run(mut self, link: &Link, polling: Polling, ready: Ready<'_>) -> Result<LoopEnd> {
         let result = self.run_loop(link, polling, ready);
         if let Err(error) = &result {
             let stopped = Event::of_remote(EventKind::Stopped, error.to_string());
@@ -164,7 +181,7 @@ impl<'a> Panel<'a> {
         result
     }
 
-    fn run_loop(&mut self, link: &Link, polling: Polling, mut ready: Ready<'_>) -> Result<()> {
+    fn run_loop(&mut self, link: &Link, polling: Polling, mut ready: Ready<'_>) -> Result<LoopEnd> {
         let mut ticker = Ticker::new(match polling {
             Polling::Every(interval) => interval,
             Polling::OnPush => RARE_POLL,
@@ -185,7 +202,15 @@ impl<'a> Panel<'a> {
             }
             // A signal also ends jobs, and nothing may be signed about that.
             if (self.is_interrupted)() {
-                return Ok(());
+                return Ok(LoopEnd::Stopped);
+            }
+            if self
+                .settings
+                .assignment(&self.observer.session.loaded.tally)
+                != self.assignment
+            {
+                self.publish_news(link)?;
+                return Ok(LoopEnd::Reassigned);
             }
             let mut pause = next_sync.saturating_sub(self.opened.elapsed());
             let mut errors = Vec::new();
@@ -197,7 +222,7 @@ impl<'a> Panel<'a> {
             }
             // What a signal has made fail must not be recorded as damage.
             if (self.is_interrupted)() {
-                return Ok(());
+                return Ok(LoopEnd::Stopped);
             }
             if let Some(driver) = self.driver() {
                 let until_relay = driver.until_relay(self.context.clock.now());
@@ -222,7 +247,7 @@ impl<'a> Panel<'a> {
             let is_watching = !pause.is_zero() && ticker.outage.is_none();
             let watched = is_watching.then_some(&stamps);
             match wait(link, pause, watched, polling) {
-                Some(Wake::Stop) => return Ok(()),
+                Some(Wake::Stop) => return Ok(LoopEnd::Stopped),
                 Some(wake @ (Wake::Pushed | Wake::ForgeMoved)) => {
                     if wake == Wake::ForgeMoved
                         && let Some(forge) = &mut self.forge
@@ -251,6 +276,15 @@ impl<'a> Panel<'a> {
         Err(rival.error())
     }
 
+    /// Publishes the events for what the ledger has gained since the last call.
+    fn publish_news(&mut self, link: &Link) -> Result<()> {
+        let events = self.moment.0.advance(&self.observer.session, None)?;
+        self.moment.1 = self.entries();
+        self.publisher.requests.clone_from(&self.moment.0.requests);
+        self.publisher.publish(link, events);
+        Ok(())
+    }
+
     /// Plans, and does what the plan says. Returns when the next step is due even without news.
     fn step(
         &mut self,
@@ -258,15 +292,12 @@ impl<'a> Panel<'a> {
         has_synced: bool,
         errors: &mut Vec<Error>,
     ) -> Result<Option<Duration>> {
-        let (session, entries) = (&self.observer.session, self.entries());
+        let entries = self.entries();
         if has_synced || entries != self.moment.1 {
-            let events = self.moment.0.advance(session, None)?;
-            self.moment.1 = entries;
-            self.publisher.requests.clone_from(&self.moment.0.requests);
-            self.publisher.publish(link, events);
+            self.publish_news(link)?;
         }
         if has_synced {
-            let notes = session.daily_notes(None);
+            let notes = self.observer.session.daily_notes(None);
             self.publisher.publish_notes(link, notes);
         }
         self.directory.keep_scratch()?;

@@ -19,7 +19,7 @@ const BYTES: usize = limits::ENTRY_BYTES / 4;
 /// A member's part of the [`SigningPlan`].
 #[derive(Default)]
 pub(super) struct ForgeDuties {
-    proposals: Vec<Vec<Statement>>,
+    entries: Vec<Vec<Statement>>,
     statements: Vec<Statement>,
     ready: BTreeSet<EntryId>,
     /// The last entries of the member and of the owners when the plan was made.
@@ -34,8 +34,8 @@ impl ForgeDuties {
     /// Replaces the duties by those in a new plan.
     pub fn take_from(&mut self, signing: &mut SigningPlan, tally: &Tally, member: &MemberName) {
         let refused = &self.refused;
-        self.proposals = signing.proposals.remove(member).unwrap_or_default();
-        self.proposals.retain(|it| !refused.contains(&digest(it)));
+        self.entries = signing.entries.remove(member).unwrap_or_default();
+        self.entries.retain(|it| !refused.contains(&digest(it)));
         self.statements = signing.statements.remove(member).unwrap_or_default();
         self.statements.retain(|it| !refused.contains(&digest(it)));
         self.ready = signing.ready.clone();
@@ -45,9 +45,17 @@ impl ForgeDuties {
     /// Returns whether the member has something to sign, or a vote that no new entry would prompt.
     pub fn are_due(&self, tally: &Tally, is_voter: bool) -> bool {
         let mut newly_ready = self.ready.difference(&self.known_ready);
-        !self.proposals.is_empty()
+        !self.entries.is_empty()
             || !self.statements.is_empty()
             || (is_voter && newly_ready.any(|id| tally.state(*id) == Some(State::Approved)))
+    }
+
+    /// Returns the proposals that the member is about to review.
+    pub fn reviewed(&self) -> impl Iterator<Item = EntryId> {
+        self.statements.iter().filter_map(|it| match it {
+            Statement::Review(review) => Some(review.proposal),
+            _ => None,
+        })
     }
 
     /// Signs the statements, and lets the writer vote. Returns why statements were refused.
@@ -58,7 +66,7 @@ impl ForgeDuties {
         &mut self,
         writer: &mut Writer<W, R>,
     ) -> Result<Vec<Error>> {
-        let proposals = std::mem::take(&mut self.proposals);
+        let entries = std::mem::take(&mut self.entries);
         let statements = std::mem::take(&mut self.statements);
         if basis(writer.workspace().tally(), writer.member()) != self.basis {
             return Ok(Vec::new());
@@ -84,7 +92,7 @@ impl ForgeDuties {
         if !entry.is_empty() {
             writer.append(entry, None)?;
         }
-        for entry in proposals {
+        for entry in entries {
             let content = entry.first().and_then(Statement::content);
             let commit = content
                 .and_then(Content::as_ref_change)

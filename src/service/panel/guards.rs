@@ -14,7 +14,7 @@ use crate::client::{Error, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Login, Repo, SubmodulePointer, submodule_url};
 use crate::reviewer::binaries::BinaryGuard;
-use crate::service::forge::MirrorSettings;
+use crate::service::forge::{GitLogin, MirrorSettings};
 
 /// How long the address of a submodule may take to serve one commit.
 const FETCH_LIMIT: Duration = Duration::from_secs(60);
@@ -220,16 +220,19 @@ fn ask(
     stop: &AtomicBool,
 ) -> Result<Option<Hazard>> {
     // A token goes only to the host of the forge.
-    let repo = match mirror {
-        Some(mirror) => repo.unattended(&mirror.url, mirror.login())?,
-        None => repo.unattended("", Login::OfUser)?,
+    let login = match mirror {
+        Some(mirror) => GitLogin::new(repo, &mirror.url, mirror.login())?,
+        None => GitLogin::new(repo, "", Login::OfUser)?,
     };
     for Question { path, url, commit } in questions {
         if stop.load(Ordering::Relaxed) {
             return Ok(Some(HazardKind::Unreachable.at(path)));
         }
-        let limited = repo.with_deadline(Instant::now() + FETCH_LIMIT);
-        match limited.serves_commit(url, *commit) {
+        let served = login.run(|repo| {
+            let limited = repo.with_deadline(Instant::now() + FETCH_LIMIT);
+            Ok(limited.serves_commit(url, *commit)?)
+        });
+        match served.and_then(|it| it.map_err(Error::from)) {
             Ok(true) => {}
             Ok(false) => return Ok(Some(HazardKind::Unpushed.at(path))),
             Err(error) => {

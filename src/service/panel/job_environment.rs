@@ -56,10 +56,10 @@ impl TesterSettings {
 #[cfg(test)]
 mod tests {
     use std::fs;
-    use std::os::unix::fs::PermissionsExt as _;
     use std::process::Command;
 
     use super::*;
+    use crate::repo::testing::executable;
 
     /// Runs a line as a tester with these settings would. `TOP` stands for the job's directory.
     fn printed(settings: &str, environment: &[(&str, &str)], line: &str) -> String {
@@ -104,7 +104,7 @@ mod tests {
             let bin = tempfile::tempdir().unwrap();
             let uname = bin.path().join("uname");
             fs::write(&uname, format!("#!/bin/sh\necho {system}\n")).unwrap();
-            fs::set_permissions(&uname, fs::Permissions::from_mode(0o755)).unwrap();
+            executable(&uname);
             let path = format!("{}:/usr/bin:/bin", bin.path().display());
             let line = "readlink ~/Library/Caches || true";
             assert_eq!(printed("ci = true", &[("PATH", &path)], line), expected);

@@ -10,6 +10,7 @@ use crate::client::runtime::tick::Node as _;
 use crate::client::{Code, Error, GitRemote, MemberClone, Participant, Result, Writer};
 use crate::consensus::Tally;
 use crate::ledger::{Statement, Verdict};
+use crate::service::state::PanelHome;
 
 /// The keys that the settings of a panel name.
 pub(super) struct CloneKeys<'s, 'a> {
@@ -24,6 +25,13 @@ impl Keys for CloneKeys<'_, '_> {
 
     fn tally(&self) -> &Tally {
         &self.observer.session.loaded.tally
+    }
+
+    /// In a team's ledger, `start` writes the settings first. A key that they do not name there
+    /// belongs to a reviewer that has left.
+    fn has_key_of(&self, member: &MemberName) -> bool {
+        let home = PanelHome(self.settings.directory.clone());
+        home.repository().exists() && home.key(member).exists()
     }
 
     fn open(&mut self, member: &MemberName) -> Result<Writer> {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::forge_duties::{ForgeDuties, digest};
 use super::planner::is_due;
+use crate::audit::provenance::name_panel;
 use crate::charter::MemberName;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::runtime::tick::{Merges, Node, Ticker};
@@ -14,7 +15,7 @@ use crate::client::session::test_queue::TestQueue;
 use crate::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
 use crate::consensus::{State, Tally};
 use crate::id::Digest;
-use crate::ledger::Statement;
+use crate::ledger::{Statement, Verdict};
 use crate::service::forge::requests::SigningPlan;
 use crate::store::charter_in_force;
 
@@ -36,6 +37,9 @@ pub(crate) trait Keys {
     /// Returns the ledger as the last member left it.
     fn tally(&self) -> &Tally;
 
+    /// Returns whether a member's key was made for this panel, even if its settings do not name it.
+    fn has_key_of(&self, member: &MemberName) -> bool;
+
     /// Locks a member's key, and fetches.
     fn open(&mut self, member: &MemberName) -> Result<WriterOf<Self>>;
 
@@ -55,7 +59,11 @@ pub(crate) trait Keys {
 type WriterOf<K> = Writer<<K as Keys>::Workspace, <K as Keys>::Remote>;
 
 /// The members for which a panel signs. Their timers count the panel's uptime.
-pub(crate) struct Members(BTreeMap<MemberName, MemberState>);
+pub(crate) struct Members {
+    states: BTreeMap<MemberName, MemberState>,
+    /// Why no approval was signed at the last tick. `None` if the settings match the charter.
+    outdated: Option<String>,
+}
 
 #[derive(Default)]
 struct MemberState {
@@ -86,19 +94,22 @@ impl Members {
             };
             members.insert(name, state);
         }
-        Self(members)
+        Self {
+            states: members,
+            outdated: None,
+        }
     }
 
     /// Sets what the members sign about pull requests at their next ticks.
     pub fn assign(&mut self, mut signing: SigningPlan, tally: &Tally) {
-        for (name, state) in &mut self.0 {
+        for (name, state) in &mut self.states {
             state.forge.take_from(&mut signing, tally, name);
         }
     }
 
     /// Tells the members how the panel's tests stand.
     pub fn set_queue(&mut self, queue: &TestQueue) {
-        for state in self.0.values_mut().filter(|it| it.queue != *queue) {
+        for state in self.states.values_mut().filter(|it| it.queue != *queue) {
             state.queue = queue.clone();
             state.has_new_queue = true;
         }
@@ -111,10 +122,30 @@ impl Members {
         mut statements: BTreeMap<MemberName, Vec<Statement>>,
         (now, uptime): (i64, Duration),
     ) -> Vec<Event> {
+        self.outdated = self.new_reviewer(keys).map(|name| {
+            format!(
+                "The panel approves nothing, because its settings lack the new reviewer {name}. \
+                 If this lasts, repeat the `git quorum start` that added it."
+            )
+        });
+        for statement in statements.values_mut().flatten() {
+            if let Statement::Review(review) = statement {
+                name_panel(&mut review.evidence, self.states.keys());
+            }
+        }
         let mut events = Vec::new();
-        for (name, state) in &mut self.0 {
+        let reviewed = BTreeSet::from_iter(self.states.values().flat_map(|it| it.forge.reviewed()));
+        for (name, state) in &mut self.states {
             let mut own = statements.remove(name).unwrap_or_default();
+            // The planner did not know these reviews. Its call for a person would come after the
+            // review that answers it, and so would never end.
+            own.retain(
+                |it| !matches!(it, Statement::Comment(it) if reviewed.contains(&it.proposal)),
+            );
             own.retain(|statement| !state.refused.contains(&digest(statement)));
+            if self.outdated.is_some() {
+                own.retain(|statement| !is_approval(statement));
+            }
             if state.is_due(keys.tally(), name, !own.is_empty(), uptime) {
                 let failures = state.tick(keys, (name, own), (now, uptime));
                 events.extend(failures.into_iter().map(|event| event.by(Some(name))));
@@ -123,15 +154,26 @@ impl Members {
         events
     }
 
+    /// Returns a voter of this panel that its settings lack. `start` gets the charter decided
+    /// before it writes the settings, and the other reviewers must not clear a change in between.
+    fn new_reviewer<'k>(&self, keys: &'k impl Keys) -> Option<&'k MemberName> {
+        charter_in_force(keys.tally())?
+            .voters()
+            .map(|it| &it.name)
+            .find(|name| !self.states.contains_key(*name) && keys.has_key_of(name))
+    }
+
     /// Returns why the last ticks of members failed.
     pub fn failures(&self) -> impl Iterator<Item = &str> {
-        let states = self.0.values();
-        states.flat_map(|it| it.ticker.failures().chain(it.reported.as_deref()))
+        let states = self.states.values();
+        states
+            .flat_map(|it| it.ticker.failures().chain(it.reported.as_deref()))
+            .chain(self.outdated.as_deref())
     }
 
     /// Returns how long it takes until a timer of a member ends.
     pub fn pause(&self, uptime: Duration) -> Option<Duration> {
-        let first = self.0.values().filter_map(|state| state.timer).min()?;
+        let first = self.states.values().filter_map(|state| state.timer).min()?;
         Some(first.saturating_sub(uptime))
     }
 }
@@ -273,6 +315,10 @@ impl<K: Keys> Node for MemberNode<'_, K> {
     fn may_pass(&self, error: &Error) -> bool {
         self.keys.may_pass(error)
     }
+}
+
+fn is_approval(statement: &Statement) -> bool {
+    matches!(statement, Statement::Review(review) if review.verdict == Verdict::Approve)
 }
 
 /// Returns whether a proposal waits for votes, or a free slot for a batch or a renewal.

@@ -33,12 +33,13 @@ mod serve;
 pub(crate) mod settings;
 pub(crate) mod ssh_agent;
 mod survey;
+pub(crate) mod team_settings;
 mod test_run;
 mod testers;
 mod warm_run;
 
 pub(crate) use by_hand::{ByHand, review_by_program};
-pub(crate) use executor::{Panel, Polling};
+pub(crate) use executor::{LoopEnd, Panel, Polling};
 pub(crate) use notify::Notifier;
 pub(crate) use preflight::{check_settings, log_in};
 pub(crate) use proof::{Proof, Trial};

@@ -66,7 +66,7 @@ pub(crate) fn log_in(
         let copied = reviewer.secrets.iter().flatten().map(|it| it.0);
         let mut passed = reviewer.env.iter().flatten().chain(copied);
         let has_key = passed.any(|it| it.contains("_API_KEY") || reviewer.is_for_provider(it));
-        let (Some(command), Some(args)) = (&reviewer.command, &reviewer.login_args) else {
+        let (Some(command), Some(args)) = (&reviewer.command, reviewer.login_on(host)) else {
             continue;
         };
         let is_wanted = names.contains(name) || (names.is_empty() && is_new && !has_key);

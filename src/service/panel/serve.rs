@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use super::executor::{Panel, Polling};
+use super::executor::{LoopEnd, Panel, Polling};
 use super::runner::{PanelNews, Runner, Serve, Wakers};
 use super::settings::Settings;
 use crate::client::{Context, Result};
@@ -39,11 +39,17 @@ pub(crate) fn serve(
             runner.spawn(file, waker, move || {
                 let mut opened = Some(panel);
                 lazily_despite_damage(|| {
-                    let panel = match opened.take() {
-                        Some(panel) => panel,
-                        None => Panel::open(&settings, context, request, &link)?,
-                    };
-                    panel.run(&link, Polling::Every(request.interval), None)
+                    loop {
+                        let panel = match opened.take() {
+                            Some(panel) => panel,
+                            None => Panel::open(&settings, context, request, &link)?,
+                        };
+                        if panel.run(&link, Polling::Every(request.interval), None)?
+                            == LoopEnd::Stopped
+                        {
+                            return Ok(());
+                        }
+                    }
                 })
             });
         }

@@ -10,10 +10,12 @@ use serde::Deserialize;
 
 use super::proxy_logins::ProxyLogins;
 use super::ssh_agent;
+use super::team_settings::TeamDuties;
 use crate::charter::MemberName;
 use crate::client::file::directory_of;
 use crate::client::runtime::jobs::ExtraFiles;
 use crate::client::{Code, Error, Result, WriteOptions};
+use crate::consensus::Tally;
 use crate::quote;
 use crate::reader::read_text;
 use crate::repo::{Environment, Keeping};
@@ -35,6 +37,9 @@ pub(crate) struct Settings {
     /// The settings file.
     #[serde(skip)]
     pub file: PathBuf,
+    /// What these settings were parsed from.
+    #[serde(skip)]
+    text: String,
     /// What events call the panel.
     #[serde(skip)]
     pub name: String,
@@ -177,6 +182,7 @@ impl Settings {
             invalid(file, &format!("line {line}: {}.", error.message().trim()))
         })?;
         settings.file = file.to_owned();
+        settings.text = text.to_owned();
         settings.name = quote::path(file.file_stem().unwrap_or_default());
         if settings.directory.as_os_str().is_empty() {
             settings.directory = file.with_extension("d");
@@ -216,6 +222,7 @@ impl Settings {
                     "[pull_requests] needs [mirror] for the Git address.",
                 ));
             }
+            requests.wait_for_reviewer = Duration::from_secs(settings.wait_for_reviewer);
             paths.push(&mut requests.token_file);
             paths.extend(&mut requests.copy);
         }
@@ -232,6 +239,23 @@ impl Settings {
         }
         settings.keys = BTreeMap::from_iter(keys);
         Ok(settings)
+    }
+
+    /// Returns `None` unless the charter in force lists this panel as a machine.
+    pub fn assignment(&self, tally: &Tally) -> Option<TeamDuties> {
+        TeamDuties::of(tally, &self.mirror.as_ref()?.member)
+    }
+
+    /// Returns the settings with which the panel runs under a ledger.
+    pub fn under(&self, tally: &Tally, host: &Host) -> Result<Self> {
+        let Some(assignment) = self.assignment(tally) else {
+            return Ok(self.clone());
+        };
+        Ok(Self {
+            name: self.name.clone(),
+            mirror: self.mirror.clone(),
+            ..Self::parse(&assignment.apply(&self.text)?, &self.file, host)?
+        })
     }
 
     /// Returns what the process provides to the jobs of this panel.

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::planner::{
-    Guard, MainBranch, OpenChange, Roster, SentBack, Situation, budget_holder,
-    candidates_for_landing, order_changes, was_merged_before,
+    Guard, History, MainBranch, OpenChange, Roster, SentBack, Situation, budget_holder,
+    candidates_for_landing, kept_findings, order_changes, was_merged_before,
 };
 use super::repetition;
+use crate::charter::MemberName;
+use crate::client::changes::finding_state::TrackedFinding;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Blocker;
 use crate::client::changes::stopped::kind_for_person;
@@ -16,8 +18,11 @@ use crate::client::runtime::jobs::is_safe_to_check;
 use crate::client::session::Session;
 use crate::client::{Clock, Code, Error, Result};
 use crate::consensus::{State, Subject};
-use crate::id::{Digest, EntryId};
+use crate::id::{Digest, EntryId, Oid};
+use crate::repo::objects::patch::Pathspecs;
 use crate::reviewer::prompt::review_key;
+use crate::reviewer::reading::Reading;
+use crate::reviewer::rules::{Exemptions, commit_with_rules};
 use crate::service::forge::requests::LiveProposal;
 use crate::service::state::memory::Memory;
 use crate::store::Fit;
@@ -38,6 +43,9 @@ pub(super) struct Survey {
     fingerprints: BTreeMap<EntryId, Option<Digest>>,
     /// Whether the second change conflicts once the first one has landed.
     conflicts: BTreeMap<(EntryId, EntryId), bool>,
+    kept_findings: BTreeMap<EntryId, Vec<TrackedFinding>>,
+    /// The exempt files of changes, each with the commit whose rules say so.
+    exempt_files: BTreeMap<EntryId, (Option<Oid>, BTreeSet<String>)>,
     sent_back: Vec<SentBack>,
 }
 
@@ -70,8 +78,12 @@ impl Survey {
                 .retain(|id, _| open.contains_key(id) || unwanted.contains(id));
         }
         let mut changes = Vec::new();
-        for view in open.values().filter(|view| view.state.is_open()) {
-            if tally.is_for_forge(view.id) && !sources.live.contains_key(&view.id) {
+        for view in open.values() {
+            let is_wanted = match sources.live.get(&view.id) {
+                Some(live) => view.state.is_open() || live.is_verdict_owed,
+                None => view.state.is_open() && !tally.is_for_forge(view.id),
+            };
+            if !is_wanted {
                 continue;
             }
             match self.change(sources, view, &unwanted) {
@@ -116,6 +128,8 @@ impl Survey {
         let (session, open) = (sources.session, &sources.moment.open);
         self.conflicts
             .retain(|(a, b), _| open.contains_key(a) && open.contains_key(b));
+        self.exempt_files.retain(|id, _| open.contains_key(id));
+        self.kept_findings.retain(|id, _| open.contains_key(id));
         self.sent_back
             .retain(|it| it.awaits_author(&session.loaded.tally));
         for (id, paths) in std::mem::take(&mut self.paths) {
@@ -165,9 +179,63 @@ impl Survey {
             kind_for_person: kind_for_person(session, view),
             paths: self.paths.get(&id).cloned().unwrap_or_default(),
             conflicts: BTreeSet::new(),
+            exempt_files: self.exempt_files(session, id, &verdicts)?,
             verdicts,
+            kept_findings: self.kept_findings(sources, id)?,
             runs_of_author: memory.runs_today(&budget, date(sources.clock)),
         })
+    }
+
+    /// Reading attributes starts Git, so this returns `None` until a verdict has skipped a file.
+    fn exempt_files(
+        &mut self,
+        session: &Session,
+        id: EntryId,
+        verdicts: &BTreeMap<MemberName, Reading>,
+    ) -> Result<Option<BTreeSet<String>>> {
+        let known = self.exempt_files.get(&id);
+        let has_skipped = verdicts
+            .values()
+            .any(|it| it.exempt_files().next().is_some());
+        if known.is_none() && !has_skipped {
+            return Ok(None);
+        }
+        let rules = commit_with_rules(session, id)?;
+        if let Some((commit, labels)) = known
+            && *commit == rules
+        {
+            return Ok(Some(labels.clone()));
+        }
+        let Some(change) = session.loaded.tally.ref_change(id) else {
+            return Ok(None);
+        };
+        let patch = session
+            .repo
+            .patch(change.from, change.to, Pathspecs::default())?;
+        let exemptions = Exemptions::of(session.loaded.objects(), rules, patch.files())?;
+        let exempt = patch.files().iter().filter(|it| exemptions.cover(it));
+        let labels = BTreeSet::from_iter(exempt.map(|it| it.label()));
+        self.exempt_files.insert(id, (rules, labels.clone()));
+        Ok(Some(labels))
+    }
+
+    fn kept_findings(&mut self, sources: &Sources<'_>, id: EntryId) -> Result<Vec<TrackedFinding>> {
+        let session = sources.session;
+        let tally = &session.loaded.tally;
+        if tally.named_request(id).is_none() {
+            return Ok(Vec::new());
+        }
+        if let Some(known) = self.kept_findings.get(&id) {
+            return Ok(known.clone());
+        }
+        let rejections = Vec::from_iter(sources.memory.rejections());
+        let work = (&paths_of(session, id)?, self.fingerprint(session, id)?);
+        let history = History::of(tally, id, work, (&rejections, sources.clock.now()));
+        let kept = kept_findings(tally, session.charter()?.1, &history, |old| {
+            has_same_file(session, old, id)
+        });
+        self.kept_findings.insert(id, kept.clone());
+        Ok(kept)
     }
 
     fn fingerprint(&mut self, session: &Session, id: EntryId) -> Result<Option<Digest>> {
@@ -206,6 +274,18 @@ impl Survey {
             }
         }
     }
+}
+
+/// Returns whether a proposal has the content of a finding's file that its reviewer read. Returns
+/// `None` if a commit cannot be read, as happens once a replaced proposal is pruned.
+fn has_same_file(session: &Session, old: &TrackedFinding, id: EntryId) -> Option<bool> {
+    let content_in = |proposal| {
+        let commit = session.loaded.tally.ref_change(proposal)?.to?;
+        let path = old.finding.file.as_bytes();
+        let file = session.loaded.objects().entry_at(commit, path).ok()?;
+        Some(file.map(|it| it.oid))
+    };
+    Some(content_in(old.change)? == content_in(id)?)
 }
 
 /// Returns whether a change would conflict once the change `id` has landed.

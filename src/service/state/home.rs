@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::{SignedSettings, StateFile, for_repair, lock};
-use crate::charter::MemberName;
-use crate::client::Result;
+use crate::charter::{MemberName, PublicKey};
+use crate::client::{Result, public_key};
 use crate::http::{Token, origin};
 use crate::id::EntryId;
 use crate::repo::list_directory;
@@ -190,6 +190,22 @@ impl PanelHome {
         self.keys().join(member.as_str())
     }
 
+    /// Returns whether the panel has this key of a member. A member that has moved elsewhere with a
+    /// new key leaves its old file behind, and must not pass for a rival.
+    pub fn has_key(&self, member: &MemberName, key: PublicKey) -> bool {
+        let file = self.key(member);
+        match public_key(&file) {
+            Ok(found) => found == key,
+            // A damaged file may have held it.
+            Err(_) => file.exists(),
+        }
+    }
+
+    /// The key that signs the local settings of one of several machines.
+    pub fn operator_key(&self) -> PathBuf {
+        self.0.join("operator/key")
+    }
+
     /// The owner's encrypted key, unless she has brought her own.
     pub fn owner_key(&self) -> PathBuf {
         self.0.join("owner/key")
@@ -238,5 +254,24 @@ impl Address {
 
     pub fn dashboard(&self) -> String {
         self.token.url(self.port)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::signer::keygen;
+
+    #[test]
+    fn a_key_file_with_the_name_of_a_member_need_not_hold_its_key() {
+        let directory = tempfile::tempdir().unwrap();
+        let panel = PanelHome(directory.path().to_owned());
+        let [old, new] = ["old", "new"].map(|name| {
+            keygen(&panel.keys(), name, None).unwrap();
+            public_key(&panel.keys().join(name)).unwrap()
+        });
+        assert!(panel.has_key(&"old".parse().unwrap(), old));
+        assert!(!panel.has_key(&"old".parse().unwrap(), new));
+        assert!(!panel.has_key(&"missing".parse().unwrap(), old));
     }
 }

@@ -13,6 +13,11 @@ use crate::id::EntryId;
 const WAYS_ON: &str = "if the other copy should go on, leave this one stopped; otherwise stop the \
                        other copy, and the owner continues here with new keys: git quorum start --again";
 
+/// A team must not begin a new ledger because one of its machines cannot sign.
+pub(crate) const REPLACE_MACHINE: &str = "If it is one of several machines, replace only that \
+    machine: stop it, move the panel's directory away, join from a new clone under a new name, and \
+    have an owner run `git quorum machines admit TICKET --replace NAME`.";
+
 /// An entry that one of the panel's keys has signed elsewhere.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Rival {
@@ -37,7 +42,8 @@ impl Rival {
     /// Says why the panel does not run.
     pub fn reason(&self) -> String {
         format!(
-            "Another copy of this panel has signed entry {} as {}, so this copy signs nothing.",
+            "Another copy of this panel has signed entry {} as {}, so this copy signs nothing. \
+             {REPLACE_MACHINE}",
             self.entry.short(),
             self.member
         )

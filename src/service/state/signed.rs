@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{StateFile, portable};
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
-use crate::charter::{Charter, Member};
+use crate::charter::{Charter, PublicKey};
 use crate::client::file::{digest_and_size, directory_of, json_line};
 use crate::client::session::Session;
 use crate::client::session::service::FORGE_MEMBER;
@@ -32,6 +32,15 @@ struct Payload {
     /// What the owner has signed, if a moved panel has adapted that to its machine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     original: Option<Envelope>,
+}
+
+/// Who may sign the settings of a panel.
+#[derive(Clone, Copy)]
+pub(super) struct Signers {
+    /// If not, any member may.
+    pub needs_owner: bool,
+    /// On one of several machines, the key of whoever runs it.
+    pub operator: Option<PublicKey>,
 }
 
 /// A signed copy whose signature is not checked yet.
@@ -134,16 +143,16 @@ impl SignedSettings {
         self.payload.files.keys()
     }
 
-    /// Fails unless the owner has signed the copy for this ledger, and its files are unchanged. A
-    /// ledger whose home is elsewhere has no owner here, and any member may sign.
-    pub fn check(&self, session: &Session, has_owner: bool) -> Result<()> {
+    /// Fails unless one of the signers has signed the copy for this ledger, and its files are
+    /// unchanged.
+    pub(super) fn check(&self, session: &Session, signers: Signers) -> Result<()> {
         let (_, charter) = session.charter()?;
         let is_signed = match self.payload.original.clone().map(Self::try_from) {
-            None => self.is_by_owner(charter, has_owner),
+            None => self.is_by_any(charter, signers),
             Some(Ok(original)) => {
                 let mut members = charter.members().iter();
-                members.any(|it| it.name.as_str() == FORGE_MEMBER && self.is_by(it))
-                    && original.is_by_owner(charter, has_owner)
+                members.any(|it| it.name.as_str() == FORGE_MEMBER && self.is_by(&it.key))
+                    && original.is_by_any(charter, signers)
                     && self.payload.is_adapted_from(&original.payload)
             }
             Some(Err(_)) => false,
@@ -160,15 +169,19 @@ impl SignedSettings {
         Ok(())
     }
 
-    fn is_by_owner(&self, charter: &Charter, has_owner: bool) -> bool {
-        let mut members = charter.members().iter();
-        members.any(|it| (!has_owner || charter.may_override(&it.name)) && self.is_by(it))
+    fn is_by_any(&self, charter: &Charter, signers: Signers) -> bool {
+        let may_sign = |name| !signers.needs_owner || charter.may_override(name);
+        let members = charter.members().iter().filter(|it| may_sign(&it.name));
+        members
+            .map(|it| it.key)
+            .chain(signers.operator)
+            .any(|key| self.is_by(&key))
     }
 
-    fn is_by(&self, member: &Member) -> bool {
+    fn is_by(&self, key: &PublicKey) -> bool {
         let data = dsse_encoding(PAYLOAD_TYPE, &self.envelope.text().unwrap_or_default());
         let mut signatures = self.envelope.signatures.iter();
-        signatures.any(|signature| signature.is_by(&member.key, &data))
+        signatures.any(|signature| signature.is_by(key, &data))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use git_quorum_forge::{self as api, Account, Cursor, Forge, Kind, Repository, Rules};
 
+use super::advice::Advice;
 use crate::client::{Code, Error, NextStep};
 use crate::id::Oid;
 use crate::project::patterns::matches;
@@ -36,6 +37,13 @@ const COMMENTS: Need = need("comments", "Pull requests", "write:issue");
 const LABELS: Need = need("the history of labels", "Pull requests", "write:issue");
 const WRITERS: Need = need("who may write", "Metadata", "write:repository");
 
+const GITHUB_PERMISSIONS: &str = "write access to Contents, Pull requests, Commit statuses and \
+                                  Workflows, and read access to Actions";
+const ACCEPT_PERMISSIONS: &str = "and accept the new permissions where it is installed";
+
+/// How a repository gets rules for its branches.
+pub(crate) const PLAN_ADVICE: &str = "upgrade the plan, or make the repository public";
+
 /// The result of one read.
 #[derive(Debug, Clone)]
 pub(crate) struct Read {
@@ -60,33 +68,66 @@ pub(crate) struct Access {
     pub rules: Option<Rules>,
     /// The page on which an administrator requires a status.
     pub rules_url: String,
+    /// Whether the forge refuses to tell this token which other accounts may write.
+    pub hides_writers: bool,
+    /// Whether the repository's plan has no rules for branches.
+    pub plan_lacks_rules: bool,
+    /// The GitHub App as which the panel logs in.
+    pub app_id: Option<u64>,
+    /// The Apps from which the rules demand our status.
+    pub required_apps: Vec<u64>,
+    pub may_change_workflows: api::Answer,
 }
 
 impl Access {
-    /// Tries each read once, and changes nothing. `branch` is a short name, and `commit` is any
-    /// commit that the forge has.
-    pub(crate) fn try_reads(forge: &dyn Forge, branch: &str, commit: Option<Oid>) -> Self {
-        let mut access = Self {
-            kind: forge.address().kind,
+    /// Returns the state before any read.
+    pub(crate) fn untried(kind: Kind, rules_url: String) -> Self {
+        Self {
+            kind,
             reads: Vec::new(),
             unwritable: Vec::new(),
             account: None,
             repository: None,
             rules: None,
-            rules_url: forge.settings_url(),
-        };
-        access.account = access.read(ACCOUNT, || forge.account());
+            rules_url,
+            hides_writers: false,
+            plan_lacks_rules: false,
+            app_id: None,
+            required_apps: Vec::new(),
+            may_change_workflows: api::Answer::Unknown,
+        }
+    }
+
+    /// Tries each read once, and changes nothing. `branch` is a short name, and `commit` is any
+    /// commit that the forge has.
+    pub(crate) fn try_reads(forge: &dyn Forge, branch: &str, commit: Option<Oid>) -> Self {
+        let mut access = Self::untried(forge.address().kind, forge.settings_url());
+        access.app_id = forge.app_id();
+        let read_account = || Ok((forge.account()?, forge.may_change_workflows()?));
+        if let Some((account, may_change_workflows)) = access.read(ACCOUNT, read_account) {
+            access.account = Some(account);
+            access.may_change_workflows = may_change_workflows;
+        }
         access.repository = access.read(REPOSITORY, || forge.repository());
         if access.repository.is_none() {
             return access;
         }
-        access.rules = access.read(RULES, || forge.rules(branch));
+        let read_rules = || {
+            let apps = forge.required_apps(branch, STATUS)?;
+            Ok((forge.rules(branch)?, apps, forge.plan_has_rules(branch)?))
+        };
+        if let Some((rules, apps, plan_has_rules)) = access.read(RULES, read_rules) {
+            access.rules = Some(rules);
+            access.required_apps = apps;
+            access.plan_lacks_rules = !plan_has_rules;
+        }
         if let Some(commit) = commit.map(|it| it.to_string()) {
             access.read(STATUSES, || forge.statuses(&commit));
             access.read(RUNS, || forge.runs(&commit));
         }
-        if let Some(account) = access.account.clone() {
-            access.read(WRITERS, || forge.may_write(&account));
+        if access.read(WRITERS, || forge.tells_who_may_write()) == Some(false) {
+            access.hides_writers = true;
+            access.reads.pop();
         }
         let changes = access.read(REQUESTS, || forge.changed_requests(&Cursor::default()));
         let newest = changes.and_then(|it| it.requests.into_iter().next());
@@ -138,8 +179,19 @@ impl Access {
         let mut lines = Vec::new();
         for (read, error) in self.failures() {
             let mut line = format!("cannot read {}: {error}", read.what);
-            if matches!(error, api::Error::Forbidden { .. } | api::Error::NotFound) {
-                line += &format!(" (it needs the permission {})", read.permission);
+            match error {
+                api::Error::NotAdmitted {
+                    link: Some(link), ..
+                } => line += &format!(". Authorize it at {link}"),
+                // Every token that covers a repository on GitHub has the permission to see it.
+                api::Error::NotFound if self.kind == Kind::GitHub && self.repository.is_none() => {
+                    line += " (the token must cover this repository, and an organization may have \
+                             to approve it)";
+                }
+                api::Error::Forbidden { .. } | api::Error::NotFound => {
+                    line += &format!(" (it needs the permission {})", read.permission);
+                }
+                _ => {}
             }
             lines.push(quote::line(&line));
         }
@@ -153,6 +205,47 @@ impl Access {
             }
         }
         lines
+    }
+
+    /// Returns what messages call the panel's login.
+    pub fn login_name(&self) -> &'static str {
+        if self.app_id.is_some() {
+            "App login"
+        } else {
+            "token"
+        }
+    }
+
+    /// Says how to get a login without [`Access::problems`].
+    pub fn login_advice(&self) -> String {
+        let is_barred =
+            |(_, error): (_, &api::Error)| matches!(error, api::Error::NotAdmitted { .. });
+        if self.failures().any(is_barred) {
+            "correct that on the forge or give the panel another login, and try again".to_owned()
+        } else if self.app_id.is_some() {
+            format!("give the App {GITHUB_PERMISSIONS}, {ACCEPT_PERMISSIONS}")
+        } else {
+            token_advice(self.kind)
+        }
+    }
+
+    /// This is only advice, because all other changes work without that permission.
+    pub fn advice_on_workflows(&self) -> Option<Advice> {
+        if self.may_change_workflows != api::Answer::No {
+            return None;
+        }
+        Some(Advice {
+            check: "forge-workflows",
+            problem: "the panel may not change workflow files, so GitHub can refuse to take or \
+                      merge such a change"
+                .to_owned(),
+            cure: match self.app_id {
+                Some(_) => format!("give the App write access to Workflows, {ACCEPT_PERMISSIONS}"),
+                None => "get a token with the scope `workflow` (for gh: `gh auth refresh -s \
+                         workflow`), and run: git quorum start --token-file FILE"
+                    .to_owned(),
+            },
+        })
     }
 
     /// Returns the first failure that another token would not fix.
@@ -171,6 +264,28 @@ impl Access {
         Some(required.iter().any(is_ours))
     }
 
+    /// Returns the token's own account, if it is one of these.
+    pub fn own_account_among(&self, accounts: &[Account]) -> Option<&Account> {
+        let own = self.account.as_ref()?;
+        accounts.iter().any(|it| it.id == own.id).then_some(own)
+    }
+
+    /// Returns advice if neither the forge nor the setting `writers` says who may write.
+    pub fn advice_on_writers(&self, writers: &[String]) -> Option<Advice> {
+        if !self.hides_writers || !writers.is_empty() {
+            return None;
+        }
+        Some(Advice {
+            check: "forge-writers",
+            problem: "the token cannot tell who may write, so the panel refuses the disputes of \
+                      colleagues who are not maintainers"
+                .to_owned(),
+            cure: "make its account an administrator of the repository, or list their logins as \
+                   `writers` in the panel's settings"
+                .to_owned(),
+        })
+    }
+
     pub fn has_merge_queue(&self) -> bool {
         let rules = self.rules.as_ref();
         rules.is_some_and(|it| it.has_merge_queue == api::Answer::Yes)
@@ -183,19 +298,13 @@ impl Access {
 }
 
 fn is_about_token(error: &api::Error) -> bool {
-    matches!(
-        error,
-        api::Error::Unauthorized | api::Error::Forbidden { .. }
-    )
+    error.refuses_login() || matches!(error, api::Error::Forbidden { .. })
 }
 
 /// Says which token a panel needs, and how it gets that token.
 pub(crate) fn token_advice(kind: Kind) -> String {
     let permissions = match kind {
-        Kind::GitHub => {
-            "write access to Contents, Pull requests, Commit statuses and Workflows, and read \
-             access to Actions"
-        }
+        Kind::GitHub => GITHUB_PERMISSIONS,
         Kind::Gitea => "the scopes write:repository, write:issue and read:user",
     };
     format!(
@@ -223,18 +332,22 @@ mod tests {
     fn requiring(kind: Kind, statuses: Option<&[&str]>) -> Option<bool> {
         let names = statuses.map(|names| names.iter().map(ToString::to_string).collect());
         let access = Access {
-            kind,
-            reads: Vec::new(),
-            unwritable: Vec::new(),
-            account: None,
-            repository: None,
             rules: Some(Rules {
                 required_statuses: names,
                 ..Rules::default()
             }),
-            rules_url: String::new(),
+            ..Access::untried(kind, String::new())
         };
         access.requires_status()
+    }
+
+    #[test]
+    fn the_owner_is_told_if_neither_the_forge_nor_the_settings_name_the_writers() {
+        let mut access = Access::untried(Kind::Gitea, String::new());
+        assert_eq!(access.advice_on_writers(&[]), None);
+        access.hides_writers = true;
+        assert!(access.advice_on_writers(&[]).is_some());
+        assert_eq!(access.advice_on_writers(&["bea".to_owned()]), None);
     }
 
     #[test]

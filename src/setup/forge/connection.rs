@@ -2,14 +2,17 @@
 //!
 //! Only a run that needs the forge opens one. So the service also starts while the forge is away.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::rc::Rc;
 
 use git_quorum_forge::{self as api, Address, Forge, GitAddress};
 use tempfile::TempDir;
 
-use super::access::{Access, forge_error, token_advice};
+use super::access::{Access, forge_error};
 use super::address::forge_address;
-use super::expected_ci::ExpectedCi;
+use super::ci::CiSurvey;
+use super::status_source::StatusSource;
 use super::token::{Credential, TOKEN_FILE};
 use crate::charter::RefName;
 use crate::client::charter::file::parse_pattern;
@@ -17,12 +20,13 @@ use crate::client::{Code, Error, NextStep, Note, Result};
 use crate::id::{EntryId, Oid};
 use crate::quote;
 use crate::repo::{Expect, Login, RefPush, Repo};
+use crate::service::forge::GitLogin;
 use crate::service::panel::settings::Settings;
 use crate::service::state::{PanelHome, SignedSettings, for_repair};
 use crate::setup::detect;
 use crate::setup::document::Document;
 use crate::setup::locate::Situation;
-use crate::setup::request::{Site, Start, usage};
+use crate::setup::request::{RequestOptions, Site, Start, usage};
 
 /// A forge on which every read has worked.
 pub(crate) struct Connection {
@@ -31,16 +35,19 @@ pub(crate) struct Connection {
     pub remote: ForgeGit,
     /// The value of the branch when the connection was opened. The user's clone has the commit.
     pub tip: Oid,
-    pub expected: ExpectedCi,
+    /// The same for the further branches that the options protect.
+    pub further: BTreeMap<RefName, Oid>,
+    pub ci: Rc<CiSurvey>,
     credential: Credential,
 }
 
-/// The protected branch on the forge, as Git reaches it.
+/// The repository on the forge, as Git reaches it.
 pub(crate) struct ForgeGit {
     /// The user's clone, which logs in to the forge.
-    repo: Repo,
+    git: GitLogin,
     /// The address, without a secret.
     pub url: String,
+    /// The panel's main branch.
     pub branch: RefName,
     /// Holds the token for Git, because no panel may exist yet.
     _directory: TempDir,
@@ -76,7 +83,7 @@ impl Connection {
         Self::open(site, request, settings.as_ref()).map(Some)
     }
 
-    fn open(site: &Site<'_>, request: &Start, settings: Option<&Settings>) -> Result<Self> {
+    pub fn open(site: &Site<'_>, request: &Start, settings: Option<&Settings>) -> Result<Self> {
         let mirror = settings.and_then(|it| it.mirror.as_ref());
         let asked = request.protect.as_deref();
         let branch = find_branch(site, asked.or(mirror.and_then(|it| it.branch.as_deref())))?;
@@ -91,30 +98,39 @@ impl Connection {
         };
         let address = match known.and_then(|it| it.pull_requests.as_ref()) {
             Some(requests) => requests.forge.clone(),
-            None => find_api(&url)?,
+            None => find_api(site, &url)?,
         };
-        let credential = match request.token_file.as_ref().or(known.and_then(token_file)) {
-            Some(file) => Credential::read(file)?,
-            None => Credential::ask(site, &url, address.kind)?,
+        let file = request.token_file.as_ref().or(known.and_then(token_file));
+        let credential = match (&request.app, file) {
+            (Some(app), _) => Credential::of_app(app)?,
+            (None, Some(file)) => Credential::read(file)?,
+            (None, None) => Credential::ask(site, &address.web_url(), address.kind)?,
         };
-        let api = api::connect(&address, credential.token()?);
-        let api = api.map_err(|error| forge_error("use the forge's address", &error))?;
+        let api = credential.connect(&address, site.repo.environment())?;
         let remote = ForgeGit::new(site, url, branch, &credential)?;
 
         // The API explains a bad token better than Git does, so its errors come first.
-        let fetched = remote.fetch();
+        let fetched = remote.fetch(&remote.branch);
         let short = remote.branch.short();
         let access = Access::try_reads(&*api, short, fetched.as_ref().ok().copied());
         check_access(&address, &access)?;
         let tip = fetched?;
-        remote.check_push(tip, &address)?;
-        let expected = expected_ci(&*api, request, settings, (short, tip))?;
+        remote.check_push(tip, &address, &access)?;
+        let ci = Rc::new(CiSurvey::of_forge(site.repo, &*api, short, tip)?);
+        let mut further = BTreeMap::new();
+        for typed in &request.branches.protect {
+            let name = parse_branch(typed)?;
+            if name != remote.branch {
+                further.insert(name.clone(), remote.fetch(&name)?);
+            }
+        }
         Ok(Self {
             api,
             access,
             remote,
             tip,
-            expected,
+            further,
+            ci,
             credential,
         })
     }
@@ -144,10 +160,10 @@ impl Connection {
         ))))
     }
 
-    /// Returns what the owner should know about the forge's CI and its ways to merge.
+    /// Returns what the owner should know about the forge's ways to merge, and about the login.
     pub fn warnings(&self) -> Vec<Note> {
         let branch = self.remote.branch.short();
-        let mut lines = Vec::from_iter(self.expected.warning(branch));
+        let mut lines = Vec::new();
         if self.access.has_merge_queue() {
             lines.push(format!(
                 "{branch} has a merge queue, which is not supported: its commits get no status \
@@ -161,7 +177,10 @@ impl Connection {
                  commit, because {branch} would then count as rewritten."
             ));
         }
-        lines.into_iter().map(Note::Install).collect()
+        let mut notes = Vec::from_iter(lines.into_iter().map(Note::Install));
+        notes.extend(self.access.advice_on_workflows().map(Note::from));
+        notes.extend(StatusSource::advice(&self.access).map(Note::from));
+        notes
     }
 }
 
@@ -169,30 +188,42 @@ impl ForgeGit {
     fn new(site: &Site<'_>, url: String, branch: RefName, credential: &Credential) -> Result<Self> {
         let scratch = &site.host.options.scratch;
         let directory = tempfile::tempdir_in(scratch).map_err(|it| Error::file(scratch, it))?;
-        let mut repo = site.repo.clone();
-        if GitAddress::parse(&url).is_http() {
+        let git = if GitAddress::parse(&url).is_http() {
             let file = directory.path().join(TOKEN_FILE);
             credential.write(&file)?;
-            repo = repo.unattended(&url, Login::Token(&file))?;
-        }
+            GitLogin::new(site.repo, &url, Login::Token(&file))?
+        } else {
+            GitLogin::unchanged(site.repo.clone(), &url)
+        };
         Ok(Self {
-            repo,
+            git,
             url,
             branch,
             _directory: directory,
         })
     }
 
-    /// Returns the present value of the branch, and fetches its commits. No ref moves.
-    pub fn fetch(&self) -> Result<Oid> {
-        let name = self.branch.as_str();
-        let Some(&tip) = self.repo.ls_remote(&self.url, &[name])?.get(name) else {
-            let short = self.branch.short();
-            let message = format!("The forge has no branch {short}.");
-            return Err(usage(message, &format!("push {short} there first")));
+    /// Returns the present value of a branch, and fetches its commits. No ref moves.
+    pub fn fetch(&self, branch: &RefName) -> Result<Oid> {
+        self.fetch_if_present(branch)?.ok_or_else(|| {
+            let short = branch.short();
+            let next = format!(
+                "push {short} there first; if the forge has renamed it, run `git fetch --prune`, \
+                 and pass the new name to --protect"
+            );
+            usage(format!("The forge has no branch {short}."), &next)
+        })
+    }
+
+    pub fn fetch_if_present(&self, branch: &RefName) -> Result<Option<Oid>> {
+        let name = branch.as_str();
+        let listed = self.git.run(|repo| repo.ls_remote(&self.url, &[name]))??;
+        let Some(&tip) = listed.get(name) else {
+            return Ok(None);
         };
-        self.repo.fetch(&self.url, &[name.to_owned()])?;
-        Ok(tip)
+        let names = [name.to_owned()];
+        self.git.run(|repo| repo.fetch(&self.url, &names))??;
+        Ok(Some(tip))
     }
 
     /// Sets another branch of the forge to a commit. `name` is a short name.
@@ -203,7 +234,9 @@ impl ForgeGit {
             new: Some(commit),
             rewrite: true,
         };
-        if self.repo.push(&self.url, &[pushed], false)?.is_ok() {
+        let updates = [pushed];
+        let report = self.git.run(|repo| repo.push(&self.url, &updates, false))?;
+        if report?.is_ok() {
             return Ok(());
         }
         let message = format!("The forge has refused the branch {name}.");
@@ -211,7 +244,7 @@ impl ForgeGit {
     }
 
     /// Fails if the token may only read. No read of the API shows that.
-    fn check_push(&self, tip: Oid, address: &Address) -> Result<()> {
+    fn check_push(&self, tip: Oid, address: &Address, access: &Access) -> Result<()> {
         // Over SSH the panel may get a key of its own, which the service tries.
         if !GitAddress::parse(&self.url).is_http() {
             return Ok(());
@@ -222,12 +255,15 @@ impl ForgeGit {
             new: Some(tip),
             rewrite: false,
         };
-        match self.repo.rehearse_push(&self.url, &unchanged) {
+        let rehearse = |repo: &Repo| repo.rehearse_push(&self.url, &unchanged);
+        match self.git.run(rehearse)? {
             Ok(_) => Ok(()),
             Err(error) => match Error::from(error) {
-                error if error.code == Code::AccessDenied => {
-                    Err(lacking(address, &["Git may not push with it".to_owned()]))
-                }
+                error if error.code == Code::AccessDenied => Err(lacking(
+                    address,
+                    access,
+                    &["Git may not push with it".to_owned()],
+                )),
                 error => Err(error),
             },
         }
@@ -246,29 +282,43 @@ fn is_needed_for(site: &Site<'_>, request: &Start, ledger: EntryId) -> Result<bo
     let panel = site.home.panel(ledger);
     let concerns_forge = panel.is_untried()
         || request.token_file.is_some()
+        || request.app.is_some()
         || request.mirror == Some(true)
-        || request.protect.is_some();
-    if !concerns_forge {
+        || !request.branches.is_empty();
+    if !concerns_forge && request.requests == RequestOptions::default() {
         return Ok(false);
     }
     let Some(signed) = for_repair(SignedSettings::read(&panel.settings()))? else {
         return Ok(false);
     };
-    Ok(Document::parse(Some(signed.text()), &panel)?.has_pull_requests())
+    let document = Document::parse(Some(signed.text()), &panel)?;
+    let needs_lookup = request.requests.need_lookup(&document.maintainers());
+    Ok(document.has_pull_requests() && (concerns_forge || needs_lookup))
 }
 
 fn find_branch(site: &Site<'_>, asked: Option<&str>) -> Result<RefName> {
-    let pattern = match asked {
-        Some(name) => parse_pattern(name)?,
-        None => detect::branch(site.repo, None)?.0,
-    };
-    let next = "name one: git quorum start --pull-requests --protect main";
-    let name = pattern.exact();
+    match asked {
+        Some(name) => parse_branch(name),
+        None => parse_branch(detect::branch(site.repo, None)?.0.as_str()),
+    }
+}
+
+pub(super) fn parse_branch(typed: &str) -> Result<RefName> {
+    let pattern = parse_pattern(typed)?;
+    let name = pattern
+        .exact()
+        .filter(|it| it.as_str().starts_with("refs/heads/"));
+    let next = "name each branch, as in: --protect main --protect release/1.0";
     name.ok_or_else(|| usage(format!("{pattern} is not one branch."), next))
 }
 
-fn find_api(url: &str) -> Result<Address> {
-    api::detect(url).map_err(|error| forge_error("find the API of the remote's forge", &error))
+fn find_api(site: &Site<'_>, url: &str) -> Result<Address> {
+    let found = match site.repo.resolve_ssh_alias(url) {
+        // Only the written name has the API if SSH goes through a tunnel, or to a bare IP address.
+        Some(real) => api::detect(&real).or_else(|error| api::detect(url).or(Err(error))),
+        None => api::detect(url),
+    };
+    found.map_err(|error| forge_error("find the API of the remote's forge", &error))
 }
 
 /// Returns the file with the token that a panel has for its forge.
@@ -286,38 +336,16 @@ fn check_access(address: &Address, access: &Access) -> Result<()> {
     }
     match access.problems().as_slice() {
         [] => Ok(()),
-        problems => Err(lacking(address, problems)),
+        problems => Err(lacking(address, access, problems)),
     }
 }
 
-fn lacking(address: &Address, problems: &[String]) -> Error {
+fn lacking(address: &Address, access: &Access, problems: &[String]) -> Error {
     let message = format!(
-        "The token does not suffice for {}, so nothing was changed:{}",
+        "The {} does not suffice for {}, so nothing was changed:{}",
+        access.login_name(),
         quote::line(&address.web_url()),
         quote::indented(&problems.join("\n"))
     );
-    Error::new(Code::AccessDenied, message).next(NextStep::Do(token_advice(address.kind)))
-}
-
-/// Takes the names of the options, or else of the settings. Searches only if the owner asks for
-/// this mode, so that a new token changes nothing else.
-fn expected_ci(
-    api: &dyn Forge,
-    request: &Start,
-    settings: Option<&Settings>,
-    (branch, tip): (&str, Oid),
-) -> Result<ExpectedCi> {
-    let options = &request.requests;
-    if let Some(names) = &options.expect {
-        return Ok(ExpectedCi::Named(names.clone()));
-    }
-    let signed = settings.and_then(|it| it.pull_requests.as_ref());
-    if let Some(signed) = signed
-        && (!signed.expect.is_empty() || request.pull_requests != Some(true))
-    {
-        return Ok(ExpectedCi::Named(signed.expect.clone()));
-    }
-    let ignored = options.ignore.as_ref().or(signed.map(|it| &it.ignore));
-    let found = ExpectedCi::find(api, branch, tip, ignored.map_or(&[], Vec::as_slice));
-    found.map_err(|error| forge_error("look for the forge's CI", &error))
+    Error::new(Code::AccessDenied, message).next(NextStep::Do(access.login_advice()))
 }

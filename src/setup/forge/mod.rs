@@ -2,14 +2,18 @@
 
 pub(super) mod access;
 pub(super) mod address;
+pub(super) mod advice;
+pub(super) mod branches;
+pub(super) mod ci;
 pub(super) mod connection;
 pub(super) mod doctor;
-pub(super) mod expected_ci;
 pub(super) mod ledger_copy;
+pub(super) mod maintainers;
 pub(super) mod mode;
 pub(super) mod offer;
 pub(super) mod own_request;
 pub(super) mod rename;
 pub(super) mod request_mode;
 pub(super) mod request_table;
+pub(super) mod status_source;
 pub(super) mod token;

@@ -1,4 +1,4 @@
-//! Moves the branch of an existing panel into or out of pull-request mode
+//! Moves the main branch of an existing panel into or out of pull-request mode
 //! (`ledger-spec/pull-requests.md`, section 13).
 
 use git_quorum_forge::{self as api, CheckState, Forge, Status};
@@ -6,7 +6,7 @@ use git_quorum_forge::{self as api, CheckState, Forge, Status};
 use super::access::forge_error;
 use super::connection::Connection;
 use crate::audit::walk::walk;
-use crate::charter::Charter;
+use crate::charter::{Charter, RefName};
 use crate::client::charter::forge::ForgeEdit;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Note, Result};
@@ -44,7 +44,11 @@ impl<'a> ModeChange<'a> {
         let mut periods = session.loaded.tally.periods().into_iter();
         let present = periods.find(|it| it.name.as_str() == old_branch);
         let is_wanted = document.has_pull_requests();
+        let is_taken_over =
+            old_branch != branch && session.loaded.tally.period(&forge.remote.branch).is_some();
         let fits = match &present {
+            // A further branch that becomes the main one keeps its start, and so its gaps.
+            _ if is_wanted && is_taken_over => true,
             None => !is_wanted,
             // An untried panel has guarded nothing, so the merges since must not count as gaps.
             Some(period) if panel.is_untried() && period.start != forge.tip => false,
@@ -101,7 +105,7 @@ impl<'a> ModeChange<'a> {
     /// have taken her time.
     pub fn prepare(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
         if self.ending.is_some() && !panel.is_untried() {
-            hold_green_statuses(self.forge)?;
+            hold_green_statuses(self.forge, &self.forge.remote.branch)?;
         }
         let result = self.check_again(site, panel);
         if result.is_err() {
@@ -112,7 +116,7 @@ impl<'a> ModeChange<'a> {
     }
 
     fn check_again(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
-        let tip = self.forge.remote.fetch()?;
+        let tip = self.forge.remote.fetch(&self.forge.remote.branch)?;
         if tip != self.forge.tip {
             let branch = self.forge.remote.branch.short();
             let message = format!("{branch} has just moved on the forge, so its mode stays.");
@@ -140,31 +144,32 @@ impl<'a> ModeChange<'a> {
         let session = site.session_of(panel)?;
         match &self.ending {
             Some(period) => check_passes(&session, period, tip),
-            None => self.check_landed(&session, tip),
-        }
-    }
-
-    fn check_landed(&self, session: &Session, tip: Oid) -> Result<()> {
-        let mut decisions = session.loaded.tally.last_decisions().into_iter();
-        match decisions.find(|it| it.name.as_str() == self.old_branch) {
-            Some(last) if last.value != Some(tip) => {
-                let message = format!(
-                    "The forge has {} at {}, which is not the value that was decided last. So its \
-                     mode stays.",
-                    self.forge.remote.branch.short(),
-                    tip.short()
-                );
-                let next = "wait until the mirror is up to date, or see what stops it: \
-                            git quorum next";
-                Err(Error::new(Code::NotLanded, message).next(NextStep::Do(next.to_owned())))
-            }
-            _ => Ok(()),
+            None => check_landed(&session, &self.old_branch, tip),
         }
     }
 }
 
+/// Fails if the ledger has decided another value of a branch than the forge's.
+pub(super) fn check_landed(session: &Session, branch: &str, tip: Oid) -> Result<()> {
+    let mut decisions = session.loaded.tally.last_decisions().into_iter();
+    match decisions.find(|it| it.name.as_str() == branch) {
+        Some(last) if last.value != Some(tip) => {
+            let message = format!(
+                "The forge has {} at {}, which is not the value that was decided last. So its \
+                 mode stays.",
+                RefName::shorten(branch),
+                tip.short()
+            );
+            let next = "wait until the mirror is up to date, or see what stops it: \
+                        git quorum next";
+            Err(Error::new(Code::NotLanded, message).next(NextStep::Do(next.to_owned())))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Fails unless the panel has seen the forge's value, and the branch passes there.
-fn check_passes(session: &Session, period: &Period, tip: Oid) -> Result<()> {
+pub(super) fn check_passes(session: &Session, period: &Period, tip: Oid) -> Result<()> {
     let branch = period.name.short();
     if session.ref_value(period.name.as_str())? != Some(tip) {
         let message = format!("The panel has not seen the last commits of {branch} on the forge.");
@@ -175,7 +180,7 @@ fn check_passes(session: &Session, period: &Period, tip: Oid) -> Result<()> {
     let walked = walk(&loaded.tally, loaded.objects(), period, Some(tip))?;
     if !walked.summary().passes() {
         let message = format!(
-            "{branch} has an open gap or was rewritten, and a change of mode would hide that. The \
+            "{branch} has an open gap or was rewritten, and this change would hide that. The \
              owner must acknowledge it first."
         );
         return Err(Error::new(Code::VerificationFailed, message).next(NextStep::Verify));
@@ -184,8 +189,8 @@ fn check_passes(session: &Session, period: &Period, tip: Oid) -> Result<()> {
 }
 
 /// Sets each green status of an open request to pending, because its clearance ends.
-pub(crate) fn hold_green_statuses(forge: &Connection) -> Result<()> {
-    hold(&*forge.api, forge.remote.branch.short())
+pub(crate) fn hold_green_statuses(forge: &Connection, branch: &RefName) -> Result<()> {
+    hold(&*forge.api, branch.short())
         .map_err(|error| forge_error("take back the green statuses", &error))
 }
 

@@ -9,6 +9,7 @@ use super::address::push_addresses;
 use super::token::{Credential, Gh};
 use crate::charter::RefName;
 use crate::client::{Note, Result};
+use crate::repo::Environment;
 use crate::service::forge::MirrorState;
 use crate::setup::detect;
 use crate::setup::request::{Site, Start, require_yes};
@@ -48,31 +49,35 @@ pub(crate) fn offer(site: &Site<'_>, request: &mut Start) -> Result<Option<Note>
 
 /// Returns `None` also if anything fails. The later steps of `start` report their own failures.
 fn branch_that_requires_requests(site: &Site<'_>, request: &Start) -> Option<String> {
+    if request.token_file.is_none() && site.person.is_none() {
+        return None;
+    }
     let (pattern, _) = detect::branch(site.repo, request.protect.as_deref()).ok()?;
     let branch = RefName::shorten(pattern.as_str()).to_owned();
     let addresses = push_addresses(site.repo, Some(pattern.as_str())).ok()?;
-    let url = addresses.into_iter().next()?;
+    let written = addresses.into_iter().next()?;
+    let url = site.repo.resolve_ssh_alias(&written).unwrap_or(written);
     Address::parse(&url, Kind::GitHub).ok()?;
     let source = match &request.token_file {
         Some(file) => Source::File(Credential::read(file).ok()?),
-        None if site.person.is_some() => Source::Gh(Gh::find(site, &url)?),
-        None => return None,
+        None => Source::Gh(Gh::find(site, &url)?),
     };
+    let git = site.repo.environment().clone();
     // The thread may outlast the limit. It only reads, and ends with the process.
     let (sender, receiver) = mpsc::channel();
     std::thread::spawn(move || {
-        let is_required = ask_forge(&url, source, &branch) == Some(Answer::Yes);
+        let is_required = ask_forge(&url, source, &branch, &git) == Some(Answer::Yes);
         sender.send(is_required.then_some(branch))
     });
     receiver.recv_timeout(TIME_LIMIT).ok()?
 }
 
-fn ask_forge(url: &str, source: Source, branch: &str) -> Option<Answer> {
+fn ask_forge(url: &str, source: Source, branch: &str, git: &Environment) -> Option<Answer> {
     let credential = match source {
         Source::File(credential) => credential,
         Source::Gh(gh) => gh.credential()?,
     };
-    let forge = api::connect(&api::detect(url).ok()?, credential.token().ok()?).ok()?;
+    let forge = credential.connect(&api::detect(url).ok()?, git).ok()?;
     Some(forge.rules(branch).ok()?.requires_requests)
 }
 

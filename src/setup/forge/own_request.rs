@@ -43,12 +43,11 @@ pub(crate) fn open(
         has_requests: true,
     };
     let (commit, instructed) = instructions::commit(site, guidance, forge.tip)?;
-    let title = instructed.subject();
     notes.extend(instructed.notes);
     if commit == forge.tip {
         return Ok(None);
     }
-    match find_or_open(site, forge, commit, title) {
+    match find_or_open(site, forge, commit, &instructed.subject) {
         Ok(request) => Ok(Some(OwnRequest {
             number: request.number,
             url: request.url,

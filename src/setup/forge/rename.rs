@@ -54,7 +54,11 @@ impl Rename {
     /// Begins the new branch with what has landed, and not with what the forge has. Anybody could
     /// have moved an old branch that is no longer protected.
     pub fn copy_branch(&self, site: &Site<'_>, panel: &PanelHome, charter: &Charter) -> Result<()> {
-        if charter.protected().contains(&self.old) {
+        let is_on_record = self
+            .new
+            .exact()
+            .is_some_and(|it| charter.forge().branch(&it).is_some());
+        if charter.protected().contains(&self.old) && !is_on_record {
             let (path, refspec) = (panel.repository(), format!("+{}:{}", self.old, self.new));
             site.open(&path)?.fetch(&path_setting(&path)?, &[refspec])?;
         }

@@ -1,21 +1,23 @@
 //! Applies the options of `start` to `[pull_requests]` and `[mirror]` in a panel's settings.
 
 use git_quorum_forge::{GitAddress, Kind};
-use toml_edit::{Array, InlineTable, Table, value};
+use toml_edit::{InlineTable, value};
 
+use super::ci::CiChoice;
 use super::connection::Connection;
-use super::expected_ci::ExpectedCi;
+use super::maintainers;
 use super::token::TOKEN_FILE;
 use crate::client::Result;
-use crate::service::forge::requests::STATUS;
-use crate::setup::document::{Document, PULL_REQUESTS};
+use crate::setup::document::{Document, MAINTAINERS, PULL_REQUESTS};
 use crate::setup::request::{RequestOptions, Site, Start, usage};
 
-/// Applies a request in either mode. `has_check` says whether the charter will have local tests.
+/// Applies a request in either mode. `ci` takes the place of its options about CI, and `has_check`
+/// says whether the charter will have local tests.
 pub(crate) fn apply(
     document: &mut Document,
     site: &Site<'_>,
     (request, forge): (&Start, Option<&Connection>),
+    ci: Option<&CiChoice>,
     has_check: bool,
 ) -> Result<()> {
     let mut rest = request.clone();
@@ -30,6 +32,9 @@ pub(crate) fn apply(
         if request.pull_requests != Some(false) {
             set_forge(document, forge)?;
         }
+    } else if request.app.is_some() {
+        let message = "--app-id is for pull requests, and this panel handles none.";
+        return Err(usage(message, "add --pull-requests"));
     }
     if document.has_pull_requests() {
         if request.mirror == Some(false) {
@@ -38,7 +43,18 @@ pub(crate) fn apply(
             let next = "leave that mode too: git quorum start --no-pull-requests --no-mirror";
             return Err(usage(message, next));
         }
-        set_options(document.table(&[PULL_REQUESTS])?, &request.requests)?;
+        if let Some(ci) = ci {
+            ci.store(document)?;
+        }
+        set_options(document, &request.requests)?;
+        maintainers::apply(document, &request.requests, forge)?;
+    } else if !request.requests.maintainers.is_empty()
+        || !request.requests.removed_maintainers.is_empty()
+    {
+        let message =
+            "Maintainers decide on the page of a pull request, and this panel handles none.";
+        let next = "add --pull-requests, or give the person a key: --owner NAME=KEY";
+        return Err(usage(message, next));
     } else if request.requests != RequestOptions::default() {
         let message = "--auto-merge, --expect, --ignore-ci and --mention are about pull requests, \
                        and this panel handles none.";
@@ -81,34 +97,22 @@ fn set_forge(document: &mut Document, forge: &Connection) -> Result<()> {
         ("repository", &address.repository),
     ];
     let table = document.table(&[PULL_REQUESTS])?;
+    let old_api = table.get("forge").and_then(|it| it.get("api")?.as_str());
+    if old_api != Some(&address.api) {
+        // On another forge, the same ids belong to strangers.
+        table.remove(MAINTAINERS);
+    }
     table.insert("forge", value(InlineTable::from_iter(fields)));
     table.insert("token_file", value(TOKEN_FILE));
     table.insert("copy", value("repo.git"));
-    if let ExpectedCi::OfRequests(names) | ExpectedCi::OfBranch(names) = &forge.expected {
-        table
-            .entry("expect")
-            .or_insert(value(Array::from_iter(names)));
-    }
     Ok(())
 }
 
-fn set_options(table: &mut Table, options: &RequestOptions) -> Result<()> {
-    if options.expect.iter().flatten().any(|name| name == STATUS) {
-        let message =
-            format!("{STATUS} is the panel's own status, so the panel cannot wait for it.");
-        return Err(usage(message, "name a workflow's file, such as ci.yml"));
+pub(crate) fn set_options(document: &mut Document, options: &RequestOptions) -> Result<()> {
+    if let Some(patterns) = &options.auto_merge {
+        document.set_list(PULL_REQUESTS, "auto_merge", patterns)?;
     }
-    for (key, list) in [
-        ("expect", &options.expect),
-        ("ignore", &options.ignore),
-        ("auto_merge", &options.auto_merge),
-    ] {
-        match list.as_deref() {
-            None => {}
-            Some([]) => drop(table.remove(key)),
-            Some(names) => drop(table.insert(key, value(Array::from_iter(names)))),
-        }
-    }
+    let table = document.table(&[PULL_REQUESTS])?;
     match options.mention.as_deref() {
         None => {}
         Some("") => drop(table.remove("mention")),

@@ -1,44 +1,60 @@
-//! The token for the forge: where `start` gets it, and where a panel keeps it.
+//! The token or the App's key for the forge: where `start` gets it, and where a panel keeps it.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use git_quorum_forge::{Address, Kind, Token};
+use git_quorum_forge::{self as api, Address, Forge, Kind};
 use zeroize::Zeroizing;
 
 use super::access::{forge_error, token_advice};
 use crate::client::file::{create_private_directory, directory_of, replace};
 use crate::client::{Code, Error, Result};
 use crate::quote;
-use crate::reader::read_text;
+use crate::repo::Environment;
 use crate::reviewer::installation::find_program;
-use crate::setup::request::{Site, require_yes, usage};
+use crate::service::forge::Identity;
+use crate::setup::request::{AppOptions, Site, require_yes, usage};
 
 /// Where a panel keeps the token, in its directory. The settings have only this path.
 pub(crate) const TOKEN_FILE: &str = "forge/token";
 
-/// The largest file with a token, in bytes.
-const TOKEN_BYTES: usize = 4096;
-
-/// `TOKEN` or `USER:TOKEN`. Git needs the user on some forges, and the API never does.
+/// The text of an [`Identity`]. Git needs the user beside a token on some forges.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Credential(Zeroizing<String>);
 
 impl Credential {
-    /// Reads the first line of a file.
     pub fn read(file: &Path) -> Result<Self> {
-        let text = read_text(file, TOKEN_BYTES).map_err(|it| Error::input(it, Code::Usage))?;
-        let credential = Self::of(&Zeroizing::new(text));
-        if credential.token().is_err() {
-            let message = format!("The first line of {} is not a token.", quote::path(file));
-            return Err(usage(message, "put only TOKEN or USER:TOKEN on that line"));
+        let credential = Self::of(&read_secret(file)?);
+        match Identity::parse(&credential.0) {
+            Ok(_) => Ok(credential),
+            Err(error) if Identity::is_of_app(&credential.0) => Err(bad_key(file, &error)),
+            Err(_) if credential.0.contains("PRIVATE KEY") => {
+                let message = format!("{} holds a private key, not a token.", quote::path(file));
+                Err(usage(
+                    message,
+                    "for an App, use --app-id and --app-key-file",
+                ))
+            }
+            Err(_) => {
+                let message = format!("The first line of {} is not a token.", quote::path(file));
+                Err(usage(message, "put only TOKEN or USER:TOKEN on that line"))
+            }
         }
-        Ok(credential)
+    }
+
+    pub fn of_app(app: &AppOptions) -> Result<Self> {
+        let text = Identity::text_of_app(app.id, &read_secret(&app.key_file)?);
+        Identity::parse(&text).map_err(|error| bad_key(&app.key_file, &error))?;
+        Ok(Self::of(&text))
     }
 
     fn of(text: &str) -> Self {
-        let line = text.lines().next().unwrap_or_default();
-        Self(Zeroizing::new(line.trim().to_owned()))
+        let used = if Identity::is_of_app(text) {
+            text
+        } else {
+            text.lines().next().unwrap_or_default()
+        };
+        Self(Zeroizing::new(used.trim().to_owned()))
     }
 
     /// Offers the token of `gh` to the person. Fails if there is none, or she declines.
@@ -57,9 +73,11 @@ impl Credential {
         Err(usage(message, &token_advice(kind)))
     }
 
-    pub fn token(&self) -> Result<Token> {
-        let secret = self.0.split_once(':').map_or(&**self.0, |(_, it)| it);
-        Token::new(secret).map_err(|error| forge_error("use the token", &error))
+    /// Returns the forge's API. Sends nothing.
+    pub fn connect(&self, address: &Address, git: &Environment) -> Result<Box<dyn Forge>> {
+        Identity::parse(&self.0)
+            .and_then(|identity| identity.connect(address, git))
+            .map_err(|error| forge_error("use the forge's address", &error))
     }
 
     /// Returns whether a file holds this credential. A file that cannot be read does not.
@@ -72,6 +90,16 @@ impl Credential {
         create_private_directory(directory_of(file))?;
         replace(file, Zeroizing::new(format!("{}\n", *self.0)).as_bytes())
     }
+}
+
+fn read_secret(file: &Path) -> Result<Zeroizing<String>> {
+    Identity::read_secret(file).map_err(|error| Error::input(error, Code::Usage))
+}
+
+fn bad_key(file: &Path, error: &api::Error) -> Error {
+    let next = "generate a private key in the App's settings on GitHub, and pass that file to \
+                --app-key-file";
+    usage(format!("{}: {error}.", quote::path(file)), next)
 }
 
 /// GitHub's command line program, and the host of a remote.
@@ -101,6 +129,6 @@ impl Gh {
             .output()
             .ok()?;
         let credential = Credential::of(&Zeroizing::new(String::from_utf8(output.stdout).ok()?));
-        (output.status.success() && credential.token().is_ok()).then_some(credential)
+        (output.status.success() && Identity::parse(&credential.0).is_ok()).then_some(credential)
     }
 }

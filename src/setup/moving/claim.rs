@@ -14,7 +14,7 @@ use crate::consensus::dsse_encoding;
 use crate::id::{LedgerNonce, Oid};
 use crate::repo::{Environment, Expect, ObjectKind, PushReport, RefPush, Repo, TransportError};
 use crate::reviewer::isolation::Host;
-use crate::service::forge::{ForgeRemote, find_rival, unknown_lanes};
+use crate::service::forge::{GitLogin, find_rival, unknown_lanes};
 use crate::service::panel::settings::Settings;
 use crate::service::restore::own_members;
 use crate::service::state::{Move, PanelHome, Rival, SignedSettings};
@@ -38,7 +38,7 @@ struct Claim {
 /// The forge of a panel, with the panel's own login.
 pub(crate) struct Claims<'a> {
     panel: &'a PanelHome,
-    repo: Repo,
+    git: GitLogin,
     url: String,
 }
 
@@ -63,21 +63,21 @@ impl<'a> Claims<'a> {
         let clone = Repo::discover_with(&panel.clone_directory(), git)?;
         Ok(Self {
             panel,
-            repo: ForgeRemote::new(&clone, mirror)?.repo,
+            git: GitLogin::new(&clone, &mirror.url, mirror.login())?,
             url: mirror.url.clone(),
         })
     }
 
     /// Gives the forge this much time for all further requests.
-    pub fn within(self, limit: Duration) -> Self {
-        let repo = self.repo.with_deadline(Instant::now() + limit);
-        Self { repo, ..self }
+    pub fn within(mut self, limit: Duration) -> Self {
+        self.git.repo = self.git.repo.with_deadline(Instant::now() + limit);
+        self
     }
 
     /// Fails unless the forge accepts claims. Otherwise no machine could run an exported panel.
     pub fn probe(&self) -> Result<()> {
         let id = new_nonce()?;
-        let commit = self.repo.commit_of_one_file(FILE, "Only a test.\n")?;
+        let commit = self.git.repo.commit_of_one_file(FILE, "Only a test.\n")?;
         let report = self.push(id, Expect::Absent, Some(commit))?;
         if !report.is_ok() {
             return Err(refused(&report));
@@ -89,12 +89,13 @@ impl<'a> Claims<'a> {
     /// Returns who has claimed a move. `None` if nobody has.
     pub fn claimant(&self, id: LedgerNonce) -> Result<Option<LedgerNonce>> {
         let name = format!("{PREFIX}{id}");
-        let listing = self.repo.ls_remote(&self.url, &[&format!("{PREFIX}*")]);
+        let all = format!("{PREFIX}*");
+        let listing = self.git.run(|repo| repo.ls_remote(&self.url, &[&all]))?;
         let listed = listing.map_err(not_reached)?;
         let Some(&commit) = listed.get(&name) else {
             return Ok(None);
         };
-        self.repo.fetch(&self.url, std::slice::from_ref(&name))?;
+        self.fetch(std::slice::from_ref(&name))?;
         match self.read(commit)? {
             Some(claim) if claim.id == id => Ok(Some(claim.claimant)),
             _ => {
@@ -128,12 +129,14 @@ impl<'a> Claims<'a> {
         let own = own_members(self.panel, session)?;
         let loaded = &mut session.loaded;
         let lanes = format!("{}*", loaded.refs.prefix());
-        let listed = self.repo.ls_remote(&self.url, &[&lanes])?;
+        let listed = self
+            .git
+            .run(|repo| repo.ls_remote(&self.url, &[&lanes]))??;
         let mut unknown = unknown_lanes(loaded, &listed);
-        if self.repo.fetch(&self.url, &unknown).is_err() {
+        if self.fetch(&unknown).is_err() {
             // Rubbish in another member's lane must not stop the move.
             unknown.retain(|name| loaded.refs.owner(name).is_some_and(|it| own.contains(&it)));
-            self.repo.fetch(&self.url, &unknown)?;
+            self.fetch(&unknown)?;
         }
         let Some(Rival { member, .. }) = find_rival(loaded, &listed, &own)? else {
             return Ok(());
@@ -154,7 +157,14 @@ impl<'a> Claims<'a> {
             new,
             rewrite: false,
         };
-        Ok(self.repo.push(&self.url, &[pushed], false)?)
+        let updates = [pushed];
+        Ok(self
+            .git
+            .run(|repo| repo.push(&self.url, &updates, false))??)
+    }
+
+    fn fetch(&self, names: &[String]) -> Result<()> {
+        Ok(self.git.run(|repo| repo.fetch(&self.url, names))??)
     }
 
     fn write(&self, Move { id, claimant, .. }: Move) -> Result<Oid> {
@@ -163,12 +173,12 @@ impl<'a> Claims<'a> {
         let signature = signer.sign_move(&dsse_encoding(PAYLOAD_TYPE, &body))?;
         let signatures = vec![EnvelopeSignature::new(&signer.public(), &signature)];
         let text = json_line(&Envelope::new(PAYLOAD_TYPE, &body, signatures))?;
-        Ok(self.repo.commit_of_one_file(FILE, &text)?)
+        Ok(self.git.repo.commit_of_one_file(FILE, &text)?)
     }
 
     /// Returns the claim in a commit. `None` unless this panel has signed it.
     fn read(&self, commit: Oid) -> Result<Option<Claim>> {
-        let objects = self.repo.objects()?;
+        let objects = self.git.repo.objects()?;
         if !matches!(objects.read_header(commit)?, Some((ObjectKind::Commit, _))) {
             return Ok(None);
         }

@@ -17,8 +17,8 @@ use crate::service::panel::Report;
 use crate::service::state::{Home, Move, MoveStage, PanelHome, StateFile};
 use crate::service::takeover::latest;
 use crate::setup::attach::attach_to_forge;
-use crate::setup::request::{Site, Start};
-use crate::setup::update::protected_branch;
+use crate::setup::main_branch::main_branch;
+use crate::setup::request::Site;
 
 /// How long an everyday command waits for the forge.
 const DEADLINE: Duration = Duration::from_secs(5);
@@ -62,7 +62,7 @@ pub(crate) fn leave_for_forge(site: &Site<'_>, ledger: EntryId) -> Result<()> {
         // The forge may have no ledger until the new machine has published it.
         session.fetch(&path_setting(&repository)?)?;
     }
-    let branch = protected_branch(session.charter()?.1, &Start::default())?;
+    let branch = main_branch(site, &session, None)?;
     attach_to_forge(site, &branch)?;
     // Otherwise the next command would report that the service's remote is gone.
     Session::open(site.repo.clone(), site.context)?.forget_former_remotes()

@@ -25,11 +25,11 @@ use crate::setup::document::Document;
 use crate::setup::environment::is_in_clone;
 use crate::setup::locate::Situation;
 use crate::setup::lost_entries::{ensure_may_vote, recover};
+use crate::setup::main_branch::main_branch;
 use crate::setup::owner::{Owner, require_key_or_word};
-use crate::setup::request::{Site, Start, usage};
+use crate::setup::request::{Site, usage};
 use crate::setup::running::save_settings;
 use crate::setup::stop::{Stopped, names};
-use crate::setup::update::{protected_branch, read_document};
 use crate::signer::new_nonce;
 use crate::{fault, quote};
 
@@ -44,10 +44,7 @@ pub(crate) fn export(site: &Site<'_>, file: &Path) -> Result<Answer<Stopped>> {
     let ledger = ledger_to_export(site)?;
     let panel = site.home.panel(ledger);
     let session = site.session_of(&panel)?;
-    let branch = match panel.label()? {
-        Some(label) => label.branch,
-        None => protected_branch(session.charter()?.1, &Start::default())?,
-    };
+    let branch = main_branch(site, &session, None)?;
     let record = move_to_export(site, &panel)?;
     let header = Header {
         ledger,
@@ -113,6 +110,11 @@ fn ledger_to_export(site: &Site<'_>) -> Result<EntryId> {
             let message = "This panel has never passed its trial, so there is nothing to move.";
             Err(usage(message, "on the new machine, run: git quorum start"))
         }
+        Situation::Own(ledger) if site.is_machine(ledger)? => {
+            let next = "let the new machine join, and run: \
+                        git quorum machines admit TICKET --replace NAME";
+            Err(usage("The keys of a team's machine never travel.", next))
+        }
         Situation::Own(ledger) => Ok(ledger),
         _ => {
             let message = "The home of this clone's ledger is not on this machine.";
@@ -159,7 +161,7 @@ fn agree(site: &Site<'_>, panel: &PanelHome, session: &Session) -> Result<()> {
     }
     let signed = SignedSettings::require(&panel.settings())?;
     let mut document = Document::parse(Some(signed.text()), panel)?;
-    if read_document(panel, Some(signed.text()))?.text() != document.text() {
+    if Document::read(panel, Some(signed.text()))?.text() != document.text() {
         let message = "The panel's settings have edits that the owner has not signed.";
         return Err(usage(message, "undo them, or sign them: git quorum start"));
     }

@@ -87,6 +87,38 @@ fn only_requests_with_the_token_from_this_machine_get_a_page_and_no_path_reaches
 
 #[test]
 #[ignore = "takes long"]
+fn an_override_of_an_unread_revision_leaves_a_known_defect_in_every_view() {
+    let team = Team::with_options(
+        &["ann", "bob"],
+        &["--objections", "--override", "ann", "--kind", "human"],
+    );
+    let ann = &team.seats[0];
+    let bob = &team.seats[1];
+    let first = ann.propose("code");
+    bob.ok(&["reject", &first, "-m", "blocking: code:1: It <b>leaks</b>."]);
+    ann.commit("more", "text\n");
+    let change = id(&ann.ok(&["propose", "-m", "More", "--replaces", &first]));
+    ann.ok(&["approve", &change, "--override", "-m", "Urgent"]);
+    for seat in [bob, ann, bob] {
+        seat.sync();
+    }
+    ann.ok(&["land"]);
+
+    let site = dashboard(ann, &[]);
+    let board = site.until(&site.home, "Known defects");
+    assert!(!board.contains("<b>leaks"));
+    for shown in [
+        board,
+        ann.run(&["audit"]).out,
+        ann.run(&["why", "code:1"]).out,
+    ] {
+        let words = "accepted by ann over the objection of bob to an earlier version";
+        assert!(shown.contains(words), "{shown}");
+    }
+}
+
+#[test]
+#[ignore = "takes long"]
 fn findings_stand_at_their_lines_and_what_members_write_stays_text() {
     let team = Team::new(&["ann", "bob"]);
     let change = hostile_change(&team);

@@ -19,6 +19,7 @@ const TOOLS: &str =
 /// Keeps what it gets in `$SEEN/NAME`. Objects to a patch that adds its `$WORD` to the file `code`.
 const REVIEW: &str = r#"
 [ "$1" = --version ] && exec echo 1.0
+[ "$1" = login ] && exit
 seen=$SEEN/${0##*/}
 mkdir -p "$seen"
 echo "$PWD" >>"$seen/runs"

@@ -139,7 +139,7 @@ fn an_export_serves_the_next_commit_unless_a_reviewer_has_written_it() {
 }
 
 #[test]
-fn the_instructions_of_the_project_may_be_a_link() {
+fn the_instructions_come_from_the_default_branch_and_may_be_a_link() {
     let project = Project::new();
     let directory = project.seat.dir.join(".quorum");
     std::fs::create_dir(&directory).unwrap();
@@ -149,4 +149,11 @@ fn the_instructions_of_the_project_may_be_a_link() {
     project.seat.ok(&["preview", "HEAD"]);
     let prompt = project.seen("claude/prompt");
     assert!(prompt.contains("Money is counted in cents."), "{prompt}");
+
+    project.seat.commit("rules", "Money is counted in mills.\n");
+    project.seat.git(&["switch", "-qc", "stale", "HEAD~"]);
+    project.seat.commit("a", "2\n");
+    project.seat.ok(&["preview"]);
+    let prompt = project.seen("claude/prompt");
+    assert!(prompt.contains("Money is counted in mills."), "{prompt}");
 }

@@ -7,6 +7,37 @@ use crate::formats::Formats;
 use crate::world::World;
 
 #[test]
+#[ignore = "takes long"]
+fn edits_in_other_repositories_are_named_as_left_out() {
+    let project = Project::new();
+    let seat = &project.seat;
+    let server = project.world.path("server.git");
+    for name in ["clean", "edited", "extended", "moved", "staged"] {
+        let add = ["submodule", "add", "-q", server.to_str().unwrap(), name];
+        seat.git(&[&["-c", "protocol.file.allow=always"], &add[..]].concat());
+    }
+    seat.commit("code", "three\n");
+    seat.git(&["push", "-q", "origin", "HEAD:main"]);
+    assert!(!seat.run(&["preview"]).err.contains("left out"));
+    let assert_says = |phrases: &[&str]| {
+        let notes = seat.run(&["preview"]).err;
+        assert!(phrases.iter().all(|it| notes.contains(it)), "{notes}");
+    };
+
+    seat.git(&["config", "submodule.edited.ignore", "all"]);
+    project.write("edited/code", "BUG\n");
+    assert_says(&["reviews the last commit", "in: edited\n"]);
+    seat.git(&["commit", "-q", "--allow-empty", "-m", "Change nothing"]);
+    assert_says(&["nothing to review", "in: edited [NOT_FOUND]"]);
+
+    project.write("extended/new", "BUG\n");
+    seat.at(seat.dir.join("moved")).commit("code", "BUG\n");
+    seat.git(&["-C", "staged", "rm", "-q", "code"]);
+    seat.git(&["init", "-q", "deep/nested"]);
+    assert_says(&["in: edited, extended, moved, staged, deep/nested"]);
+}
+
+#[test]
 fn a_branch_is_one_change_with_all_edits_and_without_ignored_files() {
     for formats in [Formats::SHA1_FILES, Formats::SHA256_FILES] {
         let project = Project::within(World::in_formats(formats));

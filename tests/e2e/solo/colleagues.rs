@@ -114,6 +114,27 @@ fn no_other_clone_starts_a_second_panel_and_each_is_told_what_to_do() {
 
 #[test]
 #[ignore = "takes long"]
+fn no_damage_to_the_ledger_file_allows_a_second_panel() {
+    let solo = Solo::unstarted();
+    for damage in [
+        r"printf '\357\273\277%064d\r\n' 7 >ledger",
+        "echo 12ab >ledger",
+        "seq 5000 >ledger",
+        "ln -s ../readme ledger",
+        "mkdir ledger && touch ledger/id",
+    ] {
+        solo.works(&format!(
+            "rm -rf .quorum && mkdir .quorum && cd .quorum && {damage} && \
+             git add -A && git commit -qm Damage && git push -q"
+        ));
+        let run = solo.app.run(&solo.start_args(&PANEL));
+        assert!(run.err.contains("LEDGER_EXISTS"), "{damage}: {run:?}");
+        assert!(run.err.contains(LEDGER_FILE), "{damage}: {run:?}");
+    }
+}
+
+#[test]
+#[ignore = "takes long"]
 fn a_project_can_start_anew_after_its_panel_was_removed() {
     let solo = Solo::new();
     let forgotten = laptop(&solo, "forgotten");

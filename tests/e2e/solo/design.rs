@@ -74,6 +74,7 @@ fn a_design_decision_reaches_other_agents_their_reviews_and_the_owner() {
     assert_eq!(refused.code, 4, "{refused:?}");
     let shown = format!("storage (by branch w1, in force): {choice}");
     assert!(refused.out.contains(&shown), "{refused:?}");
+    assert!(refused.out.contains("run the same command again"));
     solo.app.no(3, "NOT_FOUND", &["decide", "layout"]);
 
     let third = solo.worktree("w3");
@@ -123,6 +124,22 @@ fn agents_learn_what_holds_after_several_replacements_and_cite_the_owners_answer
     let late = first.run(&["withdraw", &last]).err;
     assert!(late.contains("holds until it is replaced"), "{late}");
 
+    solo.decides(&first, &["cache", "Memcached"], "in-force");
+    let withdraw = ["withdraw", "cache", "-m", "Nothing is slow."];
+    second.no(6, "WOULD_NOT_COUNT", &withdraw);
+    let mistake = second.ok(&["decide", "cache"])["decisions"]["shown"][0].take();
+    second.no(6, "WOULD_NOT_COUNT", &["withdraw", "cache"]);
+    let repeal = second.run(&withdraw);
+    assert_eq!(repeal.code, 0, "{repeal:?}");
+    assert!(repeal.out.contains("by branch w2,"), "{repeal:?}");
+    solo.await_state(&mistake, "withdrawn");
+    let listed = first.run(&["decide"]);
+    assert!(
+        listed.err.contains("reason: Nothing is slow."),
+        "{listed:?}"
+    );
+    assert!(!listed.out.contains("cache"), "{listed:?}");
+
     let owner = &solo.app;
     owner.ok(&["ask", "storage", "--as=owner", "-m", "Where is the data?"]);
     let answering = [
@@ -145,6 +162,105 @@ fn agents_learn_what_holds_after_several_replacements_and_cite_the_owners_answer
     second.ok(&["propose", "--wait", "--because", "storage"]);
     let prompt = solo.last_prompt();
     assert!(prompt.contains("cites it):\n    | PostgreSQL"), "{prompt}");
+    assert!(!prompt.contains("\ncache:"), "{prompt}");
+}
+
+/// Runs the first command of Git, such as `merge`, that an output recommends.
+fn follow_advice(agent: &Seat, args: &[&str], command: &str) {
+    let told = agent.run(args).out;
+    let (_, rest) = told.split_once(&format!("git {command} ")).expect(&told);
+    let options = rest.lines().next().unwrap().split(' ');
+    agent.git(&Vec::from_iter([command].into_iter().chain(options)));
+}
+
+#[test]
+#[ignore = "takes long"]
+fn an_agent_catches_up_without_a_conflict_after_its_base_has_landed_as_a_squash() {
+    let solo = Solo::new();
+    let [first, second] = ["w1", "w2"].map(|it| solo.worktree(it));
+    first.commit("skeleton", "draft\n");
+    first.commit("skeleton", "one\n");
+    let skeleton = id(&first.ok(&["propose", "--local", "-m", "Skeleton"]));
+    for args in [
+        &["status", "--all"][..],
+        &["status", &skeleton],
+        &["show", &skeleton],
+        &["queue"],
+    ] {
+        let shown = second.run(args).out;
+        assert!(
+            shown.contains("w1") && !shown.contains("by author"),
+            "{shown}"
+        );
+    }
+    follow_advice(&second, &["decide", "--local"], "merge");
+    second.commit("skeleton", "two\n");
+    first.ok(&["propose", "--wait"]);
+    follow_advice(&second, &["wait", &skeleton], "rebase");
+    assert_eq!(second.git(&["rev-parse", "HEAD^"]), solo.main());
+    assert_eq!(second.git(&["show", "HEAD:skeleton"]), "two");
+}
+
+#[test]
+#[ignore = "takes long"]
+fn an_agent_can_take_over_the_abandoned_change_below_its_own() {
+    let solo = Solo::new();
+    let [first, second] = ["w1", "w2"].map(|it| solo.worktree(it));
+    first.commit("code", "bug\n");
+    assert_eq!(first.run(&["propose", "--wait"]).code, 6);
+    second.git(&["merge", "w1"]);
+    second.commit("code", "fixed\n");
+    let held = second.run(&["propose", "--wait", "--timeout=0"]).out;
+    let (_, rest) = held.split_once("--replaces ").expect(&held);
+    second.ok(&[
+        "propose",
+        "--wait",
+        "--replaces",
+        rest.lines().next().unwrap(),
+    ]);
+    assert!(solo.has("code"));
+    assert_eq!(second.ok(&["decide"])["changes"]["shown"][0], Value::Null);
+}
+
+#[test]
+#[ignore = "takes long"]
+fn agents_build_on_an_open_change_and_never_take_it_for_their_own() {
+    let solo = Solo::new();
+    let [first, second, third] = ["w1", "w2", "w3"].map(|it| solo.worktree(it));
+    second.no(8, "PENDING", &["decide", "--wait", "--timeout=0"]);
+    // The panel cannot judge the skeleton before the others have built on it.
+    first.commit("skeleton", "one\n");
+    first.ok(&["propose", "--local", "-m", "Skeleton"]);
+    second.commit("feature", "fine\n");
+    follow_advice(&second, &["decide", "--local"], "merge");
+    second.commit("skeleton", "one\ntwo\n");
+    let stacked = id(&second.ok(&["propose", "--local", "-m", "Feature"]));
+    assert!(!first.run(&["status", "--mine"]).out.contains("Feature"));
+    assert_eq!(first.ok(&["next"])["stacked"], Value::Null);
+
+    let own = first.run(&["propose", "--wait"]);
+    assert!(own.code == 0 && !own.err.contains("stacked"), "{own:?}");
+    let waited = third.run(&["wait", &stacked]);
+    assert!(waited.out.contains("by branch w2,"), "{waited:?}");
+    second.ok(&["propose", "--wait"]);
+    follow_advice(&third, &["decide", "--wait"], "merge");
+    assert_eq!(third.git(&["show", "HEAD:skeleton"]), "one\ntwo");
+
+    second.commit("code", "bug\n");
+    assert_eq!(second.run(&["propose", "--wait"]).code, 6);
+    third.no(8, "PENDING", &["decide", "--wait", "--timeout=0"]);
+    third.git(&["switch", "--detach", "w2"]);
+    let empty = third.run(&["propose", "--wait"]);
+    assert!(empty.err.contains("another worktree"), "{empty:?}");
+    third.commit("more", "fine\n");
+    let held = third.run(&["propose", "--wait", "--timeout=0"]).out;
+    assert!(held.contains("branch w2 must revise"), "{held}");
+    assert!(!held.contains("objects"), "{held}");
+
+    second.commit("code", "fixed\n");
+    second.ok(&["propose", "--wait"]);
+    let outdated = third.run(&["propose", "--wait"]).out;
+    assert!(outdated.contains("git rebase --onto"), "{outdated}");
 }
 
 #[test]

@@ -67,6 +67,8 @@ fn a_pull_from_a_forge_of_any_name_brings_what_has_landed_and_nothing_else() {
     assert_has(&refusal.err, "git quorum sync");
     solo.works(command_in(&refusal.err, "git read-tree"));
     assert_eq!(solo.works("git status --short"), "A  staged\n");
+    // `verify` finds the push even if this clone has not fetched it.
+    solo.works("git update-ref refs/remotes/gitlab/main main");
     for command in ["verify", "audit", "next"] {
         let shown = solo.sh(&format!("git quorum {command}")).err;
         assert_has(&shown, "gitlab/main has commits that NOBODY HAS DECIDED");

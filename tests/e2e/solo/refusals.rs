@@ -224,9 +224,24 @@ fn a_rejected_branch_on_an_old_version_gets_its_rebase_without_a_new_commit() {
     solo.works("git worktree add -q ../up -b up && cd ../up && touch up && git add up");
     let upper = "cd ../up && git quorum propose --wait";
     solo.works("cd ../up && git commit -qm Up");
-    assert_eq!(solo.sh(upper).code, 6);
+    assert_eq!(solo.sh(&format!("{upper} --timeout=0")).code, 6);
     solo.works("echo good >code && git commit -qa --amend --no-edit && git quorum propose --wait");
-    assert_has(&solo.sh(upper).err, "git rebase --onto");
+    let outdated = solo.sh(upper);
+    assert_eq!(outdated.code, 4);
+    assert_has(&outdated.out, "git rebase --onto");
+}
+
+#[test]
+#[ignore = "takes long"]
+fn a_new_branch_on_an_old_version_of_a_landed_change_is_refused() {
+    let solo = started_after("true");
+    solo.write("code", "bug\n");
+    solo.app.no(6, "OBJECTED", &["propose", "--wait"]);
+    solo.works("git worktree add -q ../up -b up && cd ../up && touch up && git add up");
+    solo.works("echo good >code && git commit -qa --amend --no-edit && git quorum propose --wait");
+    let refusal = solo.sh("cd ../up && git commit -qm Up && git quorum propose --wait");
+    assert_has(&refusal.err, "built on an old version");
+    assert_has(&refusal.err, "git rebase --onto");
 }
 
 #[test]

@@ -2,6 +2,8 @@
 
 mod acknowledge;
 mod files;
+mod machines;
+mod quarter;
 mod reading;
 pub mod scene;
 mod successor;

@@ -64,19 +64,20 @@ pub struct Response {
 }
 
 impl Response {
-    pub fn json(value: &Value) -> Self {
+    pub fn new(status: u16, value: &Value) -> Self {
         Self {
-            status: 200,
+            status,
             headers: [("content-type".to_owned(), "application/json".to_owned())].into(),
             body: value.to_string().into(),
         }
     }
 
+    pub fn json(value: &Value) -> Self {
+        Self::new(200, value)
+    }
+
     pub fn error(status: u16, message: &str) -> Self {
-        Self {
-            status,
-            ..Self::json(&json!({"message": message}))
-        }
+        Self::new(status, &json!({"message": message}))
     }
 
     /// Parses the output of a CGI program.

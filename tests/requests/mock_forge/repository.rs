@@ -1,5 +1,6 @@
 //! The bare repository of the mock. Only fetches and pushes start a process.
 
+use std::collections::BTreeMap;
 use std::io::{Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -20,13 +21,14 @@ impl Repository {
         let repository = Self(git2::Repository::init_opts(path, &options).unwrap());
         let mut config = repository.0.config().unwrap();
         config.set_bool("receive.autogc", false).unwrap();
+        config.set_bool("core.logAllRefUpdates", true).unwrap();
         config.set_str("receive.hideRefs", "refs/pull").unwrap();
         for name in ["uploadpack.allowAnySHA1InWant", "uploadpack.allowFilter"] {
             config.set_bool(name, true).unwrap();
         }
         let empty = repository.0.treebuilder(None).unwrap().write().unwrap();
         let tree = repository.with_file(empty, "README.md", b"# app\n");
-        repository.commit("main", &[], tree, "Initial commit");
+        repository.commit("ann", "main", &[], tree, "Initial commit");
         repository
     }
 
@@ -51,6 +53,23 @@ impl Repository {
         self.0.refname_to_id(&format!("refs/heads/{branch}")).ok()
     }
 
+    /// Returns the tips of all branches, except those that a push is deleting just now.
+    pub fn tips(&self) -> BTreeMap<String, Oid> {
+        let mut tips = BTreeMap::new();
+        for (branch, _) in self.0.branches(None).unwrap().flatten() {
+            let name = branch.name().unwrap().unwrap().to_owned();
+            tips.insert(name, branch.get().target().unwrap());
+        }
+        tips
+    }
+
+    /// Returns who moved a branch to `tip`. The reflog knows that even if two pushes overlap.
+    pub fn pusher(&self, branch: &str, tip: Oid) -> Option<String> {
+        let log = self.0.reflog(&format!("refs/heads/{branch}")).ok()?;
+        let entry = log.iter().find(|it| it.id_new() == tip)?;
+        Some(String::from_utf8_lossy(entry.committer().name_bytes()).into_owned())
+    }
+
     pub fn set_ref(&self, name: &str, commit: Oid) {
         self.0.reference(name, commit, true, "").unwrap();
     }
@@ -60,6 +79,10 @@ impl Repository {
         let name = format!("refs/heads/{branch}");
         self.0.find_reference(&name).ok()?.delete().unwrap();
         Some(())
+    }
+
+    pub fn descends_from(&self, commit: Oid, ancestor: Oid) -> bool {
+        self.0.graph_descendant_of(commit, ancestor).unwrap()
     }
 
     pub fn merge_base(&self, one: Oid, other: Oid) -> Oid {
@@ -90,15 +113,15 @@ impl Repository {
             .unwrap()
     }
 
-    /// Creates a commit, and moves a branch to it.
-    pub fn commit(&self, branch: &str, parents: &[Oid], tree: Oid, title: &str) -> Oid {
+    /// Creates a commit, and moves a branch to it in the name of `user`.
+    pub fn commit(&self, user: &str, branch: &str, parents: &[Oid], tree: Oid, title: &str) -> Oid {
         let author = Signature::now("Forge", "forge@example.org").unwrap();
         let commits = Vec::from_iter(parents.iter().map(|it| self.find(*it)));
         self.0
             .commit(
                 Some(&format!("refs/heads/{branch}")),
                 &author,
-                &author,
+                &Signature::now(user, "forge@example.org").unwrap(),
                 &format!("{title}\n"),
                 &self.0.find_tree(tree).unwrap(),
                 &Vec::from_iter(&commits),

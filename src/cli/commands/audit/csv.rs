@@ -2,15 +2,16 @@
 
 use crate::analysis::reviewers::Reviewer;
 use crate::audit::walk::CommitResult;
-use crate::cli::texts;
 use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
 };
+use crate::cli::texts::{self, records};
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
+use crate::client::evidence::audit::table::MergeTable;
 use crate::client::evidence::decision_record::Signer;
-use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::commits::{GapView, RequestFact};
 use crate::client::evidence::merges::report::ForgeReport;
+use crate::client::evidence::records::record::{MergeRecord, Route};
 use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::quote;
@@ -61,6 +62,18 @@ const FORGE_COLUMNS: [&str; 7] = [
     "acknowledged",
 ];
 
+/// The last columns of every ledger. They are empty in a row that is no merge.
+const RECORD_COLUMNS: [&str; 8] = [
+    "merged",
+    "written_by",
+    "merged_by",
+    "approving_models",
+    "approving_people",
+    "ci",
+    "merge_exceptions",
+    "known_defects",
+];
+
 /// The first characters that make a spreadsheet compute a cell, also in their wide forms.
 const FORMULA: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
@@ -70,50 +83,76 @@ enum Cell {
     Text(String),
 }
 
-/// The table, with a head. Lines end as RFC 4180 has them.
-pub fn table(report: &Report, forge: &ForgeReport) -> String {
-    if !forge.forge_branches.is_empty() {
-        return table_with_merges(report, forge);
+/// The table, with a head. Lines end as RFC 4180 has them. The gaps follow the decisions, and so do
+/// the merges whose clearances are not listed.
+pub fn table(report: &Report, forge: &ForgeReport, table: &MergeTable) -> String {
+    let has_forge = !forge.forge_branches.is_empty();
+    let mut names = Vec::from(COLUMNS);
+    if has_forge {
+        names.extend(FORGE_COLUMNS);
     }
-    let head = COLUMNS.map(|name| Cell::Text(name.to_owned()));
-    let rows = report.decisions.iter().map(|row| line(&cells(row)));
-    std::iter::once(line(&head)).chain(rows).collect()
-}
-
-/// The table with further columns. Each gap has a row after the decisions.
-fn table_with_merges(report: &Report, forge: &ForgeReport) -> String {
-    let names = COLUMNS.iter().chain(&FORGE_COLUMNS);
-    let mut table = line(&Vec::from_iter(names.map(text)));
+    names.extend(RECORD_COLUMNS);
+    let mut lines = line(&Vec::from_iter(names.iter().map(text)));
     let clearances = forge.clearances_by_proposal();
     let merges = forge.merges_by_clearance();
+    let by_proposal = table.by_proposal();
     for row in &report.decisions {
         let id = row.dossier.proposal;
-        let request = clearances.get(&id).and_then(|it| it.request.as_ref());
-        let outcome = merges.get(&id).map(|it| (it.commit, it.result));
         let mut all = Vec::from(cells(row));
-        all.extend(forge_cells(request, outcome, None));
-        table += &line(&all);
-    }
-    for branch in &forge.forge_branches {
-        let gaps = branch.open_gaps.shown.iter();
-        for gap in gaps.chain(&branch.acknowledged_gaps.shown) {
-            table += &line(&gap_cells(branch, gap));
+        if has_forge {
+            let request = clearances.get(&id).and_then(|it| it.request.as_ref());
+            let outcome = merges.get(&id).map(|it| (it.commit, it.result));
+            all.extend(forge_cells(request, outcome, None));
         }
+        all.extend(match by_proposal.get(&id) {
+            Some(record) if record.gap().is_none() => record_cells(record),
+            _ => RECORD_COLUMNS.map(|_| text(&"")),
+        });
+        lines += &line(&all);
     }
-    table
+    for record in &table.records {
+        let is_listed = record
+            .proposal
+            .is_some_and(|id| clearances.contains_key(&id));
+        let result = match &record.route {
+            Route::Gap(_) => CommitResult::Gap,
+            Route::Merged(merge) if !is_listed => merge.result,
+            Route::Merged(_) | Route::Landed => continue,
+        };
+        lines += &line(&cells_without_decision(record, result));
+    }
+    lines
 }
 
-fn gap_cells(branch: &BranchView, gap: &GapView) -> Vec<Cell> {
-    let mut commits = gap.content.commits.shown.iter();
-    let commit = commits.find(|it| it.commit == gap.commit);
+fn cells_without_decision(record: &MergeRecord, result: CommitResult) -> Vec<Cell> {
     let mut all = Vec::from(COLUMNS.map(|name| match name {
-        "subject" => text(&branch.name),
-        "title" => optional(commit.map(|it| &it.title)),
+        "subject" => text(&record.name),
+        "title" => text(&record.title),
         _ => text(&""),
     }));
-    let outcome = Some((gap.commit, CommitResult::Gap));
-    all.extend(forge_cells(gap.request.as_ref(), outcome, Some(gap)));
+    let outcome = record.commit.map(|commit| (commit, result));
+    all.extend(forge_cells(record.request.as_ref(), outcome, record.gap()));
+    all.extend(record_cells(record));
     all
+}
+
+fn record_cells(record: &MergeRecord) -> [Cell; RECORD_COLUMNS.len()] {
+    let [author, merger, models, people, checks] = records::cells(record).map(Cell::Text);
+    [
+        text(&record.time),
+        author,
+        merger,
+        models,
+        people,
+        checks,
+        joined(records::exceptions(record)),
+        joined(
+            record
+                .known_defects
+                .iter()
+                .map(|it| records::defect(it, " — ")),
+        ),
+    ]
 }
 
 fn forge_cells(

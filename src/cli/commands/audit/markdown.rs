@@ -4,11 +4,13 @@ use super::reviewers;
 use super::text::{approved_by, author, count_words, delay_words, programs};
 use crate::cli::clean::clean;
 use crate::cli::commands::verify;
-use crate::cli::texts;
+use crate::cli::texts::{self, records};
 use crate::client::evidence::audit::report::{DecisionRow, Report};
+use crate::client::evidence::audit::table::MergeTable;
 use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::merges::branch::BranchView;
-use crate::client::evidence::merges::report::ForgeReport;
+use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
+use crate::client::evidence::records::record::MergeRecord;
 use crate::wording::with_commas;
 
 /// The characters that have a meaning in Markdown or HTML.
@@ -17,7 +19,12 @@ const SPECIAL: [char; 14] = [
 ];
 
 /// Returns the report as a Markdown page.
-pub fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> String {
+pub fn page(
+    report: &Report,
+    forge: &ForgeReport,
+    table: &MergeTable,
+    earlier: &[EarlierLedger],
+) -> String {
     let mut page = Page::default();
     page.line("# Audit report");
     page.line(&format!("Ledger `{}`.", report.ledger));
@@ -29,6 +36,7 @@ pub fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> 
         parts.extend(texts::bypass::content_lines(&moved.content));
         format!("moved without a decision: {}", parts.join("; "))
     }));
+    page.items(records::signers(table).into_iter());
     for (heading, is_missing) in [("Violations", false), ("Missing evidence", true)] {
         let mut found = Vec::from_iter(&report.violations);
         found.retain(|it| it.is_missing_evidence() == is_missing);
@@ -48,6 +56,7 @@ pub fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> 
     for branch in &forge.forge_branches {
         add_branch(&mut page, branch);
     }
+    add_merges(&mut page, table);
     page.heading("Exceptions");
     let exceptions = report.exceptions.iter().map(|exception| {
         let ids: Vec<_> = exception.decisions.iter().map(|id| id.short()).collect();
@@ -62,15 +71,15 @@ pub fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> 
             proposal.state.to_string(),
             proposal.subject.to_string(),
             proposal.title.clone(),
-            proposal.proposer.to_string(),
+            table.author_of(proposal).to_owned(),
         ]
     });
     page.table(["Id", "State", "About", "Title", "Author"], undecided);
     page.heading("Who approved whom");
-    let matrix = report.matrix.iter().map(|pair| {
+    let matrix = table.approvals.iter().map(|pair| {
         [
-            pair.approver.to_string(),
-            pair.author.to_string(),
+            pair.approver.clone(),
+            pair.author.clone(),
             pair.approved.to_string(),
             pair.silent.to_string(),
         ]
@@ -94,6 +103,7 @@ pub fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> 
     });
     page.table(["Id", "Since", "Quorum", "Members", "Changes"], charters);
     page.heading("Decisions");
+    let clearances = forge.clearances_by_proposal();
     page.table(
         [
             "No.",
@@ -104,7 +114,10 @@ pub fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> 
             "Author",
             "Approved by",
         ],
-        report.decisions.iter().map(decision),
+        report
+            .decisions
+            .iter()
+            .map(|row| decision(row, clearances.get(&row.dossier.proposal).copied())),
     );
     for row in &report.decisions {
         let merges = row.merges().iter().map(texts::decision_record::merge_words);
@@ -138,40 +151,61 @@ pub fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> 
 
 /// Adds one period of a forge branch.
 fn add_branch(page: &mut Page, branch: &BranchView) {
-    page.heading(&format!("Merges into {}", escaped(branch.name.short())));
+    page.heading(&format!(
+        "Pull requests for {}",
+        escaped(branch.name.short())
+    ));
     page.line(&escaped(&(texts::merges::summary(branch) + ".")));
-    let details = texts::merges::details(branch).into_iter();
+    let details = texts::merges::scope(branch).into_iter();
     page.items(details.chain(texts::merges::exceptions(branch)));
-    let gaps = branch.open_gaps.shown.iter();
-    page.items(gaps.chain(&branch.acknowledged_gaps.shown).map(|gap| {
-        let text = texts::merges::gap(gap, "").plain();
-        Vec::from_iter(text.lines().map(str::trim_start)).join("; ")
-    }));
-    let merges = branch.merges.shown.iter().map(|merge| {
-        [
-            merge.commit.short(),
-            merge
-                .request
-                .as_ref()
-                .map_or(String::new(), texts::merges::request),
-            merge.title.clone().unwrap_or_default(),
-            texts::merges::merge_reviewers(merge),
-            texts::merges::merge_result(merge),
-            merge.proposal.short(),
-        ]
-    });
-    let head = [
-        "Merge",
-        "Request",
-        "Title",
-        "Reviewers",
-        "Result",
-        "Clearance",
-    ];
-    page.table(head, merges);
 }
 
-fn decision(row: &DecisionRow) -> [String; 7] {
+fn add_merges(page: &mut Page, table: &MergeTable) {
+    let [author, merger, models, people, checks] = records::COLUMNS;
+    let head = [
+        "Date",
+        "Commit",
+        "Change",
+        author,
+        merger,
+        models,
+        people,
+        checks,
+        "Result",
+        "Exceptions",
+    ];
+    for (name, found) in table.by_ref() {
+        page.heading(&format!("Merges into {}", escaped(name)));
+        page.table(head, found.into_iter().map(merge));
+    }
+    let defects = table.known_defects();
+    if !defects.is_empty() {
+        page.heading("Known defects");
+        page.items(defects.iter().map(|(_, it)| records::defect(it, " — ")));
+    }
+}
+
+fn merge(record: &MergeRecord) -> [String; 10] {
+    let [author, merger, models, people, checks] = records::cells(record);
+    let mut change = vec![records::title(record)];
+    change.extend(record.request.as_ref().and_then(|it| it.url.clone()));
+    [
+        records::date(record).to_owned(),
+        records::commit(record),
+        change.join(" "),
+        author,
+        merger,
+        models,
+        people,
+        checks,
+        [vec![records::result(record)], records::gap_details(record)]
+            .concat()
+            .join("; "),
+        Vec::from_iter(records::exceptions(record)).join("; "),
+    ]
+}
+
+fn decision(row: &DecisionRow, clearance: Option<&ClearanceView>) -> [String; 7] {
     let dossier = &row.dossier;
     let decision = dossier.decision.as_ref();
     [
@@ -180,7 +214,7 @@ fn decision(row: &DecisionRow) -> [String; 7] {
         decision.map_or(String::new(), |decision| decision.time.clone()),
         dossier.subject.to_string(),
         dossier.title.clone(),
-        author(row),
+        author(row, clearance),
         [vec![approved_by(row)], programs(row)].concat().join("; "),
     ]
 }

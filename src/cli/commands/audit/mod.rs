@@ -18,6 +18,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::Error;
+use crate::client::evidence::audit::table::MergeTable;
 use crate::client::evidence::audit::{Audit, ReportWithMerges, Scope, audit_with_merges};
 use crate::client::evidence::export::{Document, Evidence};
 use crate::client::evidence::merges::report::ForgeReport;
@@ -42,14 +43,15 @@ enum Format {
 /// Report every decision of a period, and what is unusual about it.
 ///
 /// The report counts the decisions of the ledger and shows that it left none out. It lists
-/// exceptions first, then who approves whose proposals, the charters, and the decisions. The end
+/// merges and exceptions first, then who approves whom, the charters, and the decisions. The end
 /// says what the report cannot show.
 ///
 /// It checks every signature again, like `git quorum verify`. A violation is a part of the report,
 /// and does not change the exit status.
 ///
-/// For a branch in pull-request mode, it lists each merge with its request and its reviewers, and
-/// every gap, also after an owner has acknowledged it.
+/// Its table of merges says who wrote, approved and merged each change, how its CI ended, and who is
+/// responsible for each exception. It lists known defects, and every gap, also after an owner has
+/// acknowledged it.
 ///
 /// A date begins and ends in UTC, by the times that members claim. An id means a position in the
 /// history of entries, which nobody can fake.
@@ -148,7 +150,7 @@ pub fn run(args: AuditArgs) -> CommandResult {
 fn terminal_text(view: &ReportWithMerges) -> Text {
     let report = &view.report;
     let Some(all) = &report.reviewers else {
-        return text::report_text(report, &view.forge, &view.earlier_ledgers);
+        return text::report_text(report, &view.forge, &view.table, &view.earlier_ledgers);
     };
     let mut lines = text::findings(report);
     lines.push(reviewers::text(all));
@@ -156,11 +158,15 @@ fn terminal_text(view: &ReportWithMerges) -> Text {
 }
 
 /// The report as files for people who do not have git-quorum.
-pub fn documents(evidence: &Evidence, forge: &ForgeReport) -> Result<Vec<Document>, Error> {
+pub fn documents(
+    evidence: &Evidence,
+    forge: &ForgeReport,
+    table: &MergeTable,
+) -> Result<Vec<Document>, Error> {
     let report = &evidence.report;
     let mut documents = vec![
-        named("report.html", html::page(report, forge, &[])),
-        named("decisions.csv", csv::table(report, forge)),
+        named("report.html", html::page(report, forge, table, &[])),
+        named("decisions.csv", csv::table(report, forge, table)),
         named("charters.json", json_text(&evidence.charters)?),
     ];
     if !forge.forge_branches.is_empty() {
@@ -185,6 +191,7 @@ fn document(format: Format, view: &ReportWithMerges) -> Result<Option<String>, E
     let ReportWithMerges {
         report,
         forge,
+        table,
         earlier_ledgers,
     } = view;
     Ok(match format {
@@ -192,10 +199,10 @@ fn document(format: Format, view: &ReportWithMerges) -> Result<Option<String>, E
         Format::Json => Some(json_text(view)?),
         Format::Csv => Some(match &report.reviewers {
             Some(reviewers) => csv::reviewers(reviewers),
-            None => csv::table(report, forge),
+            None => csv::table(report, forge, table),
         }),
-        Format::Md => Some(markdown::page(report, forge, earlier_ledgers)),
-        Format::Html => Some(html::page(report, forge, earlier_ledgers)),
+        Format::Md => Some(markdown::page(report, forge, table, earlier_ledgers)),
+        Format::Html => Some(html::page(report, forge, table, earlier_ledgers)),
     })
 }
 

@@ -1,6 +1,6 @@
 //! The report for a terminal. Long lists are cut, and say how to see the rest.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::audit::RefAudit;
 use crate::audit::provenance::Provenance;
@@ -10,13 +10,16 @@ use crate::cli::texts;
 use crate::cli::texts::decision_record::signers;
 use crate::client::SHOWN;
 use crate::client::changes::finding_state::Mark;
+use crate::client::changes::forge::relayed::Relayed;
 use crate::client::evidence::audit::report::{
-    ApprovalPair, CharterPeriod, DecisionRow, Delays, Exception, Population, Report, SubjectCount,
-    Undecided,
+    CharterPeriod, DecisionRow, Delays, Exception, Population, Report, SubjectCount, Undecided,
 };
+use crate::client::evidence::audit::table::{ApprovalCount, MergeTable};
 use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
+use crate::client::evidence::records::record::MergeRecord;
+use crate::client::session::witnesses::is_witness_name;
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote;
@@ -42,15 +45,38 @@ pub fn findings(report: &Report) -> Vec<Text> {
     lines
 }
 
-pub fn report_text(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> Text {
+pub fn report_text(
+    report: &Report,
+    forge: &ForgeReport,
+    table: &MergeTable,
+    earlier: &[EarlierLedger],
+) -> Text {
     let mut lines = findings(report);
     lines.extend(texts::earlier::lines(earlier).into_iter().map(Text::from));
+    lines.extend(texts::records::signers(table).into_iter().map(Text::from));
     for branch in &forge.forge_branches {
         add_branch(&mut lines, branch);
     }
+    for (name, records) in table.by_ref() {
+        add_records(&mut lines, name, records);
+    }
+    section(
+        &mut lines,
+        "Known defects",
+        &table.known_defects(),
+        |(_, defect)| Text::from(texts::records::defect(defect, "\n      ")),
+    );
+    section(
+        &mut lines,
+        "Exceptions of merges",
+        &counts_by_kind(table),
+        |(label, count)| Text::of(Role::Bad, format!("{count:>4}  {label}")),
+    );
     section(&mut lines, "Exceptions", &report.exceptions, exception);
-    section(&mut lines, "Not decided", &report.undecided, undecided);
-    section(&mut lines, "Who approved whom", &report.matrix, approvals);
+    section(&mut lines, "Not decided", &report.undecided, |it| {
+        undecided(it, table)
+    });
+    section(&mut lines, "Who approved whom", &table.approvals, approvals);
     section(&mut lines, "Charters", &report.charters, period_text);
     let by_proposal = forge.clearances_by_proposal();
     let mut decisions = Vec::new();
@@ -61,9 +87,12 @@ pub fn report_text(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedge
             None => decisions.push(row),
         }
     }
-    section(&mut lines, "Decisions", &decisions, |row| decision(row));
+    section(&mut lines, "Decisions", &decisions, |row| {
+        decision(row, None)
+    });
     section(&mut lines, "Clearances", &clearances, |(row, found)| {
-        decision(row).with(Role::Plain, format!("\n        {}", clearance_words(found)))
+        decision(row, Some(found))
+            .with(Role::Plain, format!("\n        {}", clearance_words(found)))
     });
     if let Some(delays) = &report.delays {
         lines.push(Text::from(format!("  {}", delay_words(delays))));
@@ -89,24 +118,37 @@ pub fn report_text(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedge
     Text::lines(lines)
 }
 
-/// Adds the result of one period of a forge branch, its gaps and its merges.
+/// Adds the result of one period of a forge branch.
 fn add_branch(lines: &mut Vec<Text>, branch: &BranchView) {
     lines.push(Text::of(Role::Hint, texts::merges::summary(branch) + "."));
-    let details = texts::merges::details(branch).into_iter();
+    let details = texts::merges::scope(branch).into_iter();
     for line in details.chain(texts::merges::exceptions(branch)) {
         lines.push(Text::from(format!("  {line}")));
     }
-    let name = branch.name.short();
-    let mut gaps = Vec::from_iter(&branch.open_gaps.shown);
-    gaps.extend(&branch.acknowledged_gaps.shown);
-    section(lines, &format!("Gaps of {name}"), &gaps, |gap| {
-        texts::merges::gap(gap, "")
-    });
-    let heading = format!("Merges into {name}");
-    section(lines, &heading, &branch.merges.shown, |merge| {
-        let words = format!("  {}", texts::merges::merge(merge));
-        Text::of(Role::Id, merge.commit.short()).with(Role::Plain, words)
-    });
+}
+
+/// Adds the gaps and the merges of a ref. Long lists are cut, so the irregular ones come first.
+fn add_records(lines: &mut Vec<Text>, name: &str, records: Vec<&MergeRecord>) {
+    let (mut gaps, mut merges): (Vec<_>, Vec<_>) =
+        records.into_iter().partition(|it| it.gap().is_some());
+    gaps.sort_by_key(|it| it.gap().is_some_and(|gap| gap.acknowledged.is_some()));
+    merges.sort_by_key(|it| it.exceptions.is_empty());
+    for (heading, found) in [("Gaps of", gaps), ("Merges into", merges)] {
+        section(
+            lines,
+            &format!("{heading} {}", quote::line(name)),
+            &found,
+            |record| texts::records::lines(record, "      "),
+        );
+    }
+}
+
+fn counts_by_kind(table: &MergeTable) -> Vec<(&'static str, usize)> {
+    let mut counts = BTreeMap::new();
+    for exception in table.records.iter().flat_map(|it| &it.exceptions) {
+        *counts.entry(exception.kind.label()).or_default() += 1;
+    }
+    Vec::from_iter(counts)
 }
 
 /// Names the request of a clearance, and the commit that it backs.
@@ -213,11 +255,14 @@ fn ids(ids: &[EntryId]) -> String {
     shown.join(" ") + &more
 }
 
-fn undecided(proposal: &Undecided) -> Text {
+fn undecided(proposal: &Undecided, table: &MergeTable) -> Text {
     let state = proposal.state;
     let rest = format!(
         "  {:#}  {} (by {}, {})",
-        proposal.subject, proposal.title, proposal.proposer, proposal.proposed
+        proposal.subject,
+        proposal.title,
+        quote::line(table.author_of(proposal)),
+        proposal.proposed
     );
     Text::of(Role::Id, proposal.proposal.short())
         .with(Role::Plain, "  ")
@@ -225,14 +270,16 @@ fn undecided(proposal: &Undecided) -> Text {
         .with(Role::Plain, rest)
 }
 
-fn approvals(pair: &ApprovalPair) -> Text {
+fn approvals(pair: &ApprovalCount) -> Text {
     let silent = match pair.silent {
         0 => String::new(),
         silent => format!(", {silent} without a word"),
     };
     Text::from(format!(
         "{} approved {} by {}{silent}",
-        pair.approver, pair.approved, pair.author
+        quote::line(&pair.approver),
+        pair.approved,
+        quote::line(&pair.author)
     ))
 }
 
@@ -254,7 +301,7 @@ pub fn period_text(period: &CharterPeriod) -> Text {
     text
 }
 
-fn decision(row: &DecisionRow) -> Text {
+fn decision(row: &DecisionRow, clearance: Option<&ClearanceView>) -> Text {
     let dossier = &row.dossier;
     let time = dossier.decision.as_ref().map_or("", |d| d.time.as_str());
     let mut text =
@@ -263,7 +310,7 @@ fn decision(row: &DecisionRow) -> Text {
         "  {time}  {:#}  {} (by {}, approved by {})",
         dossier.subject,
         dossier.title,
-        author(row),
+        author(row, clearance),
         approved_by(row)
     ));
     if let Some(batch) = row.batch() {
@@ -317,7 +364,12 @@ pub fn programs(row: &DecisionRow) -> Vec<String> {
 }
 
 /// The author, and the member that renewed the change for it.
-pub fn author(row: &DecisionRow) -> String {
+pub fn author(row: &DecisionRow, clearance: Option<&ClearanceView>) -> String {
+    if let Some(request) = clearance.and_then(|it| it.request.as_ref())
+        && is_witness_name(&row.dossier.proposer.name)
+    {
+        return quote::line(&request.author);
+    }
     let name = &row.dossier.proposer.name;
     match &row.dossier.renewed_by {
         Some(member) => format!("{name}, renewed by {member}"),
@@ -336,6 +388,11 @@ pub fn approved_by(row: &DecisionRow) -> String {
             .decision
             .as_ref()
             .map(texts::decision_record::grounds_clause),
+    );
+    approved.extend(
+        Relayed::phrases(&row.dossier.relayed())
+            .iter()
+            .map(|it| format!("; {it}")),
     );
     let taken_back = row.dossier.taken_back_by();
     if taken_back.is_empty() {

@@ -7,7 +7,10 @@ use crate::cli::run_options::host;
 use crate::client::{Answer, Code, NextStep, Outcome, Result, Session};
 use crate::doctor::{Diagnosis, Finding, Status, Weight};
 use crate::service::forge::requests::STATUS;
-use crate::setup::{Access, examine_forge, token_advice};
+use crate::setup::{
+    Access, Advice, CiOverview, ExaminedForge, OWN_ACCOUNT_ADVICE, PLAN_ADVICE, StatusSource,
+    examine_forge,
+};
 use crate::wording::with_and;
 
 /// Adds the findings about the forge. The result turns negative if a needed one is not proven.
@@ -17,7 +20,7 @@ pub(super) fn add_findings(
 ) -> Result<Answer<Diagnosis>> {
     let found = match examine_forge(session, &environment::home()?, &host(false)?) {
         Ok(None) => return Ok(answer),
-        Ok(Some(access)) => findings(&access),
+        Ok(Some(forge)) => findings(forge),
         Err(error) => {
             let mend = "git quorum start --token-file FILE";
             vec![api(Status::NotTestable, error.message, mend)]
@@ -34,15 +37,73 @@ pub(super) fn add_findings(
     Ok(negative.notes(answer.notes))
 }
 
-fn findings(access: &Access) -> Vec<Finding> {
+fn findings(forge: ExaminedForge) -> Vec<Finding> {
+    let mut findings = of_access(&forge.access);
+    findings.extend(maintainers(&forge));
+    findings.extend(forge.ci.as_ref().map(expected_ci));
+    findings.extend(forge.advice.into_iter().map(advised));
+    findings
+}
+
+fn expected_ci(overview: &CiOverview) -> Finding {
+    let mut sentences = vec![overview.headline()];
+    sentences.extend(overview.details());
+    Finding {
+        check: "forge-ci",
+        status: Status::Proven,
+        weight: Weight::Advised,
+        found: sentences.join(" "),
+        mend: String::new(),
+    }
+}
+
+fn advised(advice: Advice) -> Finding {
+    Finding {
+        check: advice.check,
+        status: Status::Missing,
+        weight: Weight::Advised,
+        found: advice.problem,
+        mend: advice.cure,
+    }
+}
+
+fn maintainers(forge: &ExaminedForge) -> Option<Finding> {
+    if forge.maintainers.is_empty() {
+        return None;
+    }
+    let logins = with_and(forge.maintainers.iter().map(|it| &it.login));
+    let (status, found, mend) = match forge.access.own_account_among(&forge.maintainers) {
+        Some(own) => (
+            Status::Missing,
+            format!("the panel's token belongs to the maintainer {}", own.login),
+            OWN_ACCOUNT_ADVICE,
+        ),
+        None => (
+            Status::Proven,
+            format!("these maintainers decide on the forge: {logins}"),
+            "",
+        ),
+    };
+    Some(Finding {
+        check: "forge-maintainers",
+        status,
+        weight: Weight::Needed,
+        found,
+        mend: mend.to_owned(),
+    })
+}
+
+fn of_access(access: &Access) -> Vec<Finding> {
     let mut findings = reads(access);
     if access.repository.is_none() {
         return findings;
     }
     findings.push(required_status(access));
+    findings.extend(status_source(access));
+    findings.extend(access.advice_on_workflows().map(advised));
     let url = &access.rules_url;
     let rules = access.rules.as_ref();
-    if rules.is_some_and(|it| it.requires_requests == Told::No) {
+    if rules.is_some_and(|it| it.requires_requests == Told::No) && !access.plan_lacks_rules {
         findings.push(Finding {
             check: "forge-direct-pushes",
             status: Status::Missing,
@@ -93,7 +154,7 @@ fn reads(access: &Access) -> Vec<Finding> {
             Status::NotTestable,
             "run this again when the forge responds".to_owned(),
         ),
-        None => (Status::Missing, token_advice(access.kind)),
+        None => (Status::Missing, access.login_advice()),
     };
     for problem in access.problems() {
         findings.push(api(status, problem, &mend));
@@ -120,6 +181,11 @@ fn required_status(access: &Access) -> Finding {
             format!("the forge requires the status \"{STATUS}\" for a merge"),
             String::new(),
         ),
+        _ if access.plan_lacks_rules => (
+            Status::Missing,
+            "the repository's plan has no rules for branches, so findings stop no merge".to_owned(),
+            PLAN_ADVICE.to_owned(),
+        ),
         Some(false) => (
             Status::Missing,
             format!(
@@ -142,6 +208,24 @@ fn required_status(access: &Access) -> Finding {
     }
 }
 
+fn status_source(access: &Access) -> Option<Finding> {
+    let source = StatusSource::of(access)?;
+    let (status, weight) = match source {
+        StatusSource::OwnApp => (Status::Proven, Weight::Advised),
+        StatusSource::AnyWriter => (Status::Missing, Weight::Advised),
+        StatusSource::OtherApp(_) => (Status::Missing, Weight::Needed),
+    };
+    Some(Finding {
+        check: StatusSource::CHECK,
+        status,
+        weight,
+        found: source.describe(),
+        mend: StatusSource::advice(access)
+            .map(|it| it.cure)
+            .unwrap_or_default(),
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use git_quorum_forge::{Kind, Repository, Rules};
@@ -149,12 +233,42 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_required_status_should_be_tied_to_the_panels_app_and_must_not_be_tied_to_another() {
+        for (app_id, required_apps, expected) in [
+            (Some(7), vec![7], Some((Status::Proven, Weight::Advised))),
+            (Some(7), vec![], Some((Status::Missing, Weight::Advised))),
+            (Some(7), vec![7, 8], Some((Status::Missing, Weight::Needed))),
+            (None, vec![7], Some((Status::Missing, Weight::Needed))),
+            (None, vec![], None),
+        ] {
+            let access = Access {
+                app_id,
+                required_apps,
+                rules: Some(Rules {
+                    required_statuses: Some(vec![STATUS.to_owned()]),
+                    ..Rules::default()
+                }),
+                ..Access::untried(Kind::GitHub, String::new())
+            };
+            assert_eq!(
+                status_source(&access).map(|it| (it.status, it.weight)),
+                expected
+            );
+        }
+    }
+
+    #[test]
+    fn a_plan_without_rules_is_not_told_to_add_a_rule() {
+        let access = Access {
+            plan_lacks_rules: true,
+            ..Access::untried(Kind::GitHub, String::new())
+        };
+        assert_eq!(required_status(&access).mend, PLAN_ADVICE);
+    }
+
+    #[test]
     fn a_merge_queue_fails_and_hidden_rules_do_not() {
         let access = Access {
-            kind: Kind::GitHub,
-            unwritable: Vec::new(),
-            reads: Vec::new(),
-            account: None,
             repository: Some(Repository {
                 may_push: true,
                 ..Repository::default()
@@ -163,9 +277,9 @@ mod tests {
                 has_merge_queue: Told::Yes,
                 ..Rules::default()
             }),
-            rules_url: String::new(),
+            ..Access::untried(Kind::GitHub, String::new())
         };
-        let found = findings(&access).into_iter();
+        let found = of_access(&access).into_iter();
         assert_eq!(
             Vec::from_iter(found.map(|it| (it.check, it.status, it.weight))),
             [

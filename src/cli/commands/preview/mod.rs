@@ -12,9 +12,12 @@ use crate::cli::person::ask_at_terminal;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, output, progress, shell};
-use crate::client::{Code, Error, Outcome, pinned_ledger};
-use crate::preview::{Observer, Previewed, PreviewedChange, Selection, choose_reviewers, preview};
+use crate::client::{Code, Error, NextStep, Outcome, pinned_ledger};
+use crate::preview::{
+    Observer, Posting, Previewed, PreviewedChange, Selection, choose_reviewers, preview,
+};
 use crate::repo::{Repo, Scratch};
+use crate::reviewer::isolation::Host;
 use crate::wording::{counted, duration, with_and};
 use crate::{interrupt, quote};
 
@@ -48,6 +51,10 @@ pub struct PreviewArgs {
     /// Do not ask before more than 20 reviews.
     #[arg(long)]
     yes: bool,
+    /// In a CI job of GitHub, Gitea or Forgejo: review the job's pull request, and keep the result
+    /// in one comment there. Needs GITHUB_TOKEN.
+    #[arg(long, conflicts_with = "revisions")]
+    post: bool,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -66,8 +73,14 @@ pub const DATA: Data = Data::of::<Previewed>();
 
 pub fn run(args: PreviewArgs) -> CommandResult {
     let repo = shell::open_repo()?;
-    let next = next_step(&repo, &args.reviewers)?;
-    let view = review(&repo, &args)?;
+    let next = next_step(&repo, &args)?;
+    let host = host(true)?;
+    let directory = shell::absolute(Path::new("."))?;
+    let view = if args.post {
+        review_and_post(&repo, &directory, &host, &args)?
+    } else {
+        review(&repo, &directory, host, &args, None)?
+    };
     let result = reply(&view, next);
     if !view.interrupted {
         return result;
@@ -77,18 +90,44 @@ pub fn run(args: PreviewArgs) -> CommandResult {
     Err(Failure::silent())
 }
 
+fn review_and_post(
+    repo: &Repo,
+    directory: &Path,
+    host: &Host,
+    args: &PreviewArgs,
+) -> Result<Previewed, Failure> {
+    let posting = Posting::begin(host, &args.reviewers)?;
+    let of_reviewers = posting.host_of_reviewers();
+    let result = review(repo, directory, of_reviewers, args, Some(&posting));
+    let posted = posting.finish(&result);
+    let view = result?;
+    match posted {
+        Ok(()) => Ok(view),
+        Err(error) if view.outcome() == Outcome::Yes => Err(error.into()),
+        // Not every forge shows a job's summary, so the log keeps the findings too.
+        Err(error) => Err(Failure::from(error).with_text(text::report(&view))),
+    }
+}
+
 /// Runs the reviews. No temporary file is left afterwards.
-fn review(repo: &Repo, args: &PreviewArgs) -> Result<Previewed, Failure> {
-    let directory = shell::absolute(Path::new("."))?;
-    let mut host = host(true)?;
+fn review(
+    repo: &Repo,
+    directory: &Path,
+    mut host: Host,
+    args: &PreviewArgs,
+    posting: Option<&Posting<'_>>,
+) -> Result<Previewed, Error> {
     let temporary = real_temporary_directory(repo, &host.options.scratch)?;
     let mut notes = Vec::new();
-    let reviewers = choose_reviewers(&args.reviewers, &directory, &host, &mut notes)?;
+    let reviewers = choose_reviewers(&args.reviewers, repo, directory, &host, &mut notes)?;
     if args.revisions.is_empty() {
         // Uncommitted edits go into temporary files at once.
         interrupt::extend_grace(GRACE);
     }
-    let selection = Selection::of(repo, &args.revisions)?;
+    let selection = match posting {
+        Some(posting) => posting.selection(repo)?,
+        None => Selection::of(repo, &args.revisions)?,
+    };
     // Reviews take minutes, so she learns first what they are about.
     for note in notes.iter().chain(&selection.notes) {
         output::note_if_possible(note.clone());
@@ -109,16 +148,16 @@ fn review(repo: &Repo, args: &PreviewArgs) -> Result<Previewed, Failure> {
         changes: selection.count(),
         began: Instant::now(),
     };
-    let view = preview(&selection, &reviewers, &directory, &host, &observer);
+    let view = preview(&selection, &reviewers, directory, &host, &observer);
     if observer.is_interrupted() {
         // A reviewer that is still ending could write its files again after their removal.
         interrupt::wait_for_children(REVIEWERS_GRACE);
     }
-    Ok(view?)
+    view
 }
 
 /// Fails inside of the working tree. Agent programs look for settings in the directories above theirs.
-fn real_temporary_directory(repo: &Repo, path: &Path) -> Result<PathBuf, Failure> {
+fn real_temporary_directory(repo: &Repo, path: &Path) -> Result<PathBuf, Error> {
     let real = path.canonicalize().map_err(|it| Error::file(path, it))?;
     if !real.starts_with(repo.work_dir()) {
         return Ok(real);
@@ -128,10 +167,11 @@ fn real_temporary_directory(repo: &Repo, path: &Path) -> Result<PathBuf, Failure
          find its settings and its ignored files.",
         quote::path(&real)
     );
-    Err(Failure::of_code(Code::BadConfig, message).hint("set TMPDIR to a directory outside of it"))
+    let next = NextStep::Do("set TMPDIR to a directory outside of it".to_owned());
+    Err(Error::new(Code::BadConfig, message).next(next))
 }
 
-fn confirm(reviews: usize, plan: &str) -> Result<(), Failure> {
+fn confirm(reviews: usize, plan: &str) -> Result<(), Error> {
     if reviews <= UNASKED_REVIEWS {
         return Ok(());
     }
@@ -143,17 +183,21 @@ fn confirm(reviews: usize, plan: &str) -> Result<(), Failure> {
         }
     }
     let message = format!("{cost} More than {UNASKED_REVIEWS} need your confirmation.");
-    Err(Failure::of_code(Code::NotConfirmed, message).hint("name fewer commits, or add --yes"))
+    let next = NextStep::Do("name fewer commits, or add --yes".to_owned());
+    Err(Error::new(Code::NotConfirmed, message).next(next))
 }
 
-fn next_step(repo: &Repo, reviewers: &[String]) -> Result<Hint, Failure> {
+fn next_step(repo: &Repo, args: &PreviewArgs) -> Result<Hint, Failure> {
+    if args.post {
+        return Ok(Hint::words("read the comment on the pull request"));
+    }
     if pinned_ledger(repo)?.is_some() {
         return Ok(Hint::words(
             "a preview counts for no panel; `git quorum propose --wait` asks for a decision",
         ));
     }
     let mut command = "git quorum start".to_owned();
-    for reviewer in reviewers {
+    for reviewer in &args.reviewers {
         command += &format!(" --reviewer {}", quote::shell_word(reviewer));
     }
     Ok(Hint::command(command))

@@ -6,6 +6,7 @@ mod text;
 use std::path::PathBuf;
 
 use super::charter::key_of;
+use super::request_args::{REQUESTS, RequestArgs};
 use crate::charter::{MemberName, PublicKey};
 use crate::cli::hints::Hint;
 use crate::cli::person::at_site;
@@ -14,12 +15,19 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::charter::workflow::parse_names;
 use crate::client::{Code, Error, Outcome, parse_name};
+use crate::id::EntryId;
 use crate::project::ci::Coverage;
-use crate::setup::{RequestOptions, Start, Started, show_ci, start};
+use crate::setup::{AppOptions, BranchOptions, Start, Started, show_ci, start};
 
+// The headings in the help.
+const REVIEWERS: &str = "Reviewers";
+const TESTS: &str = "Tests";
+const MEMBERS: &str = "Branches, owners and authors";
 const FORGE: &str = "The forge";
-const REQUESTS: &str = "Pull requests";
-const RARE: &str = "Less common";
+const LOGIN: &str = "Logging in to the forge";
+const MACHINES: &str = "Several machines";
+const SERVICE: &str = "The service";
+const MOVING: &str = "Moving and recovery";
 
 /// Protect this repository: programs review and test each change
 ///
@@ -37,32 +45,46 @@ const RARE: &str = "Less common";
 pub struct StartArgs {
     /// Add a reviewer: a preset (claude, codex, copilot, gemini, llm, opencode),
     /// NAME=PRESET:MODEL, NAME=llm:MODEL@URL for a local server, or NAME=COMMAND. Repeat for each.
-    #[arg(long = "reviewer", value_name = "REVIEWER")]
+    #[arg(long = "reviewer", value_name = "REVIEWER", help_heading = REVIEWERS)]
     reviewers: Vec<String>,
+    /// End the work of this reviewer.
+    #[arg(long = "remove-reviewer", value_name = "NAME", help_heading = REVIEWERS)]
+    removed_reviewers: Vec<String>,
+    /// Run the login of this reviewer again.
+    #[arg(long = "login", value_name = "NAME", help_heading = REVIEWERS)]
+    logins: Vec<String>,
+
     /// The shell command of the tests.
-    #[arg(long, value_name = "COMMAND")]
+    #[arg(long, value_name = "COMMAND", help_heading = TESTS)]
     check: Option<String>,
     /// A shell command that runs before the tests, such as 'npm ci'.
-    #[arg(long, value_name = "COMMAND")]
+    #[arg(long, value_name = "COMMAND", help_heading = TESTS)]
     setup: Option<String>,
     /// Give the tests a copy of a file that is not committed. Repeat for each.
-    #[arg(long = "check-file", value_name = "FILE")]
+    #[arg(long = "check-file", value_name = "FILE", help_heading = TESTS)]
     check_files: Vec<PathBuf>,
     /// Let the confined tests read a file or directory outside the clone. Repeat for each.
-    #[arg(long = "read", value_name = "PATH")]
+    #[arg(long = "read", value_name = "PATH", help_heading = TESTS)]
     readable: Vec<PathBuf>,
     /// Give the tests a secret variable, with the value of this shell by default. Repeat for each.
-    #[arg(long, value_name = "NAME[=VALUE]")]
+    #[arg(long, value_name = "NAME[=VALUE]", help_heading = TESTS)]
     env: Vec<String>,
     /// List the commands of the project's CI, and which of them the tests run. Changes nothing.
-    #[arg(long)]
+    #[arg(long, help_heading = TESTS)]
     show_ci: bool,
-    /// Run the login of this reviewer again.
-    #[arg(long = "login", value_name = "NAME")]
-    logins: Vec<String>,
-    /// End the work of this reviewer.
-    #[arg(long = "remove-reviewer", value_name = "NAME")]
-    removed_reviewers: Vec<String>,
+
+    #[command(flatten)]
+    branches: Box<BranchArgs>,
+    /// Add an owner, who can approve from any clone of the forge. KEY is her public key, or its
+    /// file. Publishes the ledger. Repeat for each.
+    #[arg(long = "owner", value_name = "NAME=KEY", help_heading = MEMBERS)]
+    owners: Vec<String>,
+    /// Use this key as the owner's, and ask nothing. For scripts and tests.
+    #[arg(long, value_name = "FILE", help_heading = MEMBERS)]
+    owner_key: Option<PathBuf>,
+    /// Add an author with a key of its own, for a fleet of agents. Repeat for each.
+    #[arg(long = "author", value_name = "NAME", help_heading = MEMBERS)]
+    authors: Vec<String>,
 
     /// Push landed changes to `origin` [default, if the clone has one at first].
     #[arg(long, conflicts_with = "no_mirror", help_heading = FORGE)]
@@ -70,12 +92,6 @@ pub struct StartArgs {
     /// Push nothing to `origin`.
     #[arg(long, help_heading = FORGE)]
     no_mirror: bool,
-    /// Log in with a new SSH key, and print its public key for the forge.
-    #[arg(long, help_heading = FORGE)]
-    deploy_key: bool,
-    /// Log in with the TOKEN or USER:TOKEN in this file.
-    #[arg(long, value_name = "FILE", help_heading = FORGE)]
-    token_file: Option<PathBuf>,
     /// Push the ledger too, for auditors. It holds the text of all findings [default with
     /// --pull-requests].
     #[arg(long, conflicts_with = "no_publish_ledger", help_heading = FORGE)]
@@ -84,6 +100,21 @@ pub struct StartArgs {
     #[arg(long, help_heading = FORGE)]
     no_publish_ledger: bool,
 
+    /// Log in with the TOKEN or USER:TOKEN in this file.
+    #[arg(long, value_name = "FILE", help_heading = LOGIN)]
+    token_file: Option<PathBuf>,
+    /// Log in as the GitHub App with this App ID, in pull-request mode.
+    #[arg(long, value_name = "ID", requires = "app_key_file", help_heading = LOGIN)]
+    #[arg(conflicts_with = "token_file")]
+    app_id: Option<u64>,
+    /// The private key of that App.
+    #[arg(long, value_name = "FILE", requires = "app_id", help_heading = LOGIN)]
+    #[arg(conflicts_with = "token_file")]
+    app_key_file: Option<PathBuf>,
+    /// Log in with a new SSH key, and print its public key for the forge.
+    #[arg(long, help_heading = LOGIN)]
+    deploy_key: bool,
+
     /// Review the pull requests on GitHub, Gitea or Forgejo, and let the forge merge them. Takes the
     /// token from --token-file, or offers that of `gh`.
     #[arg(long, conflicts_with_all = ["no_pull_requests", "no_mirror"], help_heading = REQUESTS)]
@@ -91,51 +122,48 @@ pub struct StartArgs {
     /// Let the panel land changes itself again.
     #[arg(long, help_heading = REQUESTS)]
     no_pull_requests: bool,
-    /// Merge the cleared requests from these branches, such as 'dependabot/*'. Repeat for each.
-    #[arg(long, value_name = "PATTERN", help_heading = REQUESTS)]
-    auto_merge: Vec<String>,
-    /// A workflow file or status that must succeed. Repeat for each [default: those that ran on all
-    /// recent requests].
-    #[arg(long, value_name = "NAME", help_heading = REQUESTS)]
-    expect: Vec<String>,
-    /// A workflow file or status whose result does not matter. Repeat for each.
-    #[arg(long, value_name = "NAME", help_heading = REQUESTS)]
-    ignore_ci: Vec<String>,
-    /// Begin each review that has findings with this text, such as @copilot.
-    #[arg(long, value_name = "TEXT", help_heading = REQUESTS)]
-    mention: Option<String>,
+    #[command(flatten)]
+    requests: Box<RequestArgs>,
 
-    /// The branch to protect [default: that of `origin`, or main].
-    #[arg(long, value_name = "BRANCH", help_heading = RARE)]
-    protect: Option<String>,
-    /// Add an author with a key of its own, for a fleet of agents. Repeat for each.
-    #[arg(long = "author", value_name = "NAME", help_heading = RARE)]
-    authors: Vec<String>,
-    /// Add an owner, who can approve from any clone of the forge. KEY is her public key, or its
-    /// file. Publishes the ledger. Repeat for each.
-    #[arg(long = "owner", value_name = "NAME=KEY", help_heading = RARE)]
-    owners: Vec<String>,
+    /// Become a further machine of the ledger with this full id, with one reviewer. Prints the
+    /// ticket for `git quorum machines admit`.
+    #[arg(long, value_name = "LEDGER", help_heading = MACHINES)]
+    #[arg(conflicts_with_all = ["again", "import", "cancel_export", "show_ci"])]
+    join: Option<String>,
+    /// The name of that machine and of its reviewer [default: the name in --reviewer].
+    #[arg(long, value_name = "NAME", requires = "reviewers", help_heading = MACHINES)]
+    machine: Option<String>,
+
     /// A command that gets each event as JSON on standard input.
-    #[arg(long, value_name = "COMMAND", help_heading = RARE)]
+    #[arg(long, value_name = "COMMAND", help_heading = SERVICE)]
     notify: Option<String>,
     /// The port of the service on 127.0.0.1; 0 is any [default: 7878, or the next free one].
-    #[arg(long, value_name = "N", help_heading = RARE)]
+    #[arg(long, value_name = "N", help_heading = SERVICE)]
     port: Option<u16>,
     /// Run reviewers and tests with all your rights. They can then read the keys.
-    #[arg(long, help_heading = RARE)]
+    #[arg(long, help_heading = SERVICE)]
     unconfined: bool,
-    /// Use this key as the owner's, and ask nothing. For scripts and tests.
-    #[arg(long, value_name = "FILE", help_heading = RARE)]
-    owner_key: Option<PathBuf>,
-    /// After lost keys: continue in a new ledger with new keys.
-    #[arg(long, help_heading = RARE)]
-    again: bool,
+
     /// Take over the panel that `git quorum stop --export` has written on another machine.
-    #[arg(long, value_name = "FILE", conflicts_with = "again", help_heading = RARE)]
+    #[arg(long, value_name = "FILE", conflicts_with = "again", help_heading = MOVING)]
     import: Option<PathBuf>,
     /// Run an exported panel here again, unless another machine has imported it.
-    #[arg(long, conflicts_with_all = ["again", "import"], help_heading = RARE)]
+    #[arg(long, conflicts_with_all = ["again", "import"], help_heading = MOVING)]
     cancel_export: bool,
+    /// After lost keys: continue in a new ledger with new keys.
+    #[arg(long, help_heading = MOVING)]
+    again: bool,
+}
+
+#[derive(Debug, clap::Args)]
+struct BranchArgs {
+    /// The branch to protect [default: that of `origin`, or main]. In pull-request mode, repeat it
+    /// for each branch, or add one later.
+    #[arg(long, value_name = "BRANCH", help_heading = MEMBERS)]
+    protect: Vec<String>,
+    /// End the protection of such a further branch.
+    #[arg(long, value_name = "BRANCH", conflicts_with = "again", help_heading = MEMBERS)]
+    unprotect: Vec<String>,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -194,7 +222,11 @@ impl StartArgs {
                 .iter()
                 .map(|it| owner(it))
                 .collect::<Result<_, _>>()?,
-            protect: self.protect,
+            protect: self.branches.protect.first().cloned(),
+            branches: BranchOptions {
+                protect: self.branches.protect,
+                unprotect: self.branches.unprotect,
+            },
             notify: self.notify,
             mirror: switch(self.mirror, self.no_mirror),
             publish_ledger: switch(self.publish_ledger, self.no_publish_ledger),
@@ -204,13 +236,17 @@ impl StartArgs {
                 .as_deref()
                 .map(shell::absolute)
                 .transpose()?,
-            pull_requests: switch(self.pull_requests, self.no_pull_requests),
-            requests: RequestOptions {
-                auto_merge: list(self.auto_merge),
-                expect: list(self.expect),
-                ignore: list(self.ignore_ci),
-                mention: self.mention,
+            app: match self.app_id.zip(self.app_key_file) {
+                Some((id, file)) => Some(AppOptions {
+                    id,
+                    key_file: shell::absolute(&file)?,
+                }),
+                None => None,
             },
+            pull_requests: switch(self.pull_requests, self.no_pull_requests),
+            requests: self.requests.into_options()?,
+            join: self.join.as_deref().map(ledger_id).transpose()?,
+            machine: self.machine.as_deref().map(parse_name).transpose()?,
             unconfined: self.unconfined,
             logins: parse_names(&self.logins)?,
             again: self.again,
@@ -231,16 +267,16 @@ fn owner(text: &str) -> Result<(MemberName, PublicKey), Failure> {
     Ok((parse_name(name)?, key_of(key)?))
 }
 
+/// Parses a full id. Any writer on the forge could create a ledger with the same first digits.
+fn ledger_id(text: &str) -> Result<EntryId, Failure> {
+    text.parse().map_err(|_| {
+        let message =
+            "--join needs all 64 digits of the ledger's id. The first machine shows them.";
+        Failure::of_code(Code::Usage, message).hint("git config quorum.ledger")
+    })
+}
+
 /// Returns `None` if neither of two opposite options was given.
 fn switch(on: bool, off: bool) -> Option<bool> {
     (on || off).then_some(on)
-}
-
-/// Returns `None` if a repeated option was not given. An empty value stands for an empty list.
-fn list(mut values: Vec<String>) -> Option<Vec<String>> {
-    if values.is_empty() {
-        return None;
-    }
-    values.retain(|value| !value.is_empty());
-    Some(values)
 }

@@ -7,7 +7,8 @@ use crate::quote;
 use crate::service::daemon::Manager;
 use crate::service::forge::{DryPush, ForgeBranch};
 use crate::service::panel::Trial;
-use crate::setup::{RequestMode, Started, rule_text};
+use crate::service::state::MachineState;
+use crate::setup::{OwnMachine, PLAN_ADVICE, RequestMode, Started, rule_text};
 use crate::wording::with_and;
 
 /// Nothing is called protected before all trials have passed.
@@ -27,8 +28,12 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
         ));
     }
     lines.push(tried(view));
+    if let Some(machine) = &view.machine {
+        lines.push(machine_state(machine, view));
+    }
     match &view.pull_requests {
         Some(mode) => lines.extend(pull_requests(view, mode)),
+        None if view.machine.is_some() => {}
         None => lines.push(format!("{} Dashboard: {}", rule(view), view.dashboard)),
     }
     if !view.instructed.is_empty() {
@@ -66,6 +71,26 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
     Text::from(lines.join("\n"))
 }
 
+fn machine_state(machine: &OwnMachine, view: &Started) -> String {
+    let name = &machine.name;
+    match (machine.state, &machine.ticket) {
+        (MachineState::Waiting, Some(ticket)) => format!(
+            "The machine {name} begins once an owner has admitted it. For a single panel, she \
+             needs three tickets at once:\n  git quorum machines admit {ticket}"
+        ),
+        (MachineState::Waiting, None) => format!(
+            "The machine {name} waits for an owner. For its ticket: git quorum start --join {}",
+            view.ledger
+        ),
+        (MachineState::Admitted, _) => {
+            format!("This is the machine {name}. To see the whole team: git quorum status")
+        }
+        (MachineState::Removed, _) => "An owner has removed this machine, so it signs nothing. \
+                                       To clean up: git quorum stop --remove"
+            .to_owned(),
+    }
+}
+
 /// Says when the service will not be running, and what changes that.
 fn supervision(view: &Started) -> Option<String> {
     Some(match (view.service, &view.linger_command) {
@@ -97,7 +122,8 @@ fn rule(view: &Started) -> String {
 }
 
 fn pull_requests(view: &Started, mode: &RequestMode) -> Vec<String> {
-    let mut lines = vec![mode.rule(&view.branch, "are now", &view.reviewers)];
+    let branches = with_and([&view.branch].into_iter().chain(&view.further_branches));
+    let mut lines = vec![mode.rule(&branches, "are now", &view.reviewers)];
     if let Some(command) = &view.check {
         lines.push(format!("The panel also runs the tests: {command}"));
     }
@@ -106,6 +132,10 @@ fn pull_requests(view: &Started, mode: &RequestMode) -> Vec<String> {
         (Some(true), _) => {
             format!("Findings are posted on the forge, which requires the status \"{status}\".")
         }
+        _ if mode.plan_lacks_rules => format!(
+            "Findings are posted on the forge, but the repository's plan cannot require a status. \
+             To enforce them, {PLAN_ADVICE}."
+        ),
         (_, Some(url)) => format!(
             "Findings are posted on the forge. To enforce them, require the status \"{status}\": {url}"
         ),
@@ -175,10 +205,9 @@ fn mirror(view: &Started) -> Vec<String> {
         return Vec::new();
     };
     let (forge, branch) = (quote::line(forge), &view.branch);
+    let has_requests = view.pull_requests.is_some() || view.machine.is_some();
     match push {
-        DryPush::Possible { .. } if !view.tried_now.mirror || view.pull_requests.is_some() => {
-            Vec::new()
-        }
+        DryPush::Possible { .. } if !view.tried_now.mirror || has_requests => Vec::new(),
         DryPush::Possible { branch: there } => {
             let mut lines = vec![
                 format!("Each landing now pushes {branch} to {forge}, which may deploy."),
@@ -206,9 +235,10 @@ fn mirror(view: &Started) -> Vec<String> {
         }
         DryPush::Failed { words } => {
             let words = quote::indented(words.trim_end());
-            let later = match view.pull_requests {
-                Some(_) => "The service reviews its requests".to_owned(),
-                None => format!("The service pushes {branch} there"),
+            let later = if has_requests {
+                "The service reviews its requests".to_owned()
+            } else {
+                format!("The service pushes {branch} there")
             };
             vec![format!(
                 "{forge} did not respond. {later} when it does.{words}"

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::design::design_section;
-use super::findings::findings;
+use super::findings::{findings, known_defects};
 use super::history::landed_list;
 use super::needs::{cards, count};
 use super::sidebar::sidebar;
@@ -31,6 +31,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     let (changes, cards) = (&board.changes, cards(&board));
     let mut rows = Vec::from_iter(&changes.shown);
     rows.retain(|change| !waits_for_owner(change, &board.needs));
+    let defects = reader.known_defects()?;
     let open_notes = reader.open_notes()?;
     let main = html! {
         header.heading {
@@ -84,6 +85,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
                     (landed_list(&history, place))
                     @if history.has_older { p.more { a href=(place.links.history(0)) { "All that landed" } } }
                 }
+                (known_defects(&defects, place))
                 (findings("Open notes", &open_notes, place))
             }
             (sidebar(&board, place))

@@ -5,7 +5,10 @@ use maud::{Markup, html};
 use super::status::location;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, line, sentence};
+use crate::cli::texts::records::{defect_place, defect_standing};
 use crate::client::changes::finding_state::{FindingState, TrackedFinding};
+use crate::client::evidence::records::defects::KnownDefect;
+use crate::service::dashboard::history::SEARCHED_FOR_DEFECTS;
 
 /// How many findings a list has, and how many marks of each.
 const SHOWN: (usize, usize) = (50, 10);
@@ -22,12 +25,43 @@ pub fn findings(heading: &str, findings: &[TrackedFinding], place: &Place<'_>) -
     }
 }
 
+/// Returns a section, or nothing if there is no known defect.
+pub fn known_defects(defects: &[KnownDefect], place: &Place<'_>) -> Markup {
+    html! {
+        @if !defects.is_empty() {
+            section #defects {
+                h2 { "Known defects" span.count { (defects.len()) } }
+                ol.card.rows { @for it in defects.iter().take(SHOWN.0) { (defect(it, place)) } }
+                p.more {
+                    "These are from the last " (SEARCHED_FOR_DEFECTS) " landed changes. "
+                    code { "git quorum audit" } " lists all."
+                }
+            }
+        }
+    }
+}
+
+fn defect(defect: &KnownDefect, place: &Place<'_>) -> Markup {
+    html! {
+        li.remark {
+            (Tone::Attention.icon())
+            p { code { (defect_place(defect)) } " " (sentence(&defect.finding.what)) }
+            p.fact { bdi { (defect_standing(defect)) } }
+            p.meta {
+                span { "finding " code { (defect.id) } }
+                a href=(place.links.change(defect.change_id)) { "change " (defect.change_id.short()) }
+            }
+        }
+    }
+}
+
 fn row(tracked: &TrackedFinding, place: &Place<'_>) -> Markup {
     let (tone, state) = match tracked.state {
         FindingState::Open if tracked.finding.blocking => (Tone::Bad, "open, and blocking"),
         FindingState::Open => (Tone::Attention, "open"),
         FindingState::Fixed => (Tone::Good, "fixed"),
         FindingState::Retracted => (Tone::Quiet, "retracted"),
+        FindingState::Accepted => (Tone::Attention, "accepted as a known defect"),
         FindingState::Dismissed => (Tone::Quiet, "dismissed"),
     };
     html! {

@@ -6,6 +6,7 @@ use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{Tone, ago, line, request, seconds};
 use crate::cli::texts::decision_record::signers;
 use crate::client::Result;
+use crate::client::changes::forge::relayed::Relayed;
 use crate::client::evidence::decision_record::{DecisionFact, Dossier};
 use crate::service::dashboard::Reader;
 use crate::service::dashboard::history::{History, Landed};
@@ -79,11 +80,12 @@ fn backing(record: &Dossier, decision: &DecisionFact) -> Markup {
     let mut overriders = decision.overridden_by.clone();
     overriders.retain(|name| record.overrides.iter().any(|it| it.member == *name));
     html! {
-        @if overriders.is_empty() {
-            span { "approved by " (signers(&decision.approvals)) }
-        } @else {
+        @if !overriders.is_empty() {
             span.state.attention { "Override by " (with_commas(&overriders)) }
+        } @else if !decision.approvals.is_empty() {
+            span { "approved by " (signers(&decision.approvals)) }
         }
+        @for relayed in Relayed::phrases(&record.relayed()) { span { bdi { (relayed) } } }
     }
 }
 

@@ -8,8 +8,9 @@ use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, ago, line, output, prose, seconds, sentence};
-use crate::cli::texts::decision_record::check_marks;
+use crate::cli::texts::decision_record::{check_marks, pass_verb};
 use crate::client::changes::findings::Finding;
+use crate::client::changes::forge::repeated::Repeated;
 use crate::client::evidence::decision_record::{CheckFact, ReviewFact};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
@@ -28,8 +29,13 @@ struct Remark<'a> {
 
 pub fn remarks(change: &Change, place: &Place<'_>) -> Markup {
     let record = &change.record;
-    let mut all = Vec::from_iter(record.checks.iter().map(check));
-    all.extend(record.reviews.iter().map(|fact| review(fact, change)));
+    let mut all = Vec::from_iter(Repeated::all_in(&record.checks).iter().map(check));
+    all.extend(
+        record
+            .distinct_reviews()
+            .iter()
+            .map(|it| review(it, change)),
+    );
     all.extend(change.comments.iter().map(comment));
     all.sort_by_key(|remark| remark.time);
     html! {
@@ -60,9 +66,10 @@ fn render(remark: &Remark<'_>, place: &Place<'_>) -> Markup {
     }
 }
 
-fn check(fact: &CheckFact) -> Remark<'_> {
+fn check<'a>(repeated: &Repeated<'a, CheckFact>) -> Remark<'a> {
+    let fact = repeated.first;
     let (tone, result, body) = if fact.passed {
-        (Tone::Good, "passed", prose(&fact.text))
+        (Tone::Good, pass_verb(fact), prose(&fact.text))
     } else {
         (Tone::Bad, "failed", output(&fact.text))
     };
@@ -71,20 +78,28 @@ fn check(fact: &CheckFact) -> Remark<'_> {
         time: seconds(&fact.time),
         tone,
         member: &fact.member.name,
-        verb: format!("reported that {} {result}{}", fact.name, check_marks(fact)),
+        verb: format!("reported that {} {result}{}", fact.name, check_marks(fact))
+            + &repeated.also(),
         body,
         evidence: &fact.evidence,
     }
 }
 
-fn review<'a>(fact: &'a ReviewFact, change: &Change) -> Remark<'a> {
-    let (tone, verb) = match fact.verdict {
+fn review<'a>(repeated: &Repeated<'a, ReviewFact>, change: &Change) -> Remark<'a> {
+    let fact = repeated.first;
+    let (own_tone, own_verb) = match fact.verdict {
         _ if change.record.is_taken_back(fact) => {
             (Tone::Quiet, "approved, and later retracted that")
         }
         Verdict::Approve => (Tone::Good, "approved"),
         Verdict::Reject => (Tone::Bad, "rejected"),
         Verdict::Abstain => (Tone::Quiet, "abstained"),
+    };
+    let (tone, verb) = match fact.relayed() {
+        Some(relayed) if !change.record.is_taken_back(fact) => {
+            (Tone::Attention, format!("recorded: {relayed}"))
+        }
+        _ => (own_tone, own_verb.to_owned()),
     };
     let lines = || fact.text.lines();
     let summary = Vec::from_iter(lines().filter(|it| Finding::parse(it).is_none()));
@@ -109,7 +124,7 @@ fn review<'a>(fact: &'a ReviewFact, change: &Change) -> Remark<'a> {
         time: seconds(&fact.time),
         tone,
         member: &fact.member.name,
-        verb: verb.to_owned(),
+        verb: verb + &repeated.also(),
         body,
         evidence: &fact.evidence,
     }

@@ -1,4 +1,4 @@
-//! The column beside the changes: the health of the panel, and the protected refs.
+//! The column beside the changes: the health of the panel, the machines, and the protected refs.
 
 use maud::{Markup, html};
 
@@ -6,6 +6,8 @@ use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, ago, branch, line, seconds};
 use crate::cli::texts::health as words;
+use crate::cli::texts::machines::{NO_QUORUM, details, tolerance};
+use crate::client::changes::forge::roster::MachineRoster;
 use crate::service::dashboard::board::Board;
 use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::health::{PanelHealth, PanelState};
@@ -27,6 +29,7 @@ pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
                 }
                 @if let Some(state) = &health.mirror { (mirror(state, place.now)) }
             }
+            @if let Some(roster) = &board.machines { (machines(roster, place.now)) }
             (ledger(board))
         }
     }
@@ -112,6 +115,26 @@ fn mirror(mirror: &MirrorState, now: u64) -> Markup {
                     p.meta { (line(&mirror.url)) (ago(seconds(&mirror.since), now)) }
                 }
             }
+        }
+    }
+}
+
+fn machines(roster: &MachineRoster, now: u64) -> Markup {
+    html! {
+        section #machines {
+            h2 { "Machines" }
+            ul.roster {
+                @for machine in &roster.all {
+                    @let tone = if machine.is_absent { Tone::Attention } else { Tone::Good };
+                    li {
+                        (tone.icon())
+                        p { b { (machine.name) } @if machine.is_absent { " is absent" } }
+                        p.meta { (details(roster, machine, now)) }
+                    }
+                }
+            }
+            p.meta { (tolerance(roster)) }
+            @if !roster.has_quorum { p { (NO_QUORUM) } }
         }
     }
 }

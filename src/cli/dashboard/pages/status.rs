@@ -4,6 +4,7 @@ use maud::{Markup, html};
 
 use crate::cli::dashboard::parts::{Tone, line};
 use crate::client::changes::findings::Finding;
+use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::changes::proposal::{ProposalState, ProposalView};
 use crate::client::changes::status::Blocker;
 use crate::service::dashboard::progress::{Step, StepKind, StepState};
@@ -61,13 +62,19 @@ pub fn steps(steps: &[Step], most: usize) -> Markup {
 /// Returns the words that follow the name of a step.
 pub fn step_words(step: &Step) -> (Tone, &'static str) {
     match (step.state, step.kind) {
-        (StepState::Passed, StepKind::Check) => (Tone::Good, "passed"),
+        (StepState::Passed, StepKind::Check) => match &step.result {
+            Some(result) if result.no_ci.is_some() => (Tone::Quiet, "needed no run"),
+            Some(result) if result.by_hand => (Tone::Attention, "is waived"),
+            _ => (Tone::Good, "passed"),
+        },
         (StepState::Passed, StepKind::Review) => (Tone::Good, "approves"),
         (StepState::Passed, StepKind::Requirement) => (Tone::Good, "is satisfied"),
         (StepState::Failed, StepKind::Check) => (Tone::Bad, "failed"),
         (StepState::Failed, _) => (Tone::Bad, "rejects"),
         (StepState::Running, StepKind::Check) => (Tone::Busy, "is running"),
         (StepState::Running, _) => (Tone::Busy, "is reading"),
+        (StepState::Relayed(RelayedAct::Approved), _) => (Tone::Good, "saw a maintainer approve"),
+        (StepState::Relayed(_), _) => (Tone::Attention, "objects, but a maintainer lets it in"),
         (StepState::Unsigned, _) => (Tone::Ready, "has read it"),
         (StepState::Abstained, _) => (Tone::Quiet, "abstains"),
         (StepState::Due, _) => (Tone::Waiting, "is due"),

@@ -10,7 +10,8 @@ use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::charter_difference;
 use crate::client::changes::status::Blocker;
 use crate::client::session::Session;
-use crate::client::session::service::FORGE_MEMBER;
+use crate::client::session::service::MAINTAINER_REQUIREMENT;
+use crate::client::session::witnesses::is_witness_name;
 use crate::client::{Bounded, NextStep, Result, Ruling, SHOWN};
 use crate::consensus::{ConditionKind, Need as Lack, ProposalReport, State};
 use crate::ledger::Verdict;
@@ -172,8 +173,13 @@ impl Change<'_> {
             return None;
         } else if self.has_own_objection() {
             "it revises a change that the owner has rejected"
-        } else if self.own_requirements().next().is_some() {
+        } else if self
+            .own_requirements()
+            .any(|it| it.as_str() != MAINTAINER_REQUIREMENT)
+        {
             "it changes files that only the owner may approve"
+        } else if self.own_requirements().next().is_some() {
+            "it changes files that a maintainer or the owner must approve"
         } else {
             return None;
         };
@@ -198,7 +204,7 @@ impl Change<'_> {
     }
 
     fn is_merge(&self) -> bool {
-        self.view.proposer.as_str() == FORGE_MEMBER && !self.view.status.is_for_forge
+        is_witness_name(&self.view.proposer) && !self.view.status.is_for_forge
     }
 
     /// Returns whether a quorum or an override backs the change, and no other member objects.

@@ -1,40 +1,54 @@
-//! The notices that tell the owner of each design decision that an agent has replaced.
+//! The notices that tell the owner of each design decision that an agent has replaced or withdrawn.
+
+use std::cmp::Reverse;
 
 use super::need::{Need, NeedKind};
 use crate::client::NextStep;
-use crate::client::design::{Design, is_approved_by_owner};
+use crate::client::design::{
+    Design, DesignDecision, DesignText, is_approved_by_owner, is_design_decision, is_repeal,
+};
 use crate::client::excerpt::clipped;
 use crate::consensus::Tally;
 
 /// How many bytes of the new design decision a notice has.
 const TEXT_BYTES: usize = 1_000;
 
-/// Returns a notice for each decided replacement that no owner has approved, the latest first.
+/// Returns a notice for each decided replacement or repeal that no owner has approved, the latest
+/// first.
 pub(crate) fn replacement_notices(tally: &Tally) -> Vec<Need> {
     let design = Design::of(tally);
-    let mut notices = Vec::new();
-    for new in design.all().iter().rev() {
-        let id = new.id();
-        let (Some(old), Some(text)) = (new.replaces(), new.design_text()) else {
-            continue;
-        };
-        if !tally.is_decided(id) || is_approved_by_owner(tally, id) {
-            continue;
-        }
-        let author = match text.branch {
-            Some(branch) => format!("branch {branch}"),
-            None => new.proposal.author.to_string(),
-        };
-        let words = format!(
-            "{author} has replaced it\nbefore: {}\nnow: {}",
-            tally.content_of(old).map_or("", |it| it.title()),
-            clipped(text.text.to_owned(), TEXT_BYTES)
-        );
-        let steps = vec![NextStep::Show(id)];
-        notices.push(Need {
-            change_id: Some(id),
-            ..Need::of(NeedKind::Replaced, new.topic().as_str(), &words, steps)
-        });
-    }
+    let mut notices = Vec::from_iter(design.all().iter().filter_map(|old| notice(tally, old)));
+    notices.sort_by_key(|it| Reverse(it.change_id.and_then(|id| tally.dag().find(id))));
     notices
+}
+
+fn notice(tally: &Tally, old: &DesignDecision<'_>) -> Option<Need> {
+    if !tally.is_decided(old.id()) {
+        return None;
+    }
+    let id = tally.superseding_answer(old.id())?;
+    if !is_design_decision(tally, id) || is_approved_by_owner(tally, id) {
+        return None;
+    }
+    let new = tally.proposal(id)?;
+    let text = DesignText::of(tally.content(new).as_answer()?)?;
+    let author = match text.branch {
+        Some(branch) => format!("branch {branch}"),
+        None => new.author.to_string(),
+    };
+    let verb = if is_repeal(tally, id) {
+        "withdrawn"
+    } else {
+        "replaced"
+    };
+    let words = format!(
+        "{author} has {verb} it\nbefore: {}\nnow: {}",
+        old.answer.title,
+        clipped(text.text.to_owned(), TEXT_BYTES)
+    );
+    let steps = vec![NextStep::Show(id)];
+    Some(Need {
+        change_id: Some(id),
+        ..Need::of(NeedKind::Replaced, old.topic().as_str(), &words, steps)
+    })
 }

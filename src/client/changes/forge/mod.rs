@@ -2,10 +2,19 @@
 //!
 //! Everything here reads the ledger and the clone alone. Only a panel asks the forge.
 
+pub(crate) mod attendance;
 pub(crate) mod branches;
 pub(crate) mod clearance;
 pub(super) mod local_change;
 mod lookup;
+pub(crate) mod maintainer;
+pub(crate) mod no_ci;
+pub(crate) mod observation;
+pub(crate) mod overruling;
 pub(super) mod rejection;
+pub(crate) mod relayed;
+mod relayed_reviews;
+pub(crate) mod repeated;
 pub mod request;
+pub(crate) mod roster;
 mod status;

@@ -8,7 +8,7 @@ use serde::Serialize;
 use url::Url;
 
 use crate::charter::MemberName;
-use crate::client::session::service::FORGE_MEMBER;
+use crate::client::session::witnesses::is_witness_name;
 use crate::id::{EntryId, Oid};
 use crate::quote;
 
@@ -74,7 +74,7 @@ impl RequestView {
         let login = quote::line(&self.author);
         if self.is_local {
             proposer.to_string()
-        } else if proposer.as_str() == FORGE_MEMBER {
+        } else if is_witness_name(proposer) {
             login
         } else {
             // Any member can sign any login, so an unusual proposer must show.

@@ -1,10 +1,12 @@
 //! The report for auditors: every decision that this clone knows, what is unusual about them, and
 //! what the report cannot show. Checks every signature again and trusts no cache.
 
+pub(crate) mod panels;
 mod period;
 mod questions;
 pub mod report;
 mod rows;
+pub(crate) mod table;
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -14,6 +16,7 @@ use serde::Serialize;
 use super::earlier::{EarlierLedger, Predecessor, earlier_ledgers};
 use super::fault::FaultView;
 use super::merges::branch::BranchView;
+use super::merges::commits::MergeView;
 use super::merges::report::ForgeReport;
 use super::unexplained::unexplained_moves;
 use super::verify::audited_values;
@@ -45,6 +48,7 @@ use report::{
     Undecided, UnexplainedMove, changes,
 };
 use rows::{RowMaker, carrying_batch, decided, was_brought};
+use table::MergeTable;
 
 /// What to report.
 #[derive(Debug, Clone, Default)]
@@ -86,8 +90,14 @@ const NO_PERSON: &str = "The charter calls no member a person, so all decisions 
 pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look closer, not proof. \
      A member can wait, vary its words and claim any time. Faults that nobody found are not counted.";
 
+/// The caveat of everything that people did on a forge.
+pub(crate) const NOT_SIGNATURES: &str = "\
+    Who merged, and what people approved, accepted or waived on the forge, are observations of \
+    the panel. They are not signatures of these people.";
+
 /// The caveats that the report adds if a forge has merged a branch.
-const FORGE_NOT_SHOWN: [&str; 2] = [
+const FORGE_NOT_SHOWN: [&str; 3] = [
+    NOT_SIGNATURES,
     "In pull-request mode, only the files after each merge are verified. Nobody vouches for commit \
      messages, or for the commits inside a request. Logins and addresses are claims of a member.",
     "The voters trust the forge for the order of merges, for accounts and for the results of its CI.",
@@ -100,6 +110,8 @@ pub(crate) struct ReportWithMerges {
     pub report: Report,
     #[serde(flatten)]
     pub forge: ForgeReport,
+    #[serde(flatten)]
+    pub table: MergeTable,
     /// The ledgers that this one continues, the latest first. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_ledgers: Vec<EarlierLedger>,
@@ -230,7 +242,11 @@ fn report_on(
     let mut forge = ForgeReport::of(latest, name.as_ref())?;
     mark_merged(&mut rows, &forge);
     let listed: Vec<_> = rows.iter().map(|row| row.dossier.proposal).collect();
-    forge.keep_decisions(session, &listed);
+    forge.keep_decisions(session, &listed, |merge| {
+        moment_of_merge(session, &moments, merge).is_some_and(|it| period.contains(it))
+    });
+    let table = MergeTable::of(session, &rows, &verified.refs, &forge)?;
+    table.excuse_unmerged(tally, &mut rows);
 
     let undecided = undecided(session, |id, subject| {
         is_asked(subject) && belongs_to(&period, moments.of_entry(id))
@@ -297,6 +313,7 @@ fn report_on(
     Ok(ReportWithMerges {
         report,
         forge,
+        table,
         earlier_ledgers: Vec::new(),
     })
 }
@@ -311,6 +328,15 @@ fn mark_merged(rows: &mut [DecisionRow], forge: &ForgeReport) {
             row.commits = merge.intermediate.len() + 1;
         }
     }
+}
+
+/// Returns when a request was merged, which can be long after its clearance. `None` if its commit
+/// names no valid time. Then the clearance alone places it in a period.
+fn moment_of_merge(session: &Session, moments: &Moments<'_>, merge: &MergeView) -> Option<Moment> {
+    let cleared = moments.of_decision(merge.proposal)?;
+    let committed = session.loaded.objects().commit_time(merge.commit).ok()?;
+    let time = cleared.time.max(committed);
+    Some(Moment { time, ..cleared })
 }
 
 /// A decision without a moment cannot be placed, so it belongs to every period.

@@ -3,8 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::report::{ApprovalPair, DecisionRow, Delays, Exception, Question, changes};
+use crate::audit::provenance::panel_of;
 use crate::charter::{MemberKind, MemberName};
-use crate::client::evidence::decision_record::{Dossier, ReviewFact};
+use crate::client::changes::forge::relayed::RelayedAct;
+use crate::client::evidence::decision_record::{Dossier, ReviewFact, Signer};
+use crate::consensus::Tally;
 use crate::ledger::Verdict;
 
 /// Members that an auditor wants to know about.
@@ -16,8 +19,12 @@ pub(super) struct Suspects {
     pub convicted: BTreeSet<MemberName>,
 }
 
-/// Returns the questions that the dossier alone answers with yes.
-pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Question> {
+/// Returns the questions that the dossier answers with yes.
+pub(super) fn questions_about(
+    tally: &Tally,
+    dossier: &Dossier,
+    suspects: &Suspects,
+) -> Vec<Question> {
     let Some(decision) = &dossier.decision else {
         return Vec::new();
     };
@@ -26,7 +33,10 @@ pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Que
     let domains: BTreeSet<_> = approvals.iter().map(|s| &s.domain).collect();
     let votes = decision.votes.iter().map(|vote| &vote.member.name);
     let names: BTreeSet<_> = votes.chain(approvals.iter().map(|s| &s.name)).collect();
-    let mut approving = dossier.reviews.iter().filter(|r| is_approval(r));
+    let mut approving = dossier
+        .reviews
+        .iter()
+        .filter(|r| r.verdict == Verdict::Approve);
     let has_no_text = approving.all(ReviewFact::is_silent);
     let mut questions = all_questions(true);
     questions.retain(|question| match question {
@@ -34,11 +44,13 @@ pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Que
             !approvals.is_empty() && domains.iter().all(|d| **d == dossier.proposer.domain)
         }
         Question::AgentsOnly => {
-            !approvals.is_empty() && approvals.iter().all(|s| s.kind != Some(MemberKind::Human))
+            !approvals.is_empty()
+                && approvals.iter().all(|s| s.kind != Some(MemberKind::Human))
+                && dossier.approving_maintainers(tally).is_empty()
         }
-        Question::OneDomainOnly => domains.len() == 1,
+        Question::OneDomainOnly => domains.len() == 1 || share_panel(dossier, &approvals),
         Question::NoReviewText => has_no_text,
-        Question::Objection => last_reviews(dossier).any(|r| r.verdict == Verdict::Reject),
+        Question::Objection => dossier.last_reviews().into_iter().any(is_objection),
         Question::TakenBack => !dossier.taken_back_by().is_empty(),
         Question::PassedByHand => dossier.counted_passes().iter().any(|pass| pass.by_hand),
         Question::CheckedByAuthor => dossier.counted_passes().iter().any(|pass| pass.by_author),
@@ -66,17 +78,33 @@ fn all_questions(has_policy: bool) -> Vec<Question> {
 }
 
 fn is_approval(review: &ReviewFact) -> bool {
-    review.verdict == Verdict::Approve
+    review.verdict == Verdict::Approve && review.relayed().is_none()
 }
 
-/// The last review of each member.
-fn last_reviews(dossier: &Dossier) -> impl Iterator<Item = &ReviewFact> {
-    let by_member: BTreeMap<_, _> = dossier
+fn is_objection(review: &ReviewFact) -> bool {
+    review.verdict == Verdict::Reject
+        || review
+            .relayed()
+            .is_some_and(|it| it.act != RelayedAct::Approved)
+}
+
+/// Returns whether one panel holds the keys of all these members, whatever their declared domains.
+fn share_panel(dossier: &Dossier, members: &[&Signer]) -> bool {
+    let mut panels = dossier
         .reviews
         .iter()
-        .map(|review| (&review.member.name, review))
-        .collect();
-    by_member.into_values()
+        .filter_map(|it| panel_of(&it.evidence));
+    !members.is_empty()
+        && panels.any(|panel| members.iter().all(|it| panel.contains(it.name.as_str())))
+}
+
+/// Returns the members that approved a proposal, and for each whether it did so without a word.
+pub(super) fn approvers_of(dossier: &Dossier) -> BTreeMap<&MemberName, bool> {
+    let mut silent = BTreeMap::new();
+    for review in dossier.reviews.iter().filter(|it| is_approval(it)) {
+        *silent.entry(&review.member.name).or_insert(true) &= review.is_silent();
+    }
+    silent
 }
 
 /// Lists the decisions that each question finds.
@@ -97,12 +125,7 @@ pub(super) fn exceptions(rows: &[DecisionRow], has_policy: bool) -> Vec<Exceptio
 pub(super) fn approval_matrix(rows: &[DecisionRow]) -> Vec<ApprovalPair> {
     let mut pairs: BTreeMap<(MemberName, MemberName), (usize, usize)> = BTreeMap::new();
     for dossier in rows.iter().map(|row| &row.dossier) {
-        let mut silent: BTreeMap<&MemberName, bool> = BTreeMap::new();
-        for review in dossier.reviews.iter().filter(|r| is_approval(r)) {
-            let known = silent.entry(&review.member.name).or_insert(true);
-            *known = *known && review.is_silent();
-        }
-        for (approver, is_silent) in silent {
+        for (approver, is_silent) in approvers_of(dossier) {
             let pair = (approver.clone(), dossier.proposer.name.clone());
             let (approved, silent) = pairs.entry(pair).or_default();
             *approved += 1;

@@ -134,7 +134,7 @@ impl<'a> RowMaker<'a> {
         let mut exceptions = Vec::new();
         // Members review the parts of a batch, not the batch itself.
         if self.tally.parts(id).is_empty() {
-            exceptions = questions_about(&dossier, &self.suspects);
+            exceptions = questions_about(self.tally, &dossier, &self.suspects);
         }
         if problem.is_some() {
             exceptions.push(Question::NotCompared);

@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::audit::report::{CharterPeriod, Question, Report};
+use super::audit::table::MergeTable;
 use super::audit::{Audit, ReportWithMerges, report_of};
 use super::certificate::certificate_text;
 use super::merges::report::ForgeReport;
@@ -98,7 +99,8 @@ struct Manifest<'a> {
 /// A certificate has a signature for each key. No key occurs twice in a charter, because
 /// [`Charter`] cannot hold such a list.
 pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Answer<Exported>> {
-    let documents = |evidence: &Evidence, _: &ForgeReport| (request.documents)(evidence);
+    let documents =
+        |evidence: &Evidence, _: &ForgeReport, _: &MergeTable| (request.documents)(evidence);
     export_with_merges(repo, context, &request.folder, documents)
 }
 
@@ -107,17 +109,22 @@ pub(crate) fn export_with_merges(
     repo: Repo,
     context: &Context,
     directory: &Path,
-    documents: impl Fn(&Evidence, &ForgeReport) -> Result<Vec<Document>>,
+    documents: impl Fn(&Evidence, &ForgeReport, &MergeTable) -> Result<Vec<Document>>,
 ) -> Result<Answer<Exported>> {
     check_whole(&repo)?;
     let mut folder = NewDirectory::begin(directory)?;
     let session = Session::open_afresh(repo, context, None)?;
-    let ReportWithMerges { report, forge, .. } = report_of(&session, &Audit::default())?;
+    let ReportWithMerges {
+        report,
+        forge,
+        table,
+        ..
+    } = report_of(&session, &Audit::default())?;
     let mut refs = refs_of(&session, &report)?;
     add_forge_refs(&session, &forge, &mut refs)?;
     let charters = charters_of(&session, &report)?;
     let evidence = Evidence { report, charters };
-    for document in documents(&evidence, &forge)? {
+    for document in documents(&evidence, &forge, &table)? {
         folder.write(&document.name, document.text.as_bytes())?;
     }
     let Evidence { report, .. } = evidence;

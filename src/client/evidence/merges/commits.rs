@@ -4,11 +4,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::cause::{Causes, GapCause};
-use crate::audit::grounds::grounds;
 use crate::audit::walk::{Acknowledgement, CommitResult, Merge, ReceiptCode, Walk, WalkedCommit};
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::forge::request::is_web_address;
+use crate::client::evidence::decision_record::own_grounds;
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::session::Session;
 use crate::consensus::Tally;
@@ -82,7 +82,9 @@ impl MergeView {
     pub(super) fn of(session: &Session, walk: &Walk, merge: &Merge) -> Self {
         let tally = &session.loaded.tally;
         let id = merge.receipt.proposal;
-        let grounds = tally.decision(id).map(|it| grounds(tally, it.charter, id));
+        let grounds = tally
+            .decision(id)
+            .map(|it| own_grounds(tally, it.charter, id));
         let grounds = grounds.unwrap_or_default();
         let inside = merge.before + 1..merge.after;
         Self {

@@ -28,6 +28,14 @@ pub(crate) struct ForgeOrigin {
     pub gap: Option<GapView>,
 }
 
+impl ForgeOrigin {
+    /// Returns the commit of its merge or its gap.
+    pub fn carrier(&self) -> Option<Oid> {
+        let merged = self.merge.as_ref().map(|it| it.commit);
+        merged.or(self.gap.as_ref().map(|it| it.commit))
+    }
+}
+
 /// The walks of all periods of one ref, the latest first. Empty if no forge has ever merged it.
 pub(crate) struct Periods<'a> {
     session: &'a Session,
@@ -74,6 +82,20 @@ impl<'a> Periods<'a> {
             }));
         }
         Ok(None)
+    }
+
+    /// Returns the commits of all periods, each with its clearance. A gap has none.
+    pub fn commits(&self) -> impl Iterator<Item = (Oid, Option<EntryId>)> {
+        let all = self
+            .walks
+            .iter()
+            .flat_map(|(walk, last)| walk.commits().take(*last));
+        all.map(|walked| {
+            let clearance = walked
+                .merge
+                .map(|it| it.follow_up.unwrap_or(it.receipt.proposal));
+            (walked.commit, clearance)
+        })
     }
 
     /// Finds the merge that squashed or rebased a head, or a proposed commit.

@@ -79,8 +79,14 @@ impl ForgeReport {
         self.clearances.iter().map(|it| (it.proposal, it)).collect()
     }
 
-    /// Lists the clearances among these decisions, and drops the merges of all others.
-    pub fn keep_decisions(&mut self, session: &Session, decisions: &[EntryId]) {
+    /// Lists the clearances among these decisions, and drops the merges of all others unless they are
+    /// wanted.
+    pub fn keep_decisions(
+        &mut self,
+        session: &Session,
+        decisions: &[EntryId],
+        is_wanted: impl Fn(&MergeView) -> bool,
+    ) {
         let tally = &session.loaded.tally;
         let merges = self.merges_by_clearance();
         let clearances = decisions.iter().filter(|id| tally.is_for_forge(**id));
@@ -94,7 +100,9 @@ impl ForgeReport {
         let listed: BTreeSet<_> = decisions.iter().collect();
         for branch in &mut self.forge_branches {
             let merges = &mut branch.merges.shown;
-            merges.retain(|it| it.earlier_ledger.is_some() || listed.contains(&it.proposal));
+            merges.retain(|it| {
+                it.earlier_ledger.is_some() || listed.contains(&it.proposal) || is_wanted(it)
+            });
         }
     }
 

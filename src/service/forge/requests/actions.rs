@@ -6,7 +6,7 @@
 use git_quorum_forge::{CheckState, MergeMethod, MergeOutcome, NewRequest, Result, UpdateOutcome};
 
 use super::reader::{Poll, Reader};
-use super::reconciler::Action;
+use super::reconciler::{Action, PageWrite};
 use super::settings::STATUS;
 use super::view::{ForgeView, LABEL, Refusal, SeenCi};
 use crate::id::Oid;
@@ -37,7 +37,7 @@ impl<'a> Writes<'a> {
     pub fn perform(&mut self, action: &Action) -> Result<()> {
         let forge = self.poll.forge;
         match action {
-            Action::SetStatus(commit, status) => {
+            Action::SetStatus(commit, status) | Action::LinkStatus(commit, status) => {
                 self.reader.forget_ci(*commit);
                 forge.post_status(&commit.to_string(), status)
             }
@@ -49,11 +49,17 @@ impl<'a> Writes<'a> {
                 }
                 Ok(())
             }
-            Action::PostReview(number, review) => {
-                if let Some(seen) = self.reader.view.requests.get_mut(number) {
-                    seen.conversation = None;
+            Action::Write(number, write) => {
+                self.reader.forget_conversation(*number);
+                match write {
+                    PageWrite::Comment(body) => forge.post_comment(*number, body),
+                    PageWrite::Review(review) => forge.post_review(*number, review),
+                    PageWrite::Edit(post, body) => forge.edit_post(post, body),
+                    PageWrite::Resolve {
+                        thread,
+                        is_resolved,
+                    } => forge.resolve_thread(thread, *is_resolved),
                 }
-                forge.post_review(*number, review)
             }
             Action::RemoveLabel(number) => {
                 forge.remove_label(*number, LABEL)?;
@@ -146,6 +152,7 @@ impl Action {
             {
                 Urgency::Urgent
             }
+            Self::Write(..) | Self::LinkStatus(..) => Urgency::Low,
             _ => Urgency::Ordinary,
         }
     }
@@ -153,10 +160,15 @@ impl Action {
     /// Says what the action does, for an error.
     pub(super) fn describe(&self) -> String {
         match self {
-            Self::SetStatus(commit, _) | Self::ReplaceGreen(commit, _) => {
+            Self::SetStatus(commit, _)
+            | Self::LinkStatus(commit, _)
+            | Self::ReplaceGreen(commit, _) => {
                 format!("set the status of {}", commit.short())
             }
-            Self::PostReview(number, _) => format!("post the review of #{number}"),
+            Self::Write(number, PageWrite::Resolve { .. }) => {
+                format!("resolve a thread of #{number}")
+            }
+            Self::Write(number, _) => format!("post on #{number}"),
             Self::RemoveLabel(number) => format!("remove the label from #{number}"),
             Self::Open(commit, _) => format!("open a pull request for {}", commit.short()),
             Self::Close(number) => format!("close #{number}"),

@@ -3,7 +3,7 @@
 use git_quorum_forge::Error as ApiError;
 
 use crate::client::{Code, Error};
-use crate::service::forge::connection::code_of_api_error;
+use crate::service::forge::api_error::code_of_api_error;
 
 /// Describes a call that has failed. `what` completes "Cannot".
 pub(super) fn failed_call(what: &str, error: &ApiError) -> Error {
@@ -18,6 +18,9 @@ pub(super) fn outage(error: &ApiError) -> Error {
             "Pull requests wait, because the forge does not accept the token. It may have expired. \
              Supply a new one: git quorum start --token-file FILE"
                 .to_owned()
+        }
+        ApiError::NotAdmitted { link: Some(_), .. } => {
+            format!("Pull requests wait: {error}. To get a link for that: git quorum doctor")
         }
         _ => format!("Pull requests wait: {error}."),
     };

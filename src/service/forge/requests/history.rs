@@ -2,14 +2,22 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use git_quorum_forge::Request;
 
 use super::reconciler::{HeadFacts, History};
+use super::settings::RequestSettings;
 use crate::audit::walk::{ReceiptCode, Walk, WalkCache};
+use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::consensus::Period;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Receipt, RefProposal};
+use crate::project::ci::workflows::{
+    Expectation, Occasion, Versions, Workflows, read_workflows, workflow_directory,
+};
 use crate::repo::{ObjectKind, Objects, TreeFile};
 use crate::reviewer::lock_files::{adds_packages, is_lock_file};
 use crate::store::{
@@ -20,7 +28,11 @@ use crate::store::{
 const REMEMBERED: usize = 4096;
 
 /// What stays true from one step to the next.
-pub(crate) struct Memo {
+#[derive(Default)]
+pub(crate) struct Memo(Vec<BranchMemo>);
+
+struct BranchMemo {
+    name: RefName,
     walks: WalkCache,
     answers: Answers,
 }
@@ -34,6 +46,10 @@ struct Answers {
     matches: Remembered<EntryId, bool>,
     merges: Remembered<(EntryId, Oid), Option<Oid>>,
     adds_packages: Remembered<EntryId, bool>,
+    /// By the tree of their directory.
+    workflows: Remembered<Option<Oid>, Arc<Workflows>>,
+    /// By request and commits. A process keeps its settings.
+    expectations: Remembered<(u64, Versions<Oid>), Expectation>,
     /// By gap and charter.
     concerns_owner: Remembered<(Oid, EntryId), bool>,
 }
@@ -49,9 +65,10 @@ pub(crate) struct Branch<'a> {
     answers: &'a Answers,
 }
 
-impl Default for Memo {
-    fn default() -> Self {
+impl BranchMemo {
+    fn new(name: &RefName) -> Self {
         Self {
+            name: name.clone(),
             walks: WalkCache::new(Trust::Cache),
             answers: Answers::default(),
         }
@@ -80,11 +97,28 @@ impl<K: Ord, V: Clone> Remembered<K, V> {
 }
 
 impl<'a> Branch<'a> {
-    pub fn walk(
+    /// Walks each branch from its value.
+    pub fn walk_all(
+        session: &'a Session,
+        branches: &[(&Period, Oid)],
+        Memo(memos): &'a mut Memo,
+    ) -> Result<Vec<Self>> {
+        let names = branches.iter().map(|(period, _)| &period.name);
+        if names.clone().ne(memos.iter().map(|it| &it.name)) {
+            *memos = names.map(BranchMemo::new).collect();
+        }
+        branches
+            .iter()
+            .zip(memos)
+            .map(|(&(period, value), memo)| Self::walk(session, period, value, memo))
+            .collect()
+    }
+
+    fn walk(
         session: &'a Session,
         period: &Period,
         value: Oid,
-        memo: &'a mut Memo,
+        memo: &'a mut BranchMemo,
     ) -> Result<Self> {
         let objects = session.loaded.objects();
         let tally = &session.loaded.tally;
@@ -191,6 +225,43 @@ impl History for Branch<'_> {
         Ok(self.objects.tree_of(commit)?)
     }
 
+    fn expected_ci(
+        &self,
+        settings: &RequestSettings,
+        request: &Request,
+        commits: Versions<Oid>,
+    ) -> Result<Expectation> {
+        let forge = settings.forge.kind;
+        let workflows = |commit| {
+            let directory = workflow_directory(self.objects, forge, commit)?;
+            self.answers.workflows.get(directory, || {
+                read_workflows(self.objects, forge, commit).map(Arc::new)
+            })
+        };
+        self.answers
+            .expectations
+            .get((request.number, commits), || {
+                let changed = self
+                    .objects
+                    .changed_paths(Some(commits.base), Some(commits.head))?;
+                let paths = Vec::from_iter(
+                    changed
+                        .iter()
+                        .map(|it| String::from_utf8_lossy(it).into_owned()),
+                );
+                let versions = Versions {
+                    target: &*workflows(commits.target)?,
+                    base: &*workflows(commits.base)?,
+                    head: &*workflows(commits.head)?,
+                };
+                Ok(Expectation::of(
+                    versions,
+                    &Occasion::of(request, &paths),
+                    &settings.ci_choice(),
+                ))
+            })
+    }
+
     fn matches(&self, proposal: EntryId) -> Result<bool> {
         self.answers.matches.get(proposal, || {
             let change = self.change(proposal)?;
@@ -215,6 +286,15 @@ impl History for Branch<'_> {
 
     fn diverged_lock_files(&self, base: Oid, head: Oid) -> Result<Vec<String>> {
         Ok(self.objects.diverged_lock_files([base, head, self.value])?)
+    }
+
+    fn paths_of(&self, proposal: EntryId) -> Result<Vec<String>> {
+        let change = self.change(proposal)?;
+        let paths = self.objects.changed_paths(change.from, change.to)?;
+        Ok(paths
+            .iter()
+            .map(|it| String::from_utf8_lossy(it).into())
+            .collect())
     }
 
     fn adds_packages(&self, proposal: EntryId) -> Result<bool> {

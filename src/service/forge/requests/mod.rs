@@ -5,8 +5,14 @@
 
 mod actions;
 mod attempts;
+mod ci_reader;
+mod command;
+mod conversation;
+mod conversation_reader;
 mod failures;
 pub(super) mod history;
+pub(in crate::service) mod marker;
+mod merge_reader;
 mod reader;
 pub(in crate::service) mod reconciler;
 mod settings;
@@ -14,8 +20,11 @@ mod signing;
 pub(in crate::service) mod tracker;
 pub(in crate::service) mod view;
 pub(super) mod visit;
+mod waits;
 
-pub(crate) use reconciler::{CheckedHead, LiveProposal};
-pub(crate) use settings::{CI_CHECK, RequestSettings, STATUS};
+pub(crate) use reconciler::{CheckedHead, LiveProposal, layout, markdown};
+pub(crate) use settings::{
+    CI_CHECK, CiRule, MAINTAINER_REQUIREMENT, OutsideCi, RequestSettings, STATUS,
+};
 pub(crate) use signing::SigningPlan;
 pub(crate) use view::LABEL;

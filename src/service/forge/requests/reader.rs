@@ -1,44 +1,31 @@
 //! Keeps a [`ForgeView`] up to date with as few calls of the forge's API as possible.
 //!
-//! One call shows which requests have changed. A new status or run changes no request, so heads
-//! are read again: at each poll while they wait for CI, and otherwise in turn.
+//! One call shows which requests have changed. `ci_reader.rs` decides when CI is read again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use git_quorum_forge::ci::{self, Policy, Reports, Verdict};
-use git_quorum_forge::{
-    Account, Answer, Cursor, Error, Forge, Kind, Request, RequestState, Result,
-};
+use git_quorum_forge::{Cursor, Error, Forge, Request, RequestState, Result};
 
+use super::ci_reader::CiReader;
+use super::conversation::Conversation;
+use super::conversation_reader::{ConversationReader, Source};
 use super::failures::failed_call;
-use super::reconciler::reviewed_change;
-use super::settings::{RequestSettings, STATUS};
-use super::view::{Conversation, DISPUTE, ForgeView, LABEL, SeenCi, SeenRequest};
+use super::settings::RequestSettings;
+use super::view::{ForgeView, SeenRequest};
 use crate::backoff::time_between;
-use crate::client::{self, Code};
+use crate::charter::RefName;
+use crate::client;
 use crate::id::Oid;
-use crate::quote;
 
 /// How many merged requests a panel looks at when it starts. One of them may lack its follow-up.
 const RECENT_MERGES: usize = 30;
 
-/// How much of a failed job's log a report has, in bytes.
-const LOG_BYTES: usize = 4000;
-
 /// For how long after a change a panel polls more often.
 const ACTIVE: Duration = Duration::from_secs(900);
 
-/// For how many commits that wait for CI one poll reads it again. Each takes two calls, and GitHub
-/// allows 900 a minute. Its hourly limit does not count a conditional call that finds no news.
-const AWAITED_PER_POLL: usize = 50;
-
-/// How many other commits are read again in each `poll_interval`. Somebody may have run their CI
-/// again, or have posted a status under the panel's name.
-const QUIET_PER_INTERVAL: u64 = 24;
-
-/// How much later than those a green one has its turn, in milliseconds.
-const GREEN_LATER: i64 = 600_000;
+/// How many unchanged requests have their posts read again in each poll.
+const CONVERSATIONS_PER_POLL: usize = 2;
 
 /// How often all open requests are listed, in case a poll has missed a change.
 const FULL_LISTING: Duration = Duration::from_secs(3600);
@@ -49,8 +36,8 @@ pub(crate) struct Reader {
     pub view: ForgeView,
     /// The id of the token's account, and where the next poll continues. `None` before the first.
     session: Option<(String, Cursor)>,
-    /// When the CI of each commit was last read, in milliseconds since 1970.
-    read_at: BTreeMap<Oid, i64>,
+    ci: CiReader,
+    conversations: BTreeMap<u64, ConversationReader>,
     /// When the forge last had news, or CI had no result yet.
     active_at: Option<i64>,
     listed_at: i64,
@@ -60,8 +47,7 @@ pub(crate) struct Reader {
 pub(crate) struct Poll<'a> {
     pub forge: &'a dyn Forge,
     pub settings: &'a RequestSettings,
-    /// The branch, without `refs/heads/`.
-    pub branch: &'a str,
+    pub branches: &'a [RefName],
     pub wanted: &'a Wanted,
     pub now: i64,
 }
@@ -72,16 +58,20 @@ pub(crate) struct Wanted {
     pub requests: BTreeSet<u64>,
     /// The commits whose CI matters.
     pub commits: BTreeSet<Oid>,
+    /// Those of them whose CI a request waits for.
+    pub awaited_ci: BTreeSet<Oid>,
+    /// The requests that wait for a post by the speaker.
+    pub awaited_posts: BTreeSet<u64>,
     /// Whether known CI is read again. A visit that only writes does not take the time.
     pub rereads_ci: bool,
 }
 
 impl Poll<'_> {
-    /// Returns whether a request waits for the result of this CI.
-    fn awaits(&self, commit: Oid, ci: &SeenCi) -> bool {
-        matches!(ci.verdict, Verdict::Pending { .. })
-            && self.wanted.commits.contains(&commit)
-            && time_between(ci.since, self.now) < self.settings.ci_timeout()
+    /// Returns whether a request targets one of the panel's branches.
+    pub fn covers(&self, seen: &SeenRequest) -> bool {
+        self.branches
+            .iter()
+            .any(|it| it.short() == seen.request.target)
     }
 }
 
@@ -98,36 +88,66 @@ impl Reader {
         }
     }
 
+    /// Returns the accounts that the view takes for those of the machines.
+    pub fn machines(&self) -> &BTreeSet<String> {
+        &self.ci.machines
+    }
+
+    /// Has everything read again that depends on the accounts of the machines, if they have
+    /// changed.
+    pub fn set_machines(&mut self, accounts: &BTreeSet<String>) {
+        if self.ci.machines != *accounts {
+            self.ci.machines.clone_from(accounts);
+            self.ci.fresh.clear();
+            for seen in self.view.requests.values_mut() {
+                seen.conversation = None;
+            }
+        }
+    }
+
     /// Forgets the requests that are over, unless they are `wanted`.
     pub fn forget_closed(&mut self, wanted: &BTreeSet<u64>) {
         let requests = &mut self.view.requests;
         requests.retain(|number, it| it.is_open() || wanted.contains(number));
+        self.conversations
+            .retain(|number, _| requests.contains_key(number));
+    }
+
+    /// Has the next poll read the posts of a request again. Returns what was known of them.
+    pub fn forget_conversation(&mut self, number: u64) -> Option<Conversation> {
+        self.view.requests.get_mut(&number)?.conversation.take()
+    }
+
+    /// Has the next poll read the conversations with a summary whose turn it is. A forge need not
+    /// report it as a change of a request if a post is edited, deleted or dismissed.
+    pub fn expire_conversations(&mut self, awaited: &BTreeSet<u64>) {
+        let watched = self
+            .conversations
+            .iter()
+            .filter(|(_, it)| it.is_watched || it.retries > 0);
+        let in_turn = BTreeSet::from_iter(watched.map(|(number, it)| {
+            let can_wait = it.retries == 0 && !awaited.contains(number);
+            (can_wait, it.read_at, *number)
+        }));
+        for (.., number) in in_turn.into_iter().take(CONVERSATIONS_PER_POLL) {
+            self.forget_conversation(number);
+        }
     }
 
     /// Has the next poll read the CI and the status of a commit again.
     pub fn forget_ci(&mut self, commit: Oid) {
-        self.read_at.remove(&commit);
+        self.ci.fresh.remove(&commit);
     }
 
     /// Has the next poll read again the commits whose turn it is.
     pub fn expire_ci(&mut self, poll: &Poll<'_>) {
-        let mut awaited = BTreeSet::new();
-        let mut quiet = BTreeSet::new();
-        for (&commit, &read_at) in &self.read_at {
-            match self.view.ci.get(&commit) {
-                Some(ci) if poll.awaits(commit, ci) => awaited.insert((read_at, commit)),
-                Some(ci) if ci.is_green() => quiet.insert((read_at + GREEN_LATER, commit)),
-                _ => quiet.insert((read_at, commit)),
-            };
-        }
-        let interval = self.interval(poll.settings, poll.now).as_secs();
-        let share = QUIET_PER_INTERVAL
-            .saturating_mul(interval)
-            .div_ceil(poll.settings.poll_interval().as_secs());
-        let due = awaited.into_iter().take(AWAITED_PER_POLL);
-        for (_, commit) in due.chain(quiet.into_iter().take(share as usize)) {
-            self.forget_ci(commit);
-        }
+        let interval = self.interval(poll.settings, poll.now);
+        self.ci.expire(
+            &self.view.ci,
+            &poll.wanted.awaited_ci,
+            poll.settings,
+            interval,
+        );
     }
 
     /// Reads what has changed. An error that concerns one request is added to `errors`.
@@ -136,19 +156,24 @@ impl Reader {
         let mut heads = BTreeSet::new();
         let mut unread = Vec::new();
         for (number, seen) in &self.view.requests {
-            if seen.is_open() && seen.request.target == poll.branch {
+            if seen.is_open() && poll.covers(seen) {
                 heads.insert(seen.head);
-                unread.extend(seen.conversation.is_none().then_some(*number));
+            }
+            // A request that is over may have a summary to finish, or a command to answer.
+            let is_ours = poll.covers(seen) || self.conversations.contains_key(number);
+            let is_deleted = seen.request.target.is_empty();
+            if seen.conversation.is_none() && is_ours && !is_deleted {
+                unread.push(*number);
             }
         }
         for number in unread {
-            let read = self.read_conversation(poll, number, errors);
+            let read = self.read_conversation(poll, number);
             tolerate(read, &format!("pull request #{number}"), errors)?;
         }
         heads.extend(&poll.wanted.commits);
         self.view.ci.retain(|commit, _| heads.contains(commit));
-        self.read_at.retain(|commit, _| heads.contains(commit));
-        heads.retain(|commit| !self.read_at.contains_key(commit));
+        self.ci.fresh.retain(|commit| heads.contains(commit));
+        heads.retain(|commit| !self.ci.fresh.contains(commit));
         for commit in heads {
             let read = self.read_ci(poll, commit);
             tolerate(read, &format!("the CI of {}", commit.short()), errors)?;
@@ -170,7 +195,9 @@ impl Reader {
             let account = forge.account()?;
             self.view.merge_methods = forge.repository()?.merge_methods;
             let cursor = forge.changed_requests(&Cursor::default())?.cursor;
-            self.update_all(forge.merged_requests(poll.branch, RECENT_MERGES)?)?;
+            for branch in poll.branches {
+                self.update_all(forge.merged_requests(branch.short(), RECENT_MERGES)?)?;
+            }
             self.update_all(forge.open_requests()?)?;
             self.session = Some((account.id, cursor));
             self.listed_at = poll.now;
@@ -213,29 +240,39 @@ impl Reader {
         })
     }
 
-    /// Reads a request and the CI of its head again. Returns whether both are as they were.
+    /// Reads a request again, with its CI and its posts. Returns whether all are as they were.
     pub fn confirm(&mut self, poll: &Poll<'_>, number: u64, head: Oid) -> Result<bool> {
         let request = poll.forge.request(number)?;
         if !self.knows(&request) {
             self.update(request)?;
             return Ok(false);
         }
-        let verdict = |reader: &Self| reader.view.ci.get(&head).map(|it| it.verdict.clone());
-        let before = verdict(self);
+        let reports = |reader: &Self| reader.view.ci.get(&head).map(|it| it.reports.clone());
+        let before = reports(self);
         self.read_ci(poll, head)?;
-        Ok(verdict(self) == before)
+        let known = self.forget_conversation(number);
+        self.read_conversation(poll, number)?;
+        let present = self
+            .view
+            .requests
+            .get(&number)
+            .and_then(|it| it.conversation.as_ref());
+        let have_people_rested = present
+            .zip(known)
+            .is_some_and(|(now, then)| now.has_acts_of(&then));
+        Ok(reports(self) == before && have_people_rested)
     }
 
     /// Reads one request. A request that the forge has deleted counts as closed.
     pub fn read_request(&mut self, forge: &dyn Forge, number: u64) -> Result<()> {
-        match forge.request(number) {
-            Err(Error::NotFound) => self.update(Request {
+        match forge.find_request(number)? {
+            None => self.update(Request {
                 number,
                 state: RequestState::Closed,
                 head: "0".repeat(40),
                 ..Request::default()
             }),
-            request => self.update(request?),
+            Some(request) => self.update(request),
         }
     }
 
@@ -266,40 +303,21 @@ impl Reader {
         Ok(())
     }
 
-    fn read_conversation(
-        &mut self,
-        poll: &Poll<'_>,
-        number: u64,
-        errors: &mut Vec<client::Error>,
-    ) -> Result<()> {
-        let (Some((own, _)), Some(seen)) = (&self.session, self.view.requests.get_mut(&number))
+    fn read_conversation(&mut self, poll: &Poll<'_>, number: u64) -> Result<()> {
+        let (Some((own_account, _)), Some(seen)) =
+            (&self.session, self.view.requests.get_mut(&number))
         else {
             return Ok(());
         };
-        let mut conversation = Conversation::default();
-        for review in poll.forge.reviews(number)? {
-            if review.author.id == *own {
-                conversation.reviewed.extend(reviewed_change(&review.body));
-            }
-        }
-        for comment in poll.forge.comments(number)? {
-            // Any writer can edit the comments of others.
-            if !comment.body.trim_start().starts_with(DISPUTE) || comment.is_edited {
-                continue;
-            }
-            match may_write(poll, &comment.author)? {
-                Answer::Yes => conversation.disputes.push(comment),
-                Answer::No => {}
-                Answer::Unknown => errors.push(unknown_writer(number, &comment.author)),
-            }
-        }
-        if seen.has_label()
-            && let Some(labelling) = poll.forge.labelling(number, LABEL)?
-            && may_label(poll, &labelling.account)?
-        {
-            conversation.labelling = Some(labelling);
-        }
-        seen.conversation = Some(conversation);
+        let source = Source {
+            forge: poll.forge,
+            settings: poll.settings,
+            own_account,
+            machines: &self.ci.machines,
+        };
+        let reader = self.conversations.entry(number).or_default();
+        reader.read_at = poll.now;
+        seen.conversation = Some(reader.read(&source, seen)?);
         Ok(())
     }
 
@@ -307,71 +325,22 @@ impl Reader {
         // No post may rest on a status that could not be read again.
         self.forget_ci(commit);
         let earlier = self.view.ci.remove(&commit);
-        let reports = Reports {
-            runs: poll.forge.runs(&commit.to_string())?,
-            statuses: poll.forge.statuses(&commit.to_string())?,
-        };
-        let policy = Policy {
-            expected: &poll.settings.expect,
-            ignored: &poll.settings.ignore,
-            own_status: STATUS,
-        };
-        let mut ci = SeenCi {
-            verdict: ci::judge(&policy, &reports),
-            log: None,
-            status: reports.statuses.into_iter().find(|it| it.context == STATUS),
-            since: poll.now,
-        };
-        let is_news = earlier
-            .as_ref()
-            .is_some_and(|it| it.verdict != ci.verdict || it.status != ci.status);
-        if let Some(earlier) = earlier.filter(|it| it.verdict == ci.verdict) {
-            ci.since = earlier.since;
-            ci.log = earlier.log;
-        } else if let Verdict::Failed { run: Some(run), .. } = &ci.verdict {
-            // The failure counts even if its log cannot be read.
-            ci.log = poll.forge.failure_log(run, LOG_BYTES).unwrap_or_default();
-        }
-        if is_news || poll.awaits(commit, &ci) {
+        let is_awaited = poll.wanted.awaited_ci.contains(&commit);
+        let ci = self.ci.read(
+            poll.forge,
+            poll.settings,
+            commit,
+            earlier.as_ref(),
+            is_awaited,
+            poll.now,
+        )?;
+        let is_news = earlier.is_some_and(|it| it.reports != ci.reports || it.status != ci.status);
+        if is_news || is_awaited {
             self.active_at = Some(poll.now);
         }
         self.view.ci.insert(commit, ci);
-        self.read_at.insert(commit, poll.now);
         Ok(())
     }
-}
-
-fn unknown_writer(number: u64, account: &Account) -> client::Error {
-    let message = format!(
-        "A dispute on #{number} is ignored, because the forge does not tell whether {} may write. \
-         Add {:?} to `writers` in the panel's settings, or make the token's account an \
-         administrator.",
-        quote::line(&account.login),
-        account.id
-    );
-    client::Error::new(Code::AccessDenied, message)
-}
-
-fn may_write(poll: &Poll<'_>, account: &Account) -> Result<Answer> {
-    if poll.settings.writers.contains(&account.id) {
-        return Ok(Answer::Yes);
-    }
-    let is_owner = account
-        .login
-        .eq_ignore_ascii_case(&poll.settings.forge.owner);
-    Ok(match poll.forge.may_write(account)? {
-        Answer::Unknown if is_owner => Answer::Yes,
-        answer => answer,
-    })
-}
-
-/// Gitea tells only administrators who may write, but lets only writers add a label.
-fn may_label(poll: &Poll<'_>, account: &Account) -> Result<bool> {
-    Ok(match may_write(poll, account)? {
-        Answer::Yes => true,
-        Answer::No => false,
-        Answer::Unknown => poll.settings.forge.kind == Kind::Gitea,
-    })
 }
 
 /// Notes an error that concerns only `what`, and returns any other.

@@ -4,19 +4,18 @@ use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use git_quorum_forge::{Address, Forge, MergeMethod, Network, Token, connect_through};
+use git_quorum_forge::{Account, Address, Forge, MergeMethod, Request};
 use serde::Deserialize;
 
+use crate::charter::wildcard;
+pub(crate) use crate::client::session::service::{CI_CHECK, MAINTAINER_REQUIREMENT};
 use crate::client::{Code, Error, Result};
-use crate::quote;
-use crate::reader::read_text;
+use crate::project::ci::workflows::Choice;
 use crate::repo::Environment;
+use crate::service::forge::identity::Identity;
 
 /// The name of the commit status that a panel posts.
 pub(crate) const STATUS: &str = "git-quorum";
-
-/// The name of the charter's check that stands for the forge's CI.
-pub(crate) const CI_CHECK: &str = "ci";
 
 /// Seconds between two polls while nothing happens.
 const POLL_INTERVAL: u64 = 60;
@@ -27,16 +26,16 @@ const ACTIVE_INTERVAL: Duration = Duration::from_secs(10);
 /// Seconds after which CI that has no result goes to the owner.
 const CI_TIMEOUT: u64 = 2 * 3600;
 
-/// The largest file with a token, in bytes.
-const TOKEN_BYTES: usize = 4096;
+/// Machines wait for each other for at least so many polls, because they see news a poll apart.
+const LEAST_WAIT: u32 = 3;
 
-/// How a panel handles the pull requests of its branch.
+/// How a panel handles the pull requests of its branches.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RequestSettings {
     /// The forge's API and the repository.
     pub forge: Address,
-    /// A file with `TOKEN` or `USER:TOKEN` for the API.
+    /// A file with the [`Identity`] for the API.
     pub token_file: PathBuf,
     /// A gated repository on this machine whose branch follows the forge.
     pub copy: Option<PathBuf>,
@@ -46,6 +45,10 @@ pub(crate) struct RequestSettings {
     /// The workflow files and statuses whose results do not matter.
     #[serde(default)]
     pub ignore: Vec<String>,
+    /// `None` until the owner has signed a rule. See [`RequestSettings::ci_rule`].
+    pub await_ci: Option<CiRule>,
+    #[serde(default)]
+    pub outside_ci: OutsideCi,
     /// Patterns of the branches whose requests the panel merges.
     #[serde(default)]
     pub auto_merge: Vec<String>,
@@ -53,33 +56,102 @@ pub(crate) struct RequestSettings {
     pub merge_method: Option<MergeMethod>,
     /// What a review with findings begins with, such as `@copilot`.
     pub mention: Option<String>,
-    /// The ids of the accounts that may write, for a forge that does not tell.
+    /// The logins or ids of the accounts that may write, for a forge that does not tell.
     #[serde(default)]
     pub writers: Vec<String>,
+    /// The accounts whose approvals and commands count. Only their ids decide.
+    #[serde(default)]
+    pub maintainers: Vec<Account>,
+    /// How long machines wait for each other. It comes from the top of the panel's settings.
+    #[serde(skip)]
+    pub wait_for_reviewer: Duration,
     poll_interval: Option<NonZeroU64>,
     ci_timeout: Option<NonZeroU64>,
 }
 
+/// Which CI a request waits for. Red CI counts under every rule.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum CiRule {
+    /// The names in `expect`, and each workflow whose triggers fire.
+    Workflows,
+    /// Only the names in `expect`.
+    Named,
+    Nothing,
+}
+
+/// What is known about CI that no workflow file describes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum OutsideCi {
+    /// `start` has seen none, and the owner has said nothing.
+    #[default]
+    Unknown,
+    /// `start` has seen some on requests, but the owner has not said which to expect.
+    Seen,
+    /// `expect` has all that the owner wants to wait for, which may be nothing.
+    Named,
+}
+
 impl RequestSettings {
+    /// Settings of 0.4.0 have no rule, and store `--expect ''` as a missing key.
+    pub(crate) fn ci_rule(&self) -> CiRule {
+        match self.await_ci {
+            Some(rule) => rule,
+            None if self.expect.is_empty() => CiRule::Nothing,
+            None => CiRule::Named,
+        }
+    }
+
+    pub(crate) fn ci_choice(&self) -> Choice<'_> {
+        Choice {
+            named: &self.expect,
+            ignored: &self.ignore,
+            awaits_workflows: self.ci_rule() == CiRule::Workflows,
+        }
+    }
+
+    /// Returns for how long no new CI may have appeared on a head, if outside CI is not named.
+    pub(crate) fn settling_time(&self) -> Duration {
+        self.active_interval()
+    }
+
     /// Reads the token, and returns the forge's API. Sends nothing.
     ///
     /// The API is reached with the proxy and certificates of `git`, the environment of the panel's Git.
     pub fn connect(&self, git: &Environment) -> Result<Box<dyn Forge>> {
-        let text = read_text(&self.token_file, TOKEN_BYTES);
-        let text = text.map_err(|error| Error::input(error, Code::BadConfig))?;
-        let line = text.lines().next().unwrap_or_default();
-        let secret = line.split_once(':').map_or(line, |(_user, token)| token);
-        let token = Token::new(secret).map_err(|error| {
-            let message = format!("{}: {error}.", quote::path(&self.token_file));
-            Error::new(Code::BadConfig, message)
-        })?;
-        let network = Network::from_variables(|name| git.get(name).map(ToOwned::to_owned));
-        connect_through(&self.forge, token, &network).map_err(|error| {
+        let identity = Identity::read(&self.token_file)?;
+        identity.connect(&self.forge, git).map_err(|error| {
             Error::new(
                 Code::BadConfig,
                 format!("Cannot use the forge's API: {error}."),
             )
         })
+    }
+
+    pub(crate) fn lists_maintainer(&self, account: &Account) -> bool {
+        self.maintainers.iter().any(|it| it.id == account.id)
+    }
+
+    /// An item of digits is an id, because anybody can take such a login.
+    pub(crate) fn lists_writer(&self, account: &Account) -> bool {
+        let names_it = |item: &String| match item.parse::<i64>() {
+            Ok(_) => *item == account.id,
+            Err(_) => item
+                .trim()
+                .trim_start_matches('@')
+                .eq_ignore_ascii_case(&account.login),
+        };
+        self.lists_maintainer(account) || self.writers.iter().any(names_it)
+    }
+
+    /// Returns whether a request is from a branch of this repository that `auto_merge` names. A `*`
+    /// stands for any text, even with slashes.
+    pub(crate) fn merges(&self, request: &Request) -> bool {
+        let branch = request.branch.as_bytes();
+        let matches =
+            |pattern: &String| wildcard(pattern.as_bytes(), branch, |it| *it == b'*', u8::eq);
+        !request.is_fork && self.auto_merge.iter().any(matches)
     }
 
     pub(crate) fn poll_interval(&self) -> Duration {
@@ -88,6 +160,11 @@ impl RequestSettings {
 
     pub(crate) fn active_interval(&self) -> Duration {
         self.poll_interval().min(ACTIVE_INTERVAL)
+    }
+
+    pub(crate) fn wait_for_machine(&self) -> Duration {
+        self.wait_for_reviewer
+            .max(self.poll_interval().saturating_mul(LEAST_WAIT))
     }
 
     pub(crate) fn ci_timeout(&self) -> Duration {

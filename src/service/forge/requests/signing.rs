@@ -11,8 +11,8 @@ use crate::ledger::{RefProposal, Statement, Withdraw};
 /// The statements that the reconciler has planned, and the proposals that it has confirmed.
 #[derive(Debug, Default)]
 pub(crate) struct SigningPlan {
-    /// The entries with a proposal that each member signs.
-    pub proposals: BTreeMap<MemberName, Vec<Vec<Statement>>>,
+    /// The whole entries that each member signs.
+    pub entries: BTreeMap<MemberName, Vec<Vec<Statement>>>,
     /// Its other statements, in order.
     pub statements: BTreeMap<MemberName, Vec<Statement>>,
     /// The forge proposals for which voters may vote.
@@ -27,11 +27,12 @@ impl SigningPlan {
         proposer: &MemberName,
         mut write: impl FnMut(&NewProposal) -> Result<RefProposal>,
     ) -> Self {
-        let mut entries = Vec::new();
+        let mut entries = plan.entries.clone();
+        let own = entries.entry(proposer.clone()).or_default();
         let errors = &mut plan.errors;
         plan.proposals.retain(|new| match write(new) {
             Ok(proposal) => {
-                entries.push(entry(proposal, new));
+                own.push(entry(proposal, new));
                 true
             }
             Err(mut error) => {
@@ -41,7 +42,7 @@ impl SigningPlan {
             }
         });
         Self {
-            proposals: BTreeMap::from([(proposer.clone(), entries)]),
+            entries,
             statements: plan.statements.clone(),
             ready: plan.ready.clone(),
         }

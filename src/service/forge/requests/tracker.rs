@@ -1,4 +1,4 @@
-//! Keeps the plan for a branch's pull requests up to date, and prepares their visits.
+//! Keeps the plan for a panel's pull requests up to date, and prepares their visits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,36 +10,42 @@ use super::reconciler::{Action, History, Input, LiveProposal, NewProposal, Plan,
 use super::settings::RequestSettings;
 use super::signing::SigningPlan;
 use super::visit::{Observed, RequestVisit};
+use super::waits::Waits;
+use crate::backoff::time_left;
 use crate::charter::{MemberName, RefName};
+use crate::client::changes::forge::attendance::Attendance;
 use crate::client::{Error, Result};
 use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::service::forge::publication::Offer;
 use crate::service::forge::publishing::{Publishing, Reception};
-use crate::service::forge::schedule::{Schedule, Urgency};
+use crate::service::forge::schedule::{Pace, Schedule, Urgency};
 use crate::service::state::request::OpenRequest;
 use crate::store::charter_in_force;
 
 /// The owner hears of the limit on writes if it holds them up for longer than this.
 const NOTABLE_WAIT: Duration = Duration::from_secs(60);
 
+/// For how long after a new entry or a new wait the other machines are likely to answer.
+const ANSWER_TIME: Duration = Duration::from_secs(60);
+
 /// What pull-request mode needs from a panel's clone.
 pub(crate) trait RequestClone {
     /// Lets the panel's gated repository follow the forge's branch.
     fn follow(&mut self, branch: &RefName, value: Oid) -> Result<()>;
 
-    /// Walks the branch from this value.
-    fn history<'s>(&'s mut self, period: &'s Period, value: Oid) -> Result<impl History>;
+    /// Walks each branch from its value.
+    fn histories<'s>(&'s mut self, branches: &[(&'s Period, Oid)]) -> Result<Vec<impl History>>;
 
     /// Writes the commit of a planned proposal.
-    fn proposal(&mut self, period: &Period, new: &NewProposal) -> Result<RefProposal>;
+    fn proposal(&mut self, new: &NewProposal) -> Result<RefProposal>;
 }
 
-/// A branch in pull-request mode.
+/// The branches in pull-request mode.
 pub(crate) struct RequestTracker {
     settings: RequestSettings,
-    pub period: Period,
+    pub periods: Vec<Period>,
     /// The member that proposes requests.
     proposer: MemberName,
     /// The members whose keys the panel has.
@@ -55,18 +61,26 @@ pub(crate) struct RequestTracker {
     publishing_error: Option<Error>,
     /// Whether the branch of a request has had a push since the ledger had its turn.
     is_ledger_next: bool,
+    /// The ids of the accounts of all machines. A single panel has none.
+    machines: BTreeSet<String>,
+    waits: Waits,
+    /// Whether the relay has brought what the other machines have published lately.
+    has_lanes: bool,
+    /// The number of entries at the last plan, and when that number or the waits last grew.
+    entries: usize,
+    news_at: Option<i64>,
 }
 
 impl RequestTracker {
     pub fn new(
         settings: &RequestSettings,
-        period: Period,
+        periods: Vec<Period>,
         proposer: &MemberName,
         members: &[MemberName],
     ) -> Self {
         Self {
             settings: settings.clone(),
-            period,
+            periods,
             proposer: proposer.clone(),
             members: members.to_vec(),
             reader: Reader::default(),
@@ -76,6 +90,11 @@ impl RequestTracker {
             errors: Vec::new(),
             publishing_error: None,
             is_ledger_next: false,
+            machines: BTreeSet::new(),
+            waits: Waits::default(),
+            has_lanes: false,
+            entries: 0,
+            news_at: None,
         }
     }
 
@@ -95,7 +114,28 @@ impl RequestTracker {
     }
 
     pub fn poll_interval(&self, now: i64) -> Duration {
+        if self.plan.is_waiting || self.pace(now) == Pace::Hurried {
+            return self.settings.active_interval();
+        }
         self.reader.interval(&self.settings, now)
+    }
+
+    /// Returns how closely the panel must follow the other machines.
+    pub fn pace(&self, now: i64) -> Pace {
+        if self.machines.is_empty() {
+            Pace::Idle
+        } else if !self.has_lanes || !time_left(self.news_at, ANSWER_TIME, now).is_zero() {
+            Pace::Hurried
+        } else {
+            Pace::Busy
+        }
+    }
+
+    pub fn set_has_lanes(&mut self, has_lanes: bool) {
+        if self.has_lanes != has_lanes {
+            self.has_lanes = has_lanes;
+            self.basis = None;
+        }
     }
 
     /// Reconciles after a visit, a new entry or a review. Returns what the members sign now.
@@ -109,12 +149,14 @@ impl RequestTracker {
         let basis = (tally.dag().entries().len(), reading);
         if self.basis.as_ref() != Some(&basis) {
             self.basis = None;
-            self.reconcile(clone, tally, &basis.1, now)?;
+            self.waits.advance(now);
+            let reconciled = self.reconcile(clone, tally, &basis.1, now);
+            self.run_waits(basis.0, now);
+            reconciled?;
             self.basis = Some(basis);
         }
-        let period = &self.period;
         Ok(SigningPlan::of(&mut self.plan, &self.proposer, |new| {
-            clone.proposal(period, new)
+            clone.proposal(new)
         }))
     }
 
@@ -126,7 +168,7 @@ impl RequestTracker {
             .chain(&self.plan.errors);
         let mut failures = Vec::from_iter(all.map(|it| Error::new(it.code, &it.message)));
         if !self.plan.actions.is_empty()
-            && schedule.until_write(Urgency::Ordinary, 0, now) > NOTABLE_WAIT
+            && schedule.until_write(Urgency::Low, 0, now) > NOTABLE_WAIT
         {
             failures.push(rate_limit());
         }
@@ -140,7 +182,7 @@ impl RequestTracker {
         publishing: &Publishing,
         now: i64,
     ) -> Option<Duration> {
-        if !self.plan.intents.is_empty() {
+        if !self.plan.intents.is_empty() || !self.knows_machines() {
             return Some(Duration::ZERO);
         }
         let actions = self.plan.actions.iter();
@@ -168,22 +210,30 @@ impl RequestTracker {
             offered = Some(offer.clone());
         }
         let mut requests = self.plan.requests.clone();
-        if self.basis.is_none() || self.reader.view.value.is_none() {
+        if self.basis.is_none() || self.reader.view.values.is_empty() || !self.knows_machines() {
             // The reconciler has not seen them.
             requests.extend(self.reader.view.requests.keys());
         }
         // This visit may post a green status, which must be red again before a revocation.
         self.reader.view.prepared.clear();
+        let mut reader = self.reader.clone();
+        reader.set_machines(&self.machines);
+        reader
+            .view
+            .reported_merges
+            .clone_from(&self.plan.reported_merges);
         RequestVisit {
-            reader: self.reader.clone(),
+            reader,
             settings: self.settings.clone(),
-            branch: self.period.name.clone(),
+            branches: self.periods.iter().map(|it| it.name.clone()).collect(),
             actions,
             write_pause: schedule.write_pause(),
             intents: self.plan.intents.clone(),
             wanted: Wanted {
                 requests,
                 commits: self.plan.commits.clone(),
+                awaited_ci: self.plan.awaited_ci.clone(),
+                awaited_posts: self.plan.awaited_posts.clone(),
                 rereads_ci: is_poll,
             },
             offer: offered,
@@ -208,6 +258,22 @@ impl RequestTracker {
         }
     }
 
+    fn knows_machines(&self) -> bool {
+        *self.reader.machines() == self.machines
+    }
+
+    fn run_waits(&mut self, entries: usize, now: i64) {
+        let mut awaited = std::mem::take(&mut self.plan.awaited);
+        if !self.has_lanes {
+            awaited.clear();
+        }
+        let has_new_wait = self.waits.run(awaited, now);
+        if has_new_wait || self.entries != entries {
+            self.entries = entries;
+            self.news_at = Some(now);
+        }
+    }
+
     fn pause_before(&self, action: &Action, schedule: &Schedule, now: i64) -> Duration {
         let limit = schedule.until_write(action.urgency(&self.reader.view), 0, now);
         let pause = self.attempts.pause_before(action, now).max(limit);
@@ -219,7 +285,7 @@ impl RequestTracker {
 
     fn due_actions(&self, schedule: &Schedule, mut is_push_taken: bool, now: i64) -> Vec<Action> {
         let mut planned = Vec::from_iter(&self.plan.actions);
-        planned.sort_by_key(|it| it.urgency(&self.reader.view) != Urgency::Urgent);
+        planned.sort_by_key(|it| it.urgency(&self.reader.view));
         let mut due = Vec::new();
         for action in planned {
             // A merge cannot be undone, so it must not follow pauses in which an owner may object.
@@ -254,25 +320,54 @@ impl RequestTracker {
             commits: std::mem::take(&mut self.plan.commits),
             ..Plan::default()
         };
-        let (Some(value), Some(charter)) = (view.value, charter_in_force(tally)) else {
+        // A machine that was removed must not take itself for a single panel.
+        let Some(charter) =
+            charter_in_force(tally).filter(|it| it.member(&self.proposer).is_some())
+        else {
             return Ok(());
         };
-        clone.follow(&self.period.name, value)?;
+        let attendance = Attendance::of(tally, charter);
+        self.machines = attendance
+            .machines
+            .iter()
+            .filter_map(|it| it.account.map(str::to_owned))
+            .collect();
+        // The last visit may have taken the statuses of a new machine for CI.
+        if !self.knows_machines() {
+            return Ok(());
+        }
+        let mut branches = Vec::new();
+        for period in &self.periods {
+            if let Some(&value) = view.values.get(&period.name) {
+                clone.follow(&period.name, value)?;
+                branches.push((period, value));
+            }
+        }
+        let histories = clone.histories(&branches)?;
         let mut voters = self.members.clone();
         voters.retain(|name| charter.votes(name));
-        let mut plan = reconcile(&Input {
-            tally,
-            charter,
-            period: &self.period,
-            settings: &self.settings,
-            proposer: &self.proposer,
-            voters: &voters,
-            view,
-            value,
-            history: &clone.history(&self.period, value)?,
-            reading,
-            now,
-        });
+        let mut inputs = Vec::new();
+        for (&(period, value), history) in branches.iter().zip(&histories) {
+            inputs.push(Input {
+                tally,
+                charter,
+                period,
+                settings: &self.settings,
+                proposer: &self.proposer,
+                voters: &voters,
+                attendance: &attendance,
+                waits: &self.waits,
+                has_lanes: self.has_lanes,
+                view,
+                value,
+                history,
+                reading,
+                now,
+            });
+        }
+        let Some(mut plan) = reconcile(&inputs) else {
+            return Ok(());
+        };
         if view.is_current {
             self.attempts.keep(&plan.actions);
         } else {

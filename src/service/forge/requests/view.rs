@@ -2,37 +2,41 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum_forge::ci::Verdict;
+use git_quorum_forge::ci::Reports;
 use git_quorum_forge::{
-    CheckState, Comment, JobLog, Labelling, MergeMethod, Request, RequestState, Status,
+    Account, CheckState, JobLog, MergeMethod, Request, RequestState, Run, Status,
 };
 
-use crate::id::{Digest, EntryId, Oid};
+use super::conversation::Conversation;
+use crate::charter::RefName;
+use crate::client::changes::forge::observation::ObservedReview;
+use crate::id::{EntryId, Oid};
 pub(crate) use crate::service::state::request::LABEL;
-
-/// How a comment begins that disputes a rejection.
-pub(crate) const DISPUTE: &str = "/quorum dispute";
 
 /// How the name of a local change's branch begins. The id of the proposal follows.
 pub(crate) const OWN_BRANCH: &str = "quorum/";
 
-/// The forge at the end of a visit. The branch was fetched after everything else was read.
+/// The forge at the end of a visit. The branches were fetched after everything else was read.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ForgeView {
-    /// The value of the branch. `None` if the last visit could not fetch it.
-    pub value: Option<Oid>,
+    /// The values of the protected branches that the last visit could fetch.
+    pub values: BTreeMap<RefName, Oid>,
     /// Whether the last visit has learnt of every request that changed.
     pub is_current: bool,
     /// The allowed methods, with the preferred one first.
     pub merge_methods: Vec<MergeMethod>,
     /// The open requests, and the others that have changed or are still needed.
     pub requests: BTreeMap<u64, SeenRequest>,
+    /// Who merged and reviewed those of them that are merged and still needed.
+    pub merges: BTreeMap<u64, SeenMerge>,
     /// The CI of the heads of open requests, and of the other commits that were asked for.
     pub ci: BTreeMap<Oid, SeenCi>,
     /// The local changes whose branches the forge has.
     pub own_branches: BTreeSet<EntryId>,
     /// What the panel intended when the visit began.
     pub prepared: BTreeSet<Intent>,
+    /// The merges that other machines had reported by then.
+    pub reported_merges: BTreeSet<EntryId>,
 }
 
 /// A pull request, and what belongs to it.
@@ -48,17 +52,6 @@ pub(crate) struct SeenRequest {
     pub refusal: Option<Refusal>,
 }
 
-/// What people and the panel have added to a request.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Conversation {
-    /// The changes for which the panel has posted a review.
-    pub reviewed: BTreeSet<Digest>,
-    /// The unedited comments by writers that begin with [`DISPUTE`].
-    pub disputes: Vec<Comment>,
-    /// The event that added [`LABEL`]. `None` unless a writer added it.
-    pub labelling: Option<Labelling>,
-}
-
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Refusal {
     /// The rules of the branch ask for an update first.
@@ -70,13 +63,34 @@ pub(crate) enum Refusal {
 /// The CI of one commit. Times are in milliseconds since 1970.
 #[derive(Debug, Clone)]
 pub(crate) struct SeenCi {
-    pub verdict: Verdict,
-    /// The end of the log, if a job has failed.
-    pub log: Option<JobLog>,
+    /// The runs, statuses and check runs, without the panel's own status.
+    pub reports: Reports,
+    /// Those of its statuses that are check runs.
+    pub check_runs: Vec<Status>,
+    /// Whether the token sees only the statuses of jobs, and not their runs.
+    pub hides_runs: bool,
+    /// The id of a run that has failed, and the error in its log.
+    pub log: Option<(u64, JobLog)>,
     /// The panel's own status.
     pub status: Option<Status>,
-    /// When the panel first read this verdict.
+    /// Whether this reading or an earlier one has found a failure.
+    pub has_failed: bool,
+    pub read_at: i64,
+    /// When the panel first read these reports.
     pub since: i64,
+    /// When it first read reports with these names.
+    pub names_since: i64,
+}
+
+/// The people behind a merge, as far as the panel could read them.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct SeenMerge {
+    pub merged_by: Option<Account>,
+    pub reviews: Option<Vec<ObservedReview>>,
+    /// When the first read failed, in milliseconds since 1970.
+    pub failing_since: Option<i64>,
+    /// Whether everything is read, or the panel has given up.
+    pub is_final: bool,
 }
 
 /// A statement that names a value of the branch, and so must wait for the next fetch.
@@ -88,10 +102,16 @@ pub(crate) enum Intent {
         /// How many objections of owners were answered. Another one needs another fetch.
         objections: usize,
     },
+    Receipt(EntryId),
     Revoke(EntryId),
 }
 
 impl SeenCi {
+    pub fn log_of(&self, run: &Run) -> Option<&JobLog> {
+        let (id, log) = self.log.as_ref()?;
+        (*id == run.id).then_some(log)
+    }
+
     /// Returns whether the forge shows the panel's status as green.
     pub fn is_green(&self) -> bool {
         self.status

@@ -1,4 +1,4 @@
-//! One visit in pull-request mode: it writes, reads the requests, and only then fetches the branch.
+//! One visit in pull-request mode: it writes, reads the requests, and then fetches the branches.
 //!
 //! The signed tips and revocations rely on that order.
 
@@ -9,6 +9,7 @@ use git_quorum_forge::Error as ApiError;
 
 use super::actions::Writes;
 use super::failures::{failed_call, outage};
+use super::merge_reader::read_merges;
 use super::reader::{Poll, Reader, Wanted};
 use super::reconciler::Action;
 use super::settings::RequestSettings;
@@ -22,14 +23,14 @@ use crate::service::forge::publishing::Reception;
 use crate::service::forge::remote::{LEDGERS, fetch_each, forward};
 use crate::service::forge::schedule::Contact;
 
-/// How often a visit reads the requests again because the branch has moved meanwhile.
+/// How often a visit reads the requests again because a branch has moved meanwhile.
 const REREADS: usize = 3;
 
 /// What a visit does.
 pub(crate) struct RequestVisit {
     pub reader: Reader,
     pub settings: RequestSettings,
-    pub branch: RefName,
+    pub branches: Vec<RefName>,
     pub actions: Vec<Action>,
     /// How long to wait after each action.
     pub write_pause: Duration,
@@ -74,7 +75,9 @@ impl RequestVisit {
             has_pushed: self.actions.iter().any(Action::pushes),
             writes: observed.attempts.len(),
         };
-        if observed.outage == Some(ApiError::Unauthorized) {
+        if let Some(outage) = &observed.outage
+            && outage.refuses_login()
+        {
             // The file may get a new token.
             forge.forget_token();
         }
@@ -83,7 +86,7 @@ impl RequestVisit {
         observed.reader.view.prepared = self.intents;
         match (listed, &self.offer) {
             (Err(error), _) => {
-                observed.reader.view.value = None;
+                observed.reader.view.values.clear();
                 observed.errors.push(error);
             }
             (Ok(listed), Some(offer)) if !forge.is_stopped() => {
@@ -100,20 +103,27 @@ impl RequestVisit {
         let poll = Poll {
             forge: &*api,
             settings: &self.settings,
-            branch: self.branch.short(),
+            branches: &self.branches,
             wanted: &self.wanted,
             now: self.now,
         };
         self.write(forge, &poll, observed);
         let listed = self.read(forge, &poll, observed).map_err(failed_fetch)?;
-        if observed.reader.view.value.is_none() {
-            let message = format!(
-                "Cannot fetch from the forge: it has no branch {}",
-                poll.branch
-            );
-            return Err(Error::new(Code::RemoteLacks, message));
+        for branch in self
+            .branches
+            .iter()
+            .filter(|it| !listed.contains_key(it.as_str()))
+        {
+            if observed.reader.view.values.is_empty() {
+                return Err(missing_branch(branch));
+            }
+            // A release branch that somebody has deleted must not stop the others.
+            observed.errors.push(missing_branch(branch));
         }
         self.fetch(forge, &poll, observed).map_err(failed_fetch)?;
+        if observed.outage.is_none() {
+            read_merges(&mut observed.reader.view, &poll, &mut observed.errors);
+        }
         Ok(listed)
     }
 
@@ -145,19 +155,28 @@ impl RequestVisit {
         observed: &mut Observed,
     ) -> ForgeResult<Listing> {
         let own_branches = format!("refs/heads/{OWN_BRANCH}");
+        let all_own = format!("{own_branches}*");
+        let mut patterns = Vec::from_iter(self.branches.iter().map(RefName::as_str));
+        patterns.extend([LEDGERS, &all_own]);
         let mut listed = Listing::new();
         if self.wanted.rereads_ci {
             observed.reader.expire_ci(poll);
+            observed
+                .reader
+                .expire_conversations(&self.wanted.awaited_posts);
         }
         // A request that was merged just before the fetch would look open, and revised.
         for _ in 0..REREADS {
             if observed.outage.is_none() {
                 observed.outage = observed.reader.poll(poll, &mut observed.errors).err();
             }
-            listed = forge.list(&[self.branch.as_str(), LEDGERS, &format!("{own_branches}*")])?;
-            let value = listed.get(self.branch.as_str()).copied();
-            let before = std::mem::replace(&mut observed.reader.view.value, value);
-            if before == value {
+            listed = forge.list(&patterns)?;
+            let values = self
+                .branches
+                .iter()
+                .filter_map(|it| Some((it.clone(), *listed.get(it.as_str())?)));
+            let before = std::mem::replace(&mut observed.reader.view.values, values.collect());
+            if before == observed.reader.view.values {
                 break;
             }
         }
@@ -168,7 +187,7 @@ impl RequestVisit {
         Ok(listed)
     }
 
-    /// Fetches the branch and the heads that are not here.
+    /// Fetches the branches and the heads that are not here.
     fn fetch(
         &self,
         forge: &dyn Connection,
@@ -177,21 +196,19 @@ impl RequestVisit {
     ) -> ForgeResult<()> {
         let view = &observed.reader.view;
         let commits = forge.commits()?;
-        if let Some(value) = view.value
-            && !commits.has(value)?
-        {
-            forge.fetch(&[self.branch.to_string()])?;
+        for (branch, value) in &view.values {
+            if !commits.has(*value)? {
+                forge.fetch(&[branch.to_string()])?;
+            }
         }
         let mut missing = Vec::new();
         for (number, seen) in &view.requests {
             // Anybody can open a request from a fork, and make it as large as she likes.
+            let is_admitted = !seen.request.is_fork || seen.has_label();
+            // The receipt of a rebase needs the head of a request that is no longer open.
             let is_wanted =
-                !seen.request.is_fork || seen.has_label() || self.wanted.requests.contains(number);
-            if seen.is_open()
-                && seen.request.target == poll.branch
-                && is_wanted
-                && !commits.has(seen.head)?
-            {
+                (seen.is_open() && is_admitted) || self.wanted.requests.contains(number);
+            if is_wanted && poll.covers(seen) && !commits.has(seen.head)? {
                 missing.push(poll.forge.head_ref(*number));
             }
         }
@@ -202,6 +219,15 @@ impl RequestVisit {
         }
         Ok(())
     }
+}
+
+fn missing_branch(branch: &RefName) -> Error {
+    let message = format!(
+        "Cannot fetch from the forge: it has no branch {}. Restore that branch, or let the owner \
+         change what is protected: git quorum start -h",
+        branch.short()
+    );
+    Error::new(Code::RemoteLacks, message)
 }
 
 fn failed_fetch(condition: MirrorCondition) -> Error {

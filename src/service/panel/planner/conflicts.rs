@@ -17,9 +17,9 @@ const CONFLICTS: usize = 2;
 
 /// The uptime at which each change began to wait.
 #[derive(Default)]
-pub(super) struct Waits(BTreeMap<EntryId, Duration>);
+pub(super) struct ConflictWaits(BTreeMap<EntryId, Duration>);
 
-impl Waits {
+impl ConflictWaits {
     pub fn forget_closed(&mut self, situation: &Situation<'_>) {
         self.0
             .retain(|id, _| situation.changes.iter().any(|it| it.id == *id));

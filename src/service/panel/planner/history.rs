@@ -3,6 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::situation::Situation;
+use crate::client::changes::request_versions::{
+    last_equal_proposal, rejected_proposals, rejections_of_version, standing_reviews,
+};
 use crate::client::changes::successor::{replaced_changes, successor};
 use crate::consensus::{Opinion, Tally};
 use crate::id::{Digest, EntryId};
@@ -32,15 +35,26 @@ impl History {
         (paths, fingerprint): (&BTreeSet<String>, Option<Digest>),
         (rejections, now): (&[&Rejection], i64),
     ) -> Self {
-        let mut versions: Vec<_> = replaced_changes(tally, change).collect();
-        versions.retain(|old| rejecters(tally, *old).next().is_some());
+        let is_request = tally.named_request(change).is_some();
+        let mut versions = rejected_before(tally, change);
+        if is_request {
+            add_versions_of_twins(tally, change, rejections, &mut versions);
+        }
         let mut related = Vec::new();
         for old in rejections {
-            if old.change == change
-                || versions.contains(&old.change)
+            let is_listed = versions.iter().chain(&related).chain([&change]).any(|it| {
+                *it == old.change || (is_request && tally.is_same_change(*it, old.change))
+            });
+            if is_listed
                 || old.paths.is_disjoint(paths)
                 || !old.is_recent(now)
                 || has_landed(tally, old.change)
+            {
+                continue;
+            }
+            // The hearing of a request can have retracted the rejection.
+            if is_request
+                && rejections_of_version(tally, last_equal_proposal(tally, old.change)).is_empty()
             {
                 continue;
             }
@@ -74,6 +88,39 @@ impl History {
     }
 }
 
+/// Returns the rejected versions that the ledger links to a change, the newest first.
+fn rejected_before(tally: &Tally, change: EntryId) -> Vec<EntryId> {
+    if tally.named_request(change).is_some() {
+        let rejected = rejected_proposals(tally, change).into_iter();
+        return rejected.filter(|it| *it != change).collect();
+    }
+    replaced_changes(tally, change)
+        .filter(|old| rejecters(tally, *old).next().is_some())
+        .collect()
+}
+
+/// Adds the earlier versions of other requests with this very change. Otherwise a new request would
+/// shed the findings that the panel has kept.
+fn add_versions_of_twins(
+    tally: &Tally,
+    change: EntryId,
+    rejections: &[&Rejection],
+    versions: &mut Vec<EntryId>,
+) {
+    let twins = rejections
+        .iter()
+        .filter(|it| tally.is_same_change(it.change, change));
+    for earlier in twins.flat_map(|it| rejected_before(tally, it.change)) {
+        if !versions
+            .iter()
+            .chain([&change])
+            .any(|it| tally.is_same_change(*it, earlier))
+        {
+            versions.push(earlier);
+        }
+    }
+}
+
 fn is_same_work(tally: &Tally, old: EntryId, new: EntryId) -> bool {
     let [old, new] = [old, new].map(|id| {
         let proposal = tally.proposal(id)?;
@@ -96,10 +143,17 @@ fn has_landed(tally: &Tally, old: EntryId) -> bool {
     })
 }
 
-/// Returns the latest reviews that reject a change.
+/// Returns the latest reviews that reject a change, also on an equal proposal.
 pub(super) fn rejecters(tally: &Tally, change: EntryId) -> impl Iterator<Item = Opinion> + use<> {
-    let opinions = tally.opinions(change).into_iter();
-    opinions.filter(|opinion| opinion.verdict == Verdict::Reject)
+    let reviews = standing_reviews(tally, change).into_iter();
+    let opinions = Vec::from_iter(reviews.map(|it| Opinion {
+        member: it.entry.member.clone(),
+        verdict: it.review.verdict,
+        entry: it.entry.id,
+    }));
+    opinions
+        .into_iter()
+        .filter(|it| it.verdict == Verdict::Reject)
 }
 
 /// Returns whether an owner rejects this very change. No review can help it then.

@@ -11,6 +11,7 @@ mod conflicts;
 mod design;
 mod disputes;
 mod history;
+mod kept_findings;
 mod load;
 mod main_checks;
 mod order;
@@ -25,8 +26,9 @@ mod situation;
 use attempts::Attempts;
 use checks::Checks;
 pub(crate) use checks::candidates_for_landing;
-use conflicts::Waits;
+use conflicts::ConflictWaits;
 pub(crate) use history::History;
+pub(crate) use kept_findings::kept_findings;
 pub(crate) use load::{Load, Priority};
 use main_checks::MainChecks;
 pub(crate) use main_checks::checks_with_commands;
@@ -47,7 +49,7 @@ use crate::service::state::{MainCheck, ReviewerHealth};
 pub(crate) struct Planner {
     roster: Roster,
     attempts: Attempts,
-    waits: Waits,
+    waits: ConflictWaits,
     checks: Checks,
     main: MainChecks,
 }
@@ -57,7 +59,7 @@ impl Planner {
         Self {
             roster,
             attempts: Attempts::default(),
-            waits: Waits::default(),
+            waits: ConflictWaits::default(),
             checks: Checks::default(),
             main: MainChecks::default(),
         }

@@ -12,6 +12,7 @@ use super::situation::{MainBranch, Roster, Situation};
 use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::notices::{Notice, needs_person};
+use crate::client::changes::request_versions::standing_verdict;
 use crate::client::design::Design;
 use crate::client::runtime::events::Event;
 use crate::client::runtime::jobs::CheckId;
@@ -277,7 +278,7 @@ pub(crate) fn pause_after_step(
 pub(crate) fn is_due(tally: &Tally, member: &MemberName, statement: &Statement) -> bool {
     match statement {
         _ if statement.proposal().is_none_or(|id| tally.is_withdrawn(id)) => false,
-        Statement::Review(review) => match tally.opinion(member, review.proposal) {
+        Statement::Review(review) => match standing_verdict(tally, review.proposal, member) {
             None => true,
             // A new charter can end an approval.
             Some(Verdict::Approve) => review.verdict == Verdict::Approve,

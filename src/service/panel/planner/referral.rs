@@ -6,11 +6,9 @@ use std::fmt;
 use crate::charter::MemberName;
 use crate::client::changes::findings::Finding;
 use crate::client::changes::guards::Hazard;
+use crate::client::changes::request_versions::VERSIONS;
 use crate::id::EntryId;
 use crate::wording::with_commas;
-
-/// After how many rejected versions a change waits for the owner.
-pub(super) const VERSIONS: usize = 3;
 
 /// Why no program takes a change further.
 pub(super) enum Referral {

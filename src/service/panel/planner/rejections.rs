@@ -4,12 +4,15 @@ use super::attempts::Attempts;
 use super::disputes;
 use super::history::{is_rejected_by_owner, rejecters};
 use super::plan::{Planning, ReviewId};
-use super::referral::{Referral, VERSIONS};
+use super::referral::Referral;
 use super::review_text::Remarks;
 use super::situation::Situation;
 use crate::client::changes::finding_state::{FindingState, findings_of};
 use crate::client::changes::findings::latest_reviews;
 use crate::client::changes::notices::is_disputed;
+use crate::client::changes::request_versions::{
+    VERSIONS, is_answered_by_maintainer, standing_verdict,
+};
 use crate::reviewer::prompt::review_key;
 use crate::service::state::memory::Rejection;
 
@@ -24,6 +27,8 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
     let (tally, id) = (planning.tally, rejection.change);
     let mut own = Vec::from_iter(rejecters(tally, id));
     own.retain(|it| planning.roster.reviewers.contains(&it.member));
+    // The reconciler either repeats the maintainer's answer on this proposal, or rejects again.
+    own.retain(|it| !is_answered_by_maintainer(tally, id, &it.member));
     let (Some(first), Some(proposal)) = (own.first(), tally.proposal(id)) else {
         return;
     };
@@ -38,7 +43,7 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
             continue;
         };
         is_reading |= attempt.is_running;
-        if let (Some(reading), None) = (&attempt.reading, tally.opinion(name, id)) {
+        if let (Some(reading), None) = (&attempt.reading, standing_verdict(tally, id, name)) {
             is_reading |= reading.rejects();
             if !is_open {
                 planning.sign_on_rejected(name, id, reading);

@@ -7,8 +7,8 @@
 use crate::client::changes::finding_state::Mark;
 use crate::client::changes::findings::Finding;
 use crate::ledger::Verdict;
-use crate::reviewer::conclusion::REPEATS_DISMISSED;
 use crate::reviewer::is_cut;
+use crate::reviewer::reading::REPEATS_DISMISSED;
 
 /// What a review says about its own findings.
 #[derive(Debug, Default, PartialEq, Eq)]

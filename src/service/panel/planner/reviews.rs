@@ -4,23 +4,28 @@ use std::collections::BTreeSet;
 
 use super::attempts::{Attempts, StandInRun};
 use super::checks::Tests;
-use super::conflicts::Waits;
+use super::conflicts::ConflictWaits;
 use super::design::{is_outdated, waits_for_design};
 use super::history::{History, is_rejected_by_owner};
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
-use super::referral::{Referral, VERSIONS};
+use super::referral::Referral;
 use super::situation::{Guard, OpenChange, budget_holder};
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::notices::Notice;
+use crate::client::changes::request_versions::{
+    VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
+};
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::client::changes::successor::replaced_changes;
+use crate::client::session::witnesses::Witnesses;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;
 use crate::ledger::{Statement, Verdict};
 use crate::reviewer::no_result::Reaction;
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::Reading;
+use crate::service::forge::requests::MAINTAINER_REQUIREMENT;
 use crate::service::state::memory::Rejection;
 
 /// Where the reviewers of a panel stand on one change.
@@ -47,7 +52,7 @@ struct Standing<'a> {
 /// Takes one open change a step further.
 pub(super) fn advance<'a>(
     planning: &mut Planning<'a>,
-    (attempts, waits): (&mut Attempts, &mut Waits),
+    (attempts, waits): (&mut Attempts, &mut ConflictWaits),
     change: &'a OpenChange,
     tests: Tests,
 ) {
@@ -104,7 +109,7 @@ pub(super) fn advance<'a>(
             planning.leave_to_owner(speaker, change.id, why);
         }
     }
-    if standing.is_review_due(tests)
+    if standing.is_review_due(planning, tests)
         && let Some(why) = standing.start(planning, attempts)
     {
         planning.leave_to_owner(speaker, change.id, why);
@@ -167,6 +172,14 @@ impl<'a> Standing<'a> {
         let report = tally.report(change.version)?;
         let mut lacking = report.conditions.clone();
         lacking.retain(|it| it.kind != ConditionKind::Check && !it.satisfied);
+        for condition in &mut lacking {
+            let name = condition.name.as_ref().map(MemberName::as_str);
+            // A witness only reports the approval of a person, so nobody waits for its own.
+            if tally.is_for_forge(change.id) && name == Some(MAINTAINER_REQUIREMENT) {
+                let witnesses = Witnesses::for_proposal(tally, change.id);
+                condition.missing.retain(|it| !witnesses.include(it));
+            }
+        }
         let objections = tally.objections(change.version).into_iter();
         let mut standing = Self {
             change,
@@ -184,8 +197,14 @@ impl<'a> Standing<'a> {
             is_rejected: false,
         };
         let has_objections = planning.situation.charter.policy().objections;
+        let carried = carried_rejections(tally, change.id);
         for name in reviewers {
             let signed = tally.opinion(name, change.id);
+            // It has rejected an equal proposal. Signing that five times would make it final.
+            if signed.is_none() && standing_verdict(tally, change.id, name).is_some() {
+                standing.is_rejected |= carried.iter().any(|it| it.entry.member == *name);
+                continue;
+            }
             // An approval is due again if a new charter has ended it. The objection of another
             // member is not a reason: a program neither reads nor overrules one.
             let is_due = standing.due.contains(name) && !report.approvals.contains(name);
@@ -197,14 +216,18 @@ impl<'a> Standing<'a> {
             let attempt = attempts.get(&standing.review_by(name));
             let known = attempt.and_then(|it| it.reading.as_ref());
             let mut readings = known.into_iter().chain(change.verdicts.get(name));
-            match readings.find(|it| !is_outdated(planning, change, it)) {
+            match readings
+                .find(|it| !is_outdated(planning, change, it) && !change.has_lost_exemption(it))
+            {
                 Some(reading)
                     if reading.rejects()
                         || reading.stands_in_for.is_none()
                         || !standing.has_objected(planning, name) =>
                 {
-                    standing.is_rejected |= reading.rejects();
-                    standing.unsigned.push((name, reading.clone()));
+                    let kept = change.kept_findings.iter().filter(|it| it.member == *name);
+                    let complete = reading.keeping(&Vec::from_iter(kept));
+                    standing.is_rejected |= complete.rejects();
+                    standing.unsigned.push((name, complete));
                 }
                 _ => {
                     standing.unread.push(name);
@@ -232,7 +255,10 @@ impl<'a> Standing<'a> {
 
     /// Returns whether a reviewer objects to the change, or to a recent one of the same files.
     fn has_objected(&self, planning: &Planning<'_>, name: &MemberName) -> bool {
-        let rejects = |id| planning.tally.opinion(name, id) == Some(Verdict::Reject);
+        let rejects = |id| {
+            let rejections = rejections_of_version(planning.tally, id);
+            rejections.iter().any(|it| it.entry.member == *name)
+        };
         self.objectors.contains(name) || self.history(planning).earlier().into_iter().any(rejects)
     }
 
@@ -312,7 +338,10 @@ impl<'a> Standing<'a> {
 
     /// Returns whether a reviewer without a verdict objects, or the others cannot give all approvals.
     fn needs_the_unread(&self) -> bool {
-        self.unread.iter().any(|name| self.objectors.contains(name))
+        let keepers = self.change.kept_findings.iter().map(|it| &it.member);
+        keepers
+            .chain(&self.objectors)
+            .any(|name| self.unread.contains(&name))
             || self.lacking.iter().any(|condition| {
                 let missing = condition.missing.iter();
                 let others = missing.filter(|it| !self.unread.contains(it));
@@ -337,8 +366,11 @@ impl<'a> Standing<'a> {
     }
 
     /// Returns whether paying for reviews of the change can take it further.
-    fn is_review_due(&self, tests: Tests) -> bool {
+    fn is_review_due(&self, planning: &Planning<'_>, tests: Tests) -> bool {
+        let live = planning.situation.live.get(&self.change.id);
         match tests {
+            _ if live.is_some_and(|it| it.has_failed_ci) => false,
+            _ if live.is_some_and(|it| it.is_verdict_owed) => true,
             _ if self.change.blocker == Some(Blocker::FailedCheck) => false,
             Tests::Pending => false,
             // The charter's order of steps is about the latest version, which may not be tested yet.
@@ -389,7 +421,8 @@ impl<'a> Standing<'a> {
             return None;
         }
         let history = self.history(planning);
-        if history.rejected_versions() >= VERSIONS {
+        let is_request = planning.tally.named_request(change.id).is_some();
+        if history.rejected_versions() >= VERSIONS && !is_request {
             return Some(Referral::TooManyVersions);
         }
         let author = &budget_holder(planning.tally, change.id, &change.author);

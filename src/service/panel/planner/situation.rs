@@ -5,6 +5,7 @@ use std::num::NonZeroU8;
 use std::time::Duration;
 
 use crate::charter::{Charter, MemberName, RefName};
+use crate::client::changes::finding_state::TrackedFinding;
 use crate::client::changes::guards::Hazard;
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::consensus::Tally;
@@ -131,8 +132,22 @@ pub(crate) struct OpenChange {
     pub conflicts: BTreeSet<EntryId>,
     /// The remembered verdicts on its content.
     pub verdicts: BTreeMap<MemberName, Reading>,
+    /// The labels of its files that are exempt from review now. `None` if no verdict depends on that.
+    pub exempt_files: Option<BTreeSet<String>>,
+    /// The findings of earlier versions that only a person can end.
+    pub kept_findings: Vec<TrackedFinding>,
     /// How many runs of reviewers the changes of its author have had today.
     pub runs_of_author: u32,
+}
+
+impl OpenChange {
+    /// Returns whether an approval is void, because it skipped a file that is no longer exempt.
+    pub fn has_lost_exemption(&self, reading: &Reading) -> bool {
+        let Some(exempt) = &self.exempt_files else {
+            return false;
+        };
+        !reading.rejects() && reading.exempt_files().any(|it| !exempt.contains(it))
+    }
 }
 
 /// Whether a change would break other clones.

@@ -4,13 +4,12 @@ use std::sync::{Mutex, MutexGuard};
 
 use git_quorum_forge::{
     Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
-    MergeMethod, MergeOutcome, NewRequest, NewReview, Repository, Request, RequestState, Result,
-    Review, Rules, Run, Status, UpdateOutcome,
+    MergeEvent, MergeMethod, MergeOutcome, NewRequest, NewReview, Post, PostKind, Push, Repository,
+    Request, RequestState, Result, Review, ReviewState, Rules, Run, Status, Thread, UpdateOutcome,
 };
 
 use super::site::{Site, WRITER, account};
 use crate::id::Oid;
-use crate::service::forge::requests::reconciler::reviewed_change;
 use crate::service::simulator::panel::millis;
 
 /// How many requests one call lists.
@@ -43,16 +42,29 @@ impl<'a> Api<'a> {
         site.now += site.call_times.get(self.login).copied().map_or(0, millis);
         match &site.outage {
             Some(error) => Err(error.clone()),
+            None if site.refuses_calls_of == Some(self.login) => Err(Error::Unauthorized),
             None => Ok(respond(&mut site)),
         }
     }
 
     fn write<T>(&self, respond: impl FnOnce(&mut Site) -> T) -> Result<T> {
+        if self.site().refuses_writes_of == Some(self.login) {
+            let permission = "write".to_owned();
+            return Err(Error::Forbidden { permission });
+        }
         let response = self.call(respond)?;
         let mut site = self.site();
         let now = site.now;
         site.writes.push(now);
         site.lost_response.take().map_or(Ok(response), Err)
+    }
+
+    fn post(&self, respond: impl FnOnce(&mut Site)) -> Result<()> {
+        if self.site().refuses_posts {
+            let permission = "comments".to_owned();
+            return Err(Error::Forbidden { permission });
+        }
+        self.write(respond)
     }
 
     fn list(&self, is_wanted: impl Fn(&Request) -> bool) -> Result<Vec<Request>> {
@@ -81,7 +93,7 @@ impl Forge for Api<'_> {
 
     fn repository(&self) -> Result<Repository> {
         self.call(|site| Repository {
-            merge_methods: vec![site.method],
+            merge_methods: [site.method].into_iter().chain(site.other_method).collect(),
             ..Repository::default()
         })
     }
@@ -130,6 +142,24 @@ impl Forge for Api<'_> {
         self.call(|site| Vec::from_iter(site.status(oid(commit)).cloned()))
     }
 
+    fn status_history(&self, commit: &str) -> Result<Vec<(Account, Status)>> {
+        let commit = oid(commit);
+        self.call(|site| {
+            let mut all = site
+                .other_statuses
+                .get(&commit)
+                .cloned()
+                .unwrap_or_default();
+            all.extend(
+                site.posters
+                    .get(&commit)
+                    .cloned()
+                    .zip(site.status(commit).cloned()),
+            );
+            all
+        })
+    }
+
     fn post_status(&self, commit: &str, status: &Status) -> Result<()> {
         self.write(|site| {
             let posted = site.statuses.entry(oid(commit)).or_default();
@@ -148,42 +178,87 @@ impl Forge for Api<'_> {
         self.call(|site| site.runs.get(&oid(head)).cloned().unwrap_or_default())
     }
 
+    fn visible_runs(&self, head: &str) -> Result<Option<Vec<Run>>> {
+        let runs = self.runs(head)?;
+        Ok((!self.site().hides_runs).then_some(runs))
+    }
+
+    fn check_runs(&self, commit: &str) -> Result<Option<Vec<Status>>> {
+        self.call(|site| {
+            Some(
+                site.outside_ci
+                    .get(&oid(commit))
+                    .cloned()
+                    .unwrap_or_default(),
+            )
+        })
+    }
+
     fn failure_log(&self, _: &Run, _: usize) -> Result<Option<JobLog>> {
         let job = "build".to_owned();
-        let tail = "error: it broke".to_owned();
+        let tail = "error: it broke\nPost job cleanup.\n".to_owned() + &"git config\n".repeat(500);
         self.call(|_| Some(JobLog { job, tail }))
     }
 
-    fn reviews(&self, number: u64) -> Result<Vec<Review>> {
-        self.call(|site| site.pulls[&number].reviews.clone())
+    fn reviews(&self, _: u64) -> Result<Vec<Review>> {
+        panic!("a panel reads all posts together");
+    }
+
+    fn comments(&self, _: u64) -> Result<Vec<Comment>> {
+        panic!("a panel reads all posts together");
+    }
+
+    fn posts(&self, number: u64) -> Result<Vec<Post>> {
+        self.call(|site| {
+            // GitHub has three lists of them.
+            site.calls += 2;
+            site.pulls[&number].page.posts.clone()
+        })
     }
 
     fn post_review(&self, number: u64, review: &NewReview) -> Result<()> {
-        self.write(|site| {
-            let reviews = &mut site.edit(number).reviews;
-            let change = reviewed_change(&review.body);
-            let is_repeated = reviews
-                .iter()
-                .any(|it| it.author.login == self.login && reviewed_change(&it.body) == change);
-            assert!(!is_repeated, "#{number} has a review of this change");
-            let mut body = review.body.clone();
-            body.extend(review.comments.iter().map(|it| it.body.as_str()));
-            reviews.push(Review {
-                author: account(self.login),
-                body,
-                ..Review::default()
-            });
+        self.post(|site| {
+            site.pulls[&number]
+                .page
+                .assert_is_new(self.login, &review.body);
+            site.review(number, self.login, ReviewState::Commented)
+                .body
+                .clone_from(&review.body);
+            for comment in &review.comments {
+                site.pulls[&number]
+                    .page
+                    .assert_is_new(self.login, &comment.body);
+                site.comment(number, self.login, &comment.body).kind = PostKind::AtLine;
+            }
         })
-    }
-
-    fn comments(&self, number: u64) -> Result<Vec<Comment>> {
-        self.call(|site| site.pulls[&number].comments.clone())
     }
 
     fn post_comment(&self, number: u64, body: &str) -> Result<()> {
-        self.write(|site| {
+        self.post(|site| {
+            site.pulls[&number].page.assert_is_new(self.login, body);
             site.comment(number, self.login, body);
         })
+    }
+
+    fn edit_post(&self, post: &Post, body: &str) -> Result<()> {
+        assert_eq!(post.author, account(self.login));
+        self.post(|site| site.edit_post(post.id, body))
+    }
+
+    fn threads(&self, number: u64) -> Result<Option<Vec<Thread>>> {
+        self.call(|site| Some(site.pulls[&number].page.threads()))
+    }
+
+    fn resolve_thread(&self, id: &str, is_resolved: bool) -> Result<()> {
+        self.post(|site| site.resolve(id.parse().unwrap(), is_resolved))
+    }
+
+    fn retargeted_at(&self, number: u64) -> Result<Option<String>> {
+        self.call(|site| site.pulls[&number].retargeted_at.clone())
+    }
+
+    fn pushes(&self, request: &Request) -> Result<Vec<Push>> {
+        self.call(|site| site.pulls[&request.number].pushes.clone())
     }
 
     fn labelling(&self, number: u64, _: &str) -> Result<Option<Labelling>> {
@@ -230,6 +305,7 @@ impl Forge for Api<'_> {
                 && site.refuses_update_of != Some(number)
                 && site.update(number)
             {
+                site.credit_push(number, Some(self.login));
                 UpdateOutcome::Accepted
             } else {
                 let message = "no update".to_owned();
@@ -240,6 +316,12 @@ impl Forge for Api<'_> {
 
     fn merge(&self, number: u64, head: &str, _: MergeMethod) -> Result<MergeOutcome> {
         self.write(|site| merge(site, number, oid(head)))
+    }
+
+    fn merge_event(&self, _: u64) -> Result<MergeEvent> {
+        let mut event = MergeEvent::default();
+        event.by = Some(self.call(|site| site.merger.clone())??);
+        Ok(event)
     }
 
     fn delete_branch(&self, branch: &str) -> Result<()> {
@@ -264,6 +346,7 @@ fn merge(site: &mut Site, number: u64, head: Oid) -> MergeOutcome {
         return MergeOutcome::Behind;
     }
     if site.is_open(number)
+        && !site.has_merge_of(number)
         && let Some(after) = site.merge(number)
     {
         site.merged_by_panel.push(number);

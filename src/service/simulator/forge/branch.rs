@@ -2,13 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use git_quorum_forge::Request;
+
 use super::git::{Git, tree_id};
 use super::site::Site;
 use crate::audit::walk::ReceiptCode;
 use crate::client::{Error, Result};
 use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
-use crate::ledger::{Head, Receipt};
+use crate::ledger::{Head, Receipt, limits};
+use crate::project::ci::workflows::{Expectation, Occasion, Versions, Workflows};
+use crate::service::forge::requests::RequestSettings;
 use crate::service::forge::requests::reconciler::{HeadFacts, History};
 use crate::service::simulator::panel::{Ledger, OWNER, name};
 use crate::store::lists_authors;
@@ -200,6 +204,9 @@ impl History for Branch<'_> {
         let (merges, plain): (Vec<_>, Vec<_>) = own.partition(|it| it.parents.len() > 1);
         let mut authors = Vec::from_iter(plain.iter().map(|it| it.author));
         authors.sort();
+        if authors.len() > limits::AUTHORS {
+            authors.clear();
+        }
         Ok(Some(HeadFacts {
             head: Head {
                 authors,
@@ -214,6 +221,35 @@ impl History for Branch<'_> {
     fn tree_of(&self, commit: Oid) -> Result<Oid> {
         let found = self.git.commits.get(&commit).map(|it| it.tree);
         found.ok_or_else(|| Error::internal("A commit is missing."))
+    }
+
+    fn expected_ci(
+        &self,
+        settings: &RequestSettings,
+        request: &Request,
+        commits: Versions<Oid>,
+    ) -> Result<Expectation> {
+        let workflows = |commit| {
+            let mut all = Workflows::default();
+            for (path, text) in self.git.files(commit) {
+                if let Some(file) = path.strip_prefix(".github/workflows/") {
+                    all.add(settings.forge.kind, file, text);
+                }
+            }
+            all
+        };
+        let versions = Versions {
+            target: &workflows(commits.target),
+            base: &workflows(commits.base),
+            head: &workflows(commits.head),
+        };
+        let changed = self.git.changed_paths(commits.base, commits.head);
+        let paths = Vec::from_iter(changed.into_iter().map(str::to_owned));
+        Ok(Expectation::of(
+            versions,
+            &Occasion::of(request, &paths),
+            &settings.ci_choice(),
+        ))
     }
 
     fn matches(&self, proposal: EntryId) -> Result<bool> {
@@ -234,7 +270,10 @@ impl History for Branch<'_> {
 
     fn before_merge(&self, _: EntryId, after: Oid) -> Result<Option<Oid>> {
         let mut merges = self.site.merges.iter();
-        Ok(merges.find(|it| it.after == after).map(|it| it.before))
+        Ok(match merges.find(|it| it.after == after) {
+            Some(merge) => Some(merge.before),
+            None => self.git.commits[&after].parents.first().copied(),
+        })
     }
 
     fn diverged_lock_files(&self, base: Oid, head: Oid) -> Result<Vec<String>> {
@@ -243,6 +282,16 @@ impl History for Branch<'_> {
             return Ok(vec![LOCK_FILE.to_owned()]);
         }
         Ok(Vec::new())
+    }
+
+    fn paths_of(&self, proposal: EntryId) -> Result<Vec<String>> {
+        let (from, to) = self.ledger.commits_of(proposal);
+        Ok(self
+            .git
+            .changed_paths(from, to)
+            .into_iter()
+            .map(str::to_owned)
+            .collect())
     }
 
     fn adds_packages(&self, proposal: EntryId) -> Result<bool> {

@@ -78,19 +78,23 @@ impl RequestClone for ModelClone<'_> {
         Ok(())
     }
 
-    fn history<'s>(&'s mut self, period: &'s Period, value: Oid) -> Result<impl History> {
+    fn histories<'s>(&'s mut self, branches: &[(&'s Period, Oid)]) -> Result<Vec<impl History>> {
         let ledger = &self.machine.disk.ledger;
-        Ok(Branch::walk(
-            self.site,
-            ledger,
-            &self.files.fetched,
-            period,
-            value,
-        ))
+        let mut histories = Vec::new();
+        for &(period, value) in branches {
+            histories.push(Branch::walk(
+                self.site,
+                ledger,
+                &self.files.fetched,
+                period,
+                value,
+            ));
+        }
+        Ok(histories)
     }
 
-    fn proposal(&mut self, period: &Period, new: &NewProposal) -> Result<RefProposal> {
-        let rules = (self.machine.disk.ledger.charter(), period);
+    fn proposal(&mut self, new: &NewProposal) -> Result<RefProposal> {
+        let rules = (self.machine.disk.ledger.charter(), &new.period);
         Ok(self
             .site
             .git

@@ -75,7 +75,7 @@ impl Connection for ModelConnection<'_> {
         for name in names {
             let commit = match name.strip_prefix("refs/pull/") {
                 Some(rest) => site.head(rest.trim_end_matches("/head").parse().unwrap()),
-                None => site.main,
+                None => site.value_of(RefName::shorten(name)),
             };
             self.fetched.borrow_mut().insert(commit);
         }

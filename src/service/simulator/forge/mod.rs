@@ -5,5 +5,6 @@ pub mod branch;
 pub mod clone;
 pub mod connection;
 pub mod git;
+pub mod page;
 pub mod site;
 pub mod tasks;

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use git_quorum_forge::{
-    Account, Answer, CheckState, Comment, Error, Labelling, MergeMethod, Request, RequestState,
-    Review, Run, Status,
+    Account, Answer, CheckState, Error, Labelling, MergeMethod, Push, Request, RequestState, Run,
+    Status,
 };
 
 use super::git::{Files, Git};
+use super::page::Page;
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::repo::RefPush;
@@ -26,7 +27,7 @@ pub const WRITER: &str = "writer";
 
 pub fn account(login: &str) -> Account {
     Account {
-        id: format!("id-{login}"),
+        id: format!("id-{}", login.replace(['[', ']'], "")),
         login: login.to_owned(),
     }
 }
@@ -37,8 +38,9 @@ pub struct Pull {
     pub heads: Vec<Oid>,
     /// How many of them were no updates from the branch.
     pub versions: usize,
-    pub reviews: Vec<Review>,
-    pub comments: Vec<Comment>,
+    pub page: Page,
+    pub pushes: Vec<Push>,
+    pub retargeted_at: Option<String>,
     pub labelling: Option<Labelling>,
 }
 
@@ -62,17 +64,27 @@ pub struct Site {
     pub git: Git,
     pub main: Oid,
     pub pulls: BTreeMap<u64, Pull>,
-    /// The branches that the panel has pushed.
+    /// The other branches: those that the panel has pushed, and further protected ones.
     pub branches: BTreeMap<String, Oid>,
     /// The statuses that the panel has posted, the oldest first.
     pub statuses: BTreeMap<Oid, Vec<Status>>,
     /// The panel that has posted the last of them.
     pub posters: BTreeMap<Oid, Account>,
     pub runs: BTreeMap<Oid, Vec<Run>>,
+    /// Whether the token sees no runs, as on Gitea.
+    pub hides_runs: bool,
+    /// What others than the panel report. The API lists it as check runs.
+    pub outside_ci: BTreeMap<Oid, Vec<Status>>,
+    /// The other statuses, the oldest first. Only their history lists them.
+    pub other_statuses: BTreeMap<Oid, Vec<(Account, Status)>>,
     pub merges: Vec<Merge>,
     pub merged_by_panel: Vec<u64>,
-    /// The one method that it allows.
+    /// What the API answers when it is asked who has merged a request.
+    pub merger: Result<Account, Error>,
+    /// The method with which it merges.
     pub method: MergeMethod,
+    /// A second method that it allows.
+    pub other_method: Option<MergeMethod>,
     /// The state of the first run for a new head. `None` if CI does not start.
     pub first_run: Option<CheckState>,
     /// Whether the API merges only heads that contain the branch.
@@ -81,6 +93,11 @@ pub struct Site {
     pub refuses_update_of: Option<u64>,
     /// Whether a merge makes another tree than a merge by lines does, as across a rename.
     pub merges_differently: bool,
+    /// Whether it refuses every post on a request.
+    pub refuses_posts: bool,
+    /// The login whose writes through the API fail, and the one whose calls all do.
+    pub refuses_writes_of: Option<&'static str>,
+    pub refuses_calls_of: Option<&'static str>,
     /// What every call of the API fails with.
     pub outage: Option<Error>,
     /// What the next write reports, although it succeeds.
@@ -117,13 +134,21 @@ impl Site {
             statuses: BTreeMap::new(),
             posters: BTreeMap::new(),
             runs: BTreeMap::new(),
+            hides_runs: false,
+            outside_ci: BTreeMap::new(),
+            other_statuses: BTreeMap::new(),
             merges: Vec::new(),
             merged_by_panel: Vec::new(),
+            merger: Ok(account(WRITER)),
             method: MergeMethod::Squash,
+            other_method: None,
             first_run: Some(CheckState::Success),
             requires_update: false,
             refuses_update_of: None,
             merges_differently: false,
+            refuses_posts: false,
+            refuses_writes_of: None,
+            refuses_calls_of: None,
             outage: None,
             lost_response: None,
             interruption: None,
@@ -156,10 +181,22 @@ impl Site {
         matches!(self.request(number).state, RequestState::Merged { .. })
     }
 
+    /// A branch that nobody has created stands where `main` does.
+    pub fn value_of(&self, branch: &str) -> Oid {
+        self.branches.get(branch).copied().unwrap_or(self.main)
+    }
+
+    fn target_of(&self, number: u64) -> Oid {
+        self.value_of(&self.request(number).target)
+    }
+
     /// Returns the merge base of a request, and its head.
     pub fn change_of(&self, number: u64) -> (Oid, Oid) {
         let head = self.head(number);
-        (self.git.merge_base(head, self.main).unwrap(), head)
+        (
+            self.git.merge_base(head, self.target_of(number)).unwrap(),
+            head,
+        )
     }
 
     pub fn status(&self, commit: Oid) -> Option<&Status> {
@@ -199,8 +236,9 @@ impl Site {
             },
             heads: Vec::new(),
             versions: 0,
-            reviews: Vec::new(),
-            comments: Vec::new(),
+            page: Page::default(),
+            retargeted_at: None,
+            pushes: Vec::new(),
             labelling: None,
         };
         self.pulls.insert(number, pull);
@@ -238,6 +276,11 @@ impl Site {
 
     fn move_head(&mut self, number: u64, head: Oid) {
         let pull = self.edit(number);
+        let mut push = Push::default();
+        push.by = Some(pull.request.author.clone());
+        push.head = head.to_string();
+        push.at.clone_from(&pull.request.updated);
+        pull.pushes.push(push);
         pull.heads.push(head);
         pull.request.head = head.to_string();
         if let Some(labelling) = &mut pull.labelling {
@@ -277,15 +320,9 @@ impl Site {
         });
     }
 
-    pub fn comment(&mut self, number: u64, by: &str, body: &str) -> &mut Comment {
-        let comments = &mut self.edit(number).comments;
-        comments.push(Comment {
-            id: comments.len() as u64,
-            author: account(by),
-            body: body.to_owned(),
-            is_edited: false,
-        });
-        comments.last_mut().unwrap()
+    /// Makes the forge name another account for the last push to a request.
+    pub fn credit_push(&mut self, number: u64, login: Option<&str>) {
+        self.edit(number).pushes.last_mut().unwrap().by = login.map(account);
     }
 
     pub fn set_state(&mut self, number: u64, state: RequestState) {
@@ -293,7 +330,9 @@ impl Site {
     }
 
     pub fn retarget(&mut self, number: u64, target: &str) {
-        self.edit(number).request.target = target.to_owned();
+        let pull = self.edit(number);
+        pull.request.target = target.to_owned();
+        pull.retargeted_at = Some(pull.request.updated.clone());
     }
 
     /// Pushes to the branch itself.
@@ -305,13 +344,39 @@ impl Site {
     /// Merges a request whatever its status is. Returns `None` if there is a conflict.
     pub fn merge(&mut self, number: u64) -> Option<Oid> {
         assert!(self.is_open(number), "#{number} is not open");
-        let (base, head) = self.change_of(number);
-        let before = self.main;
-        let mut files = self.git.merge((base, head), before)?;
+        let mut files = self
+            .git
+            .merge(self.change_of(number), self.target_of(number))?;
         if self.merges_differently {
             files.insert(format!("renamed:{number}"), "moved".to_owned());
         }
-        let after = match self.method {
+        let after = self.push_merge(number, self.method, files)?;
+        let commit = after.to_string();
+        self.set_state(number, RequestState::Merged { commit });
+        Some(after)
+    }
+
+    /// Merges a request with Git, which leaves it open. Returns `None` if there is a conflict.
+    pub fn merge_by_hand(&mut self, number: u64, method: MergeMethod) -> Option<Oid> {
+        let files = self
+            .git
+            .merge(self.change_of(number), self.target_of(number))?;
+        self.push_merge(number, method, files)
+    }
+
+    /// Returns whether the branch has a merge of a request, whatever the forge says.
+    pub fn has_merge_of(&self, number: u64) -> bool {
+        self.merges.iter().any(|it| it.number == number)
+    }
+
+    pub fn is_in_branch(&self, commit: Oid) -> bool {
+        self.git.ancestors(self.main).contains(&commit)
+    }
+
+    fn push_merge(&mut self, number: u64, method: MergeMethod, files: Files) -> Option<Oid> {
+        let head = self.head(number);
+        let before = self.target_of(number);
+        let after = match method {
             MergeMethod::Squash => self.git.commit(&[before], files),
             MergeMethod::Rebase => self.rebase(head)?,
             MergeMethod::FastForward => head,
@@ -319,8 +384,6 @@ impl Site {
                 self.git.commit(&[before, head], files)
             }
         };
-        let commit = after.to_string();
-        self.set_state(number, RequestState::Merged { commit });
         if self.request(number).target == BRANCH {
             self.main = after;
             self.merges.push(Merge {
@@ -330,6 +393,8 @@ impl Site {
                 after,
                 was_green: self.is_green(head),
             });
+        } else if let Some(value) = self.branches.get_mut(&self.pulls[&number].request.target) {
+            *value = after;
         }
         Some(after)
     }

@@ -13,6 +13,6 @@ mod world;
 // The simulation of the forge uses these too.
 pub(crate) use ledger::{Ledger, Power, commit, name};
 pub(crate) use process::{Ending, MAIN, Machine, Process, millis};
-pub(crate) use programs::{Dice, Quality};
-pub(crate) use schedules::variable;
+pub(crate) use programs::{Dice, Habit, Quality};
+pub(crate) use schedules::{schedule_count, variable};
 pub(crate) use world::{EPOCH, OWNER, Setup, TESTS, World, condition, member, minutes, review};

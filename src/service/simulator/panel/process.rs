@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::ledger::{Desk, Ledger, NoRemote, Power, SimWriter, commit};
 use super::programs::Programs;
 use crate::charter::MemberName;
+use crate::client::changes::finding_state::TrackedFinding;
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::guards::HazardKind;
 use crate::client::changes::pause::paused_reviewers;
@@ -22,9 +23,9 @@ use crate::reviewer::reading::Reading;
 use crate::service::forge::requests::{LiveProposal, SigningPlan};
 use crate::service::panel::members::{Keys, Members};
 use crate::service::panel::planner::{
-    Guard, JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster,
-    SentBack, Situation, Work, candidates_for_landing, order_changes, pause_after_step,
-    was_merged_before,
+    Guard, History, JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId,
+    Roster, SentBack, Situation, Work, candidates_for_landing, kept_findings, order_changes,
+    pause_after_step, was_merged_before,
 };
 use crate::service::state::memory::{Rejection, last_rejections};
 use crate::service::state::{MainCheck, ReviewerHealth};
@@ -47,6 +48,9 @@ pub const ESCAPING: &str = "escaping";
 /// The path of a submodule whose address never answers.
 pub const UNANSWERED: &str = "unanswered";
 
+/// The only path that the branch marks as generated.
+const EXEMPT: &str = "exempt";
+
 /// What outlasts the process.
 #[derive(Clone)]
 pub struct Disk {
@@ -60,6 +64,8 @@ pub struct Disk {
     pub forced_main: Option<Oid>,
     /// The changes that a story has closed with a conflict.
     pub sent_back: Vec<SentBack>,
+    /// The forge proposals that add a bug. The file of a finding changes when the bug comes or goes.
+    pub with_bug: BTreeSet<EntryId>,
 }
 
 /// The machine of a panel at one moment.
@@ -67,6 +73,8 @@ pub struct Machine {
     pub disk: Disk,
     pub power: Power,
     pub programs: Programs,
+    /// The members for which `start` has made keys since the panel was set up.
+    pub new_keys: Vec<MemberName>,
     /// Whether the members can reach the ledger's home.
     pub is_connected: bool,
     /// How often a member has tried to.
@@ -313,7 +321,10 @@ impl Disk {
     ) -> Situation<'_> {
         let tally = &self.ledger.tally;
         let direct = tally.unsettled().filter(|it| !it.is_for_forge());
-        let proposals = direct.chain(live.keys().filter_map(|id| tally.proposal(*id)));
+        let wanted = live
+            .iter()
+            .filter(|(id, it)| it.is_verdict_owed || !tally.is_decided(**id));
+        let proposals = direct.chain(wanted.filter_map(|(id, _)| tally.proposal(*id)));
         let mut changes = Vec::from_iter(proposals.filter_map(|it| self.open(roster, it)));
         changes.retain(|change| self.sent_back.iter().all(|it| it.id != change.id));
         order_changes(tally, &mut changes, |_, newer| {
@@ -336,6 +347,17 @@ impl Disk {
         }
     }
 
+    fn kept_findings(&self, id: EntryId) -> Vec<TrackedFinding> {
+        let tally = &self.ledger.tally;
+        if tally.named_request(id).is_none() {
+            return Vec::new();
+        }
+        let history = History::of(tally, id, (&BTreeSet::new(), None), (&[], 0));
+        kept_findings(tally, self.ledger.charter(), &history, |old| {
+            Some(self.with_bug.contains(&old.change) == self.with_bug.contains(&id))
+        })
+    }
+
     /// Describes the latest version of a change that can be decided, as it is or renewed.
     fn open(&self, roster: &Roster, proposal: &Proposal) -> Option<OpenChange> {
         let (tally, version) = (&self.ledger.tally, proposal.id);
@@ -352,7 +374,7 @@ impl Disk {
             _ if tally.is_reviewed(version) => ProposalState::Queued,
             _ => ProposalState::Open,
         };
-        if !state.is_open() {
+        if !state.is_open() && state != ProposalState::Decided {
             return None;
         }
         let (change, mut verdicts) = (tally.ref_change(id), BTreeMap::new());
@@ -384,6 +406,8 @@ impl Disk {
             },
             conflicts: BTreeSet::new(),
             verdicts,
+            exempt_files: Some(BTreeSet::from([EXEMPT.to_owned()])),
+            kept_findings: self.kept_findings(id),
             runs_of_author: self.runs.get(&proposal.author).copied().unwrap_or(0),
         })
     }
@@ -412,6 +436,10 @@ impl Keys for Machine {
 
     fn tally(&self) -> &Tally {
         &self.disk.ledger.tally
+    }
+
+    fn has_key_of(&self, member: &MemberName) -> bool {
+        self.new_keys.contains(member)
     }
 
     fn open(&mut self, member: &MemberName) -> Result<SimWriter> {

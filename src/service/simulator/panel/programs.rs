@@ -114,6 +114,8 @@ pub struct Programs {
     pub qualities: BTreeMap<Digest, Quality>,
     /// The heads of pull requests on which the tests fail.
     pub broken_heads: BTreeSet<Oid>,
+    /// The text that a reviewer gives its next rejections, in place of one made-up finding.
+    pub findings: BTreeMap<MemberName, String>,
     /// What reviewers add to each finding.
     pub remark: &'static str,
     /// How long one run of the command takes. With `None`, a whole job takes 10 to 20 seconds.
@@ -178,6 +180,12 @@ impl Programs {
                     _ => usual,
                 };
                 let mut result = self.review(tally, *change, habit, kind);
+                if let (Ok(reading), ReviewKind::Own) = (&mut result, kind)
+                    && reading.rejects()
+                    && let Some(text) = self.findings.get(&id.reviewer)
+                {
+                    reading.text.clone_from(text);
+                }
                 if let (Ok(reading), ReviewKind::StandIn) = (&mut result, kind) {
                     reading.stands_in_for = Some(id.reviewer.clone());
                 }

@@ -9,10 +9,12 @@ use super::world::{Fate, OWNER, World};
 use crate::audit::provenance::NOT_READ_BY;
 use crate::charter::MemberName;
 use crate::client::changes::objection::signed_report;
+use crate::client::changes::request_versions::standing_verdict;
 use crate::client::runtime::events::EventKind;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
 use crate::reviewer::prompt::review_key;
+use crate::reviewer::reading::KEPT_FINDINGS;
 use crate::service::panel::members::{Keys as _, NOT_SIGNED};
 use crate::service::panel::planner::{JobId, Priority, ReviewKind, Roster, Work};
 
@@ -39,6 +41,13 @@ pub fn check_statements(
         let content = review_key(tally, review.proposal).unwrap();
         let verdicts = BTreeMap::from_iter(machine.disk.verdicts.iter().chain(&machine.unsaved));
         let own = verdicts.get(&JobId::review(content, member));
+        let standing = standing_verdict(tally, review.proposal, member);
+        if review.verdict == Verdict::Reject {
+            assert_eq!(standing, None, "{member} rejects again");
+            if review.text.ends_with(KEPT_FINDINGS) {
+                continue;
+            }
+        }
         assert_eq!(own.map(|it| it.verdict), Some(review.verdict), "{member}");
         if review.verdict != Verdict::Approve {
             continue;
@@ -50,7 +59,7 @@ pub fn check_statements(
                 "a stand-in overrules"
             );
         }
-        if tally.opinion(member, review.proposal) == Some(Verdict::Reject) {
+        if standing == Some(Verdict::Reject) {
             check_retraction(machine, roster, member, review.proposal);
             continue;
         }
@@ -63,7 +72,7 @@ pub fn check_statements(
             let job = JobId::review(content, other);
             let mut running = machine.runs.iter().filter(|run| run.end.is_none());
             assert!(running.all(|it| it.work.id() != job), "{other} still reads");
-            let signed = tally.opinion(other, review.proposal);
+            let signed = standing_verdict(tally, review.proposal, other);
             let start = format!("{NOT_READ_BY}{other} ");
             match signed.or(verdicts.get(&job).map(|it| it.verdict)) {
                 Some(Verdict::Approve) => {}
@@ -85,7 +94,9 @@ fn check_retraction(machine: &Machine, roster: &Roster, objector: &MemberName, o
                 change,
                 kind: ReviewKind::Dispute(dispute),
                 ..
-            } if *change == of && id.reviewer == *reviewer => Some((run.work.id(), dispute)),
+            } if machine.tally().is_same_change(*change, of) && id.reviewer == *reviewer => {
+                Some((run.work.id(), dispute))
+            }
             _ => None,
         });
         let (job, dispute) = last.expect("a reviewer was not asked");

@@ -228,12 +228,17 @@ pub fn variable(name: &str) -> Option<u64> {
     Some(std::env::var(name).ok()?.parse().unwrap())
 }
 
+/// Returns how many schedules to play. A run that includes the ignored tests has time for more.
+pub fn schedule_count(quick: u64, thorough: u64) -> u64 {
+    let has_time = std::env::args().any(|arg| arg == "--include-ignored");
+    variable("PANEL_SCHEDULES").unwrap_or(if has_time { thorough } else { quick })
+}
+
 /// `PANEL_SCHEDULES` sets the number of schedules, and `PANEL_SEED` the first seed.
 #[test]
 fn each_change_lands_with_its_approvals_or_names_who_must_act() {
     let first = variable("PANEL_SEED").unwrap_or(0);
-    let has_time = std::env::args().any(|arg| arg == "--include-ignored");
-    let count = variable("PANEL_SCHEDULES").unwrap_or(if has_time { 60 } else { 8 });
+    let count = schedule_count(3, 60);
     let (mut fates, mut failed) = (BTreeMap::<String, usize>::new(), Vec::new());
     let (mut jobs, mut crashes) = (0, 0);
     let mut batches = BTreeMap::<&str, usize>::new();

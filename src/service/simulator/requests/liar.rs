@@ -6,6 +6,17 @@ use crate::ledger::{Head, PullRequest, Receipt, RefProposal, Revoke, Statement, 
 use crate::service::simulator::forge::site::account;
 use crate::service::simulator::panel::review;
 
+/// Returns the statement by which the entry of a proposal names a request.
+pub fn request_statement(number: u64) -> Statement {
+    Statement::from(PullRequest {
+        account: account("author").id.parse().unwrap(),
+        login: "author".to_owned(),
+        number,
+        proposal: None,
+        url: "https://forge.example".to_owned(),
+    })
+}
+
 impl World {
     /// Returns the proposal that an honest member would make for a request.
     pub fn copy_of(&mut self, number: u64) -> RefProposal {
@@ -20,14 +31,7 @@ impl World {
         proposal: RefProposal,
         receipt: Option<Receipt>,
     ) -> EntryId {
-        let request = PullRequest {
-            account: account("author").id.parse().unwrap(),
-            login: "author".to_owned(),
-            number,
-            proposal: None,
-            url: "https://forge.example".to_owned(),
-        };
-        let mut entry = vec![proposal.into(), request.into()];
+        let mut entry = vec![proposal.into(), request_statement(number)];
         entry.extend(receipt.map(Statement::from));
         self.say(LIAR, entry).unwrap()
     }

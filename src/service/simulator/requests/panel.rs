@@ -10,7 +10,7 @@ use crate::service::forge::requests::LiveProposal;
 use crate::service::panel::planner::Roster;
 use crate::service::simulator::forge::clone::Files;
 use crate::service::simulator::forge::git::Git;
-use crate::service::simulator::forge::site::WORKFLOW;
+use crate::service::simulator::forge::site::{WORKFLOW, account};
 use crate::service::simulator::forge::tasks::{Tasks, mirror_settings};
 use crate::service::simulator::panel::{Ledger, Machine, Process, Quality, name};
 
@@ -89,6 +89,12 @@ impl Panel {
         });
     }
 
+    pub fn set_maintainers(&mut self, logins: &[&str]) {
+        self.settings.requests.as_mut().unwrap().maintainers =
+            logins.iter().copied().map(account).collect();
+        self.restart();
+    }
+
     pub fn tasks(&self) -> &Tasks {
         &self.running.as_ref().unwrap().tasks
     }
@@ -109,6 +115,7 @@ impl Panel {
             let change = self.machine.disk.ledger.tally.ref_change(*id).unwrap();
             if git.adds((change.from.unwrap(), change.to.unwrap()), BUG) {
                 programs.qualities.insert(change.change, Quality::Buggy);
+                self.machine.disk.with_bug.insert(*id);
             }
             let head = proposal.checked.head;
             if git.files(head).values().any(|it| it == BROKEN) {

@@ -7,12 +7,12 @@ use git_quorum_forge::CheckState;
 use super::panel::BUG;
 use super::world::{VOTERS, World};
 use crate::audit::walk::ReceiptCode;
-use crate::consensus::Tally;
+use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{ForgeStatement, Receipt};
 use crate::service::forge::requests::reconciler::{Action, History as _};
 use crate::service::forge::requests::view::ForgeView;
-use crate::service::panel::planner::Work;
+use crate::service::panel::planner::{ReviewKind, Work};
 use crate::service::simulator::forge::branch::Branch;
 use crate::service::simulator::forge::site::{BRANCH, Merge};
 use crate::service::simulator::panel::{Ending, Ledger, minutes, name};
@@ -29,14 +29,24 @@ fn cleared_heads(tally: &Tally, id: EntryId) -> BTreeSet<Oid> {
 }
 
 /// Returns whether a proposal of a request allows a green status on this head.
-fn may_be_green(world: &World, ledger: &Ledger, number: u64, head: Oid, value: Oid) -> bool {
+fn may_be_green(
+    world: &World,
+    ledger: &Ledger,
+    period: &Period,
+    number: u64,
+    head: Oid,
+    value: Oid,
+) -> bool {
     let tally = &ledger.tally;
     let git = &world.site.git;
     let base = git.merge_base(head, value).unwrap();
     let mut runs = world.site.runs.get(&head).into_iter().flatten();
-    let has_passed = runs.any(|it| it.state == CheckState::Success);
-    let mut proposals = tally.proposals_of_request(&world.period, number);
-    proposals.extend(world.proposals(number));
+    let has_passed =
+        runs.any(|it| it.state == CheckState::Success) || world.needs_no_run.contains(&head);
+    let mut proposals = tally.proposals_of_request(period, number);
+    if *period == world.period {
+        proposals.extend(world.proposals(number));
+    }
     proposals.retain(|id| tally.is_decided(*id) && cleared_heads(tally, *id).contains(&head));
     let is_cleared = proposals.into_iter().any(|id| {
         git.merge(ledger.commits_of(id), base).as_ref() == Some(git.files(head))
@@ -44,32 +54,41 @@ fn may_be_green(world: &World, ledger: &Ledger, number: u64, head: Oid, value: O
             && !tally.is_withdrawn(id)
             && !tally.are_from_more_than_f(tally.revocations(id))
             && tally.proposal(id).unwrap().charter == tally.charter_in_force()
-            && (has_passed || world.waived.contains(&id))
+            && (has_passed || world.waived.contains(&id) || world.excused.contains(&number))
     });
-    is_cleared && !world.rejected.contains(&number) && !git.adds((base, head), BUG)
+    is_cleared
+        && !world.rejected.contains(&number)
+        && (!git.adds((base, head), BUG) || world.excused.contains(&number))
 }
 
 /// A visit posts a green status, or merges, only for a cleared head.
 pub fn check_actions(world: &World, ledger: &Ledger, view: &ForgeView, actions: &[Action]) {
     for action in actions {
         let head = match action {
-            Action::SetStatus(head, status) if status.state == CheckState::Success => *head,
+            Action::SetStatus(head, status) | Action::LinkStatus(head, status)
+                if status.state == CheckState::Success =>
+            {
+                *head
+            }
             Action::Merge { head, .. } => *head,
             _ => continue,
         };
-        let value = view.value.unwrap();
-        let is_cleared = view.requests.iter().any(|(number, it)| {
-            it.is_open()
-                && it.head == head
-                && it.request.target == BRANCH
-                && may_be_green(world, ledger, *number, head, value)
-        });
+        let mut is_cleared = false;
+        for (branch, value) in &view.values {
+            let period = ledger.tally.period(branch).unwrap();
+            is_cleared |= view.requests.iter().any(|(number, it)| {
+                it.is_open()
+                    && it.head == head
+                    && it.request.target == branch.short()
+                    && may_be_green(world, ledger, &period, *number, head, *value)
+            });
+        }
         assert!(is_cleared, "nothing allows {action:?}");
     }
 }
 
-/// The statuses of a proposal are no longer green when the panel revokes it, unless the proposal is
-/// merged or the forge has failed. Reads the statements about the branch from number `first` on.
+/// The statuses of a proposal are no longer green when the panel revokes it, unless the branch has
+/// the head or the forge has failed. Reads the statements about the branch from number `first` on.
 pub fn check_revocations(world: &mut World, panel: usize, first: usize, has_forge_failed: bool) {
     let tally = &world.panels[panel].machine.disk.ledger.tally;
     for signed in tally.forge_statements_from(first) {
@@ -77,15 +96,16 @@ pub fn check_revocations(world: &mut World, panel: usize, first: usize, has_forg
             continue;
         };
         let id = revoke.proposal;
-        let request = tally.request_of(id);
-        if request.is_some_and(|it| world.site.is_merged(it.number)) {
+        // Only the machines that have signed a tip change the status.
+        if world.panels.len() > 1 && !tally.are_from_least_quorum(tally.revocations(id)) {
             continue;
         }
         for head in cleared_heads(tally, id) {
             let mut others = tally.unfinished().filter(|it| it.id != id);
             let has_other = others.any(|it| cleared_heads(tally, it.id).contains(&head));
-            if world.site.is_green(head) && !has_other {
-                assert!(has_forge_failed, "{head} is green at {revoke:?}");
+            if world.site.is_green(head) && !has_other && !world.site.is_in_branch(head) {
+                let is_excused = has_forge_failed || world.left_green.contains(&head);
+                assert!(is_excused, "{head} is green at {revoke:?}");
                 world.left_green.insert(head);
             }
         }
@@ -105,8 +125,18 @@ impl World {
             // The label can be missing on a second request with a cleared head.
             let is_taken = request.target == BRANCH && !self.proposals(number).is_empty();
             if self.site.is_open(number) && is_taken && self.site.is_green(head) {
-                let is_cleared = may_be_green(self, self.ledger(), number, head, self.site.main);
-                assert!(is_cleared, "#{number} stays green");
+                let is_cleared = may_be_green(
+                    self,
+                    self.ledger(),
+                    &self.period,
+                    number,
+                    head,
+                    self.site.main,
+                );
+                assert!(
+                    is_cleared || self.site.is_in_branch(head),
+                    "#{number} stays green"
+                );
             }
         }
     }
@@ -183,8 +213,17 @@ impl World {
             let mut proposals = self.proposals(*number);
             proposals.retain(|id| !self.tally().is_follow_up(*id));
             for voter in VOTERS.map(name) {
-                let own = self.panel().machine.runs.iter().filter(|run| {
- matches!(run.end, Some((_, Ending::Result))) && matches!(&run.work, Work::Review { id, change, .. } if id.reviewer == voter && proposals.contains(change)) });
+                let runs = self.panel().machine.runs.iter();
+                let ended = runs.filter(|run| matches!(run.end, Some((_, Ending::Result))));
+                let own = ended.filter(|run| match &run.work {
+                    Work::Review {
+                        id,
+                        change,
+                        kind: ReviewKind::Own,
+                        ..
+                    } => id.reviewer == voter && proposals.contains(change),
+                    _ => false,
+                });
                 assert!(own.count() <= pull.versions, "{voter} read #{number} again");
             }
         }

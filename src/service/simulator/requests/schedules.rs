@@ -10,7 +10,7 @@ use super::panel::BUG;
 use super::world::{LIAR, Setup, World};
 use crate::ledger::Verdict;
 use crate::service::simulator::forge::site::{BRANCH, Site, WORKFLOW, WRITER};
-use crate::service::simulator::panel::{Dice, commit, minutes, variable};
+use crate::service::simulator::panel::{Dice, commit, minutes, schedule_count, variable};
 use crate::service::state::request::HeadState;
 
 const MOST_REQUESTS: usize = 6;
@@ -34,7 +34,7 @@ struct Schedule {
 
 /// Lets a person do one of twelve things to a request, if it is possible. Says what happened.
 fn act(site: &mut Site, number: u64, choice: u64) -> &'static str {
-    if site.is_merged(number) {
+    if site.is_merged(number) || site.has_merge_of(number) {
         return "nothing";
     }
     if !site.is_open(number) {
@@ -72,7 +72,14 @@ fn act(site: &mut Site, number: u64, choice: u64) -> &'static str {
             site.merge(number);
             "merged by an administrator"
         }
-        9..=11 if site.is_green(site.head(number)) => {
+        9 if site.is_green(site.head(number)) => {
+            let is_merged = site.merge_by_hand(number, site.method).is_some();
+            if is_merged && number.is_multiple_of(2) {
+                site.set_state(number, RequestState::Closed);
+            }
+            "merged by hand"
+        }
+        10 | 11 if site.is_green(site.head(number)) => {
             site.merge(number);
             "merged"
         }
@@ -86,6 +93,7 @@ impl Schedule {
         let setup = Setup {
             has_liar: dice.chance(50),
             has_objections: dice.chance(50),
+            has_maintainers: dice.chance(50),
             ..Setup::default()
         };
         let mut world = World::new(setup);
@@ -113,7 +121,11 @@ impl Schedule {
             let status = site.status(site.head(number));
             let is_good = !site.git.adds(site.change_of(number), BUG);
             let is_green = site.is_green(site.head(number));
-            assert_eq!(is_green, is_good, "#{number} has {status:?}");
+            let is_excused = !is_good && self.world.excused.contains(&number);
+            assert!(
+                is_green == is_good || is_excused,
+                "#{number} has {status:?}"
+            );
             let request = site.request(number);
             let is_automatic =
                 request.branch.starts_with("bot/") && !request.is_fork && !request.is_draft;
@@ -121,12 +133,12 @@ impl Schedule {
         }
     }
 
-    /// Returns the open requests for the branch.
+    /// Returns the open requests for the branch that nobody has merged by hand.
     fn waiting(&self) -> Vec<u64> {
         let site = &self.world.site;
         let numbers = site.pulls.keys().copied();
         let open = numbers.filter(|it| site.is_open(*it) && site.request(*it).target == BRANCH);
-        open.collect()
+        open.filter(|it| !site.has_merge_of(*it)).collect()
     }
 
     /// Ends all faults, lets CI pass, and has people do what the statuses ask of them.
@@ -174,22 +186,7 @@ impl Schedule {
             ) => {
                 world.site.update(number);
             }
-            Some(HeadState::NeedsOwner { .. }) => {
-                world.owner_reviews(number, Verdict::Approve);
-                // After three rejections, no reviewer reads the next version.
-                let mut earlier = world.proposals(number);
-                let proposal = earlier.pop().unwrap();
-                earlier.retain(|id| {
-                    world
-                        .tally()
-                        .opinions(*id)
-                        .iter()
-                        .any(|it| it.verdict == Verdict::Reject)
-                });
-                if earlier.len() >= 3 && !world.site.git.adds(world.site.change_of(number), BUG) {
-                    world.owner_overrides(proposal);
-                }
-            }
+            Some(HeadState::NeedsOwner { .. }) => world.owner_reviews(number, Verdict::Approve),
             _ if world.rejected.contains(&number) || world.site.is_merged(number) => {
                 world.owner_reviews(number, Verdict::Approve)
             }
@@ -218,7 +215,7 @@ impl Schedule {
         let number = 1 + dice.below(world.site.pulls.len() as u64);
         let choice = dice.below(12);
         let line = format!("other:{}", self.story.len());
-        match dice.below(40) {
+        match dice.below(46) {
             0..=3 if has_room => self.open(),
             4 if has_room => format!("{} is local", world.propose_locally(&line, "good")),
             5..=9 => {
@@ -260,9 +257,37 @@ impl Schedule {
                 "merges change their result".to_owned()
             }
             19..=24 => self.fail(),
+            40.. => self.write_on_page(number),
             25..=28 if world.setup.has_liar => self.lie(number),
             _ => format!("#{number}: {}", act(&mut world.site, number, choice)),
         }
+    }
+
+    /// Lets somebody give a command, or tamper with the posts of a request.
+    fn write_on_page(&mut self, number: u64) -> String {
+        let Self { dice, world, .. } = self;
+        // People wait for the summary, and turn to a request that asks for a decision.
+        world.run_for(minutes(1));
+        let verb = dice.pick(&["accept", "accept", "dismiss", "waive"]);
+        let mut numbers = world.site.pulls.keys().copied();
+        let asking = numbers.find(|it| world.site.pulls[it].page.offered(verb).is_some());
+        let number = asking.unwrap_or(number);
+        let page = &world.site.pulls[&number].page;
+        let command = page
+            .offered(verb)
+            .unwrap_or_else(|| "/quorum dispute It is fine.".to_owned());
+        let login = dice.pick(&["bea", "bea", "author", WRITER]);
+        let ids = Vec::from_iter(page.posts.iter().map(|it| it.id));
+        if ids.is_empty() || !world.site.is_open(number) || dice.chance(70) {
+            if login == "bea" && page.offered(verb).is_some() {
+                world.excused.insert(number);
+            }
+            world.site.comment(number, login, &command);
+            return format!("{login} on #{number}: {command}");
+        }
+        let id = dice.pick(&ids);
+        world.site.edit_post(id, &command);
+        format!("post {id} on #{number} is edited into {command}")
     }
 
     /// Begins or ends a fault of the forge or of the panel's machine.
@@ -344,7 +369,7 @@ impl Schedule {
 #[test]
 fn only_cleared_heads_are_green_and_each_good_request_gets_there() {
     let first = variable("PANEL_SEED").unwrap_or(0);
-    let count = variable("PANEL_SCHEDULES").unwrap_or(20);
+    let count = schedule_count(4, 20);
     let mut seen = BTreeMap::<&str, usize>::new();
     let mut failed = Vec::new();
     for seed in first..first + count {
@@ -361,6 +386,7 @@ fn only_cleared_heads_are_green_and_each_good_request_gets_there() {
         for (what, number) in [
             ("backed merges", branch.chosen.len()),
             ("automatic merges", world.site.merged_by_panel.len()),
+            ("rulings", world.excused.len()),
             ("gaps", branch.open_gaps().len()),
             ("revoked heads", revoked.count()),
             ("vetoes", world.tally().vetoes(&world.period).len()),

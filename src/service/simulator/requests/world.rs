@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::panel::Panel;
 use super::promises;
 use crate::charter::{
-    Charter, Condition, Holders, MemberKind, Policy, ProposedCharter, Version, Workflow,
+    Charter, Condition, Holders, Member, MemberKind, Policy, ProposedCharter, Version, Workflow,
 };
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble_in};
@@ -18,8 +18,8 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{
     Acknowledge, CharterProposal, CheckReport, Override, RefProposal, Revoke, Statement, Verdict,
 };
-use crate::service::forge::requests::CI_CHECK;
 use crate::service::forge::requests::view::OWN_BRANCH;
+use crate::service::forge::requests::{CI_CHECK, MAINTAINER_REQUIREMENT};
 use crate::service::forge::task::Task;
 use crate::service::panel::planner::Roster;
 use crate::service::simulator::forge::branch::Branch;
@@ -40,6 +40,8 @@ pub const LIAR: &str = "liar";
 /// The member that makes local changes.
 pub const AUTHOR: &str = "ann";
 
+pub const MAINTAINERS: [&str; 2] = ["bea", "carl"];
+
 /// How many steps a panel may take at one moment.
 const STEPS_AT_ONCE: usize = 100;
 
@@ -50,8 +52,12 @@ pub struct Setup {
     pub has_objections: bool,
     /// Whether there is a check with a command beside the forge's CI.
     pub has_tests: bool,
+    /// Whether the check for the forge's CI is missing, as 0.4.0 allowed.
+    pub lacks_ci_check: bool,
     /// Whether a quorum needs the voters of another panel, which shares only the forge.
     pub has_second_panel: bool,
+    /// Whether the settings list [`MAINTAINERS`], who can approve a change below `.claude/`.
+    pub has_maintainers: bool,
 }
 
 pub struct World {
@@ -66,6 +72,10 @@ pub struct World {
     /// The requests whose last review by the owner is a rejection.
     pub rejected: BTreeSet<u64>,
     pub waived: BTreeSet<EntryId>,
+    /// The requests that a person may have let in with a bug or without CI.
+    pub excused: BTreeSet<u64>,
+    /// The heads that a story allows to be green without a successful workflow run.
+    pub needs_no_run: BTreeSet<Oid>,
     /// The heads that stayed green past a revocation, because the forge took no status.
     pub left_green: BTreeSet<Oid>,
     /// The vetoes that wait for a red status: the request, the proposal, and the end of the wait.
@@ -73,7 +83,7 @@ pub struct World {
 }
 
 impl Setup {
-    fn roster(self, reviewers: &[&str]) -> Roster {
+    pub fn roster(self, reviewers: &[&str]) -> Roster {
         let setup = PanelSetup {
             reviewers: 0,
             has_check: self.has_tests,
@@ -87,7 +97,7 @@ impl Setup {
         }
     }
 
-    fn charter(self, start: Oid) -> Charter {
+    pub fn members(self) -> Vec<Member> {
         let mut members = vec![
             member(OWNER, MemberKind::Human, false, true),
             member(PROPOSER, MemberKind::Ci, false, true),
@@ -100,16 +110,29 @@ impl Setup {
             members.push(member(OTHER_PROPOSER, MemberKind::Ci, false, true));
             members.extend(OTHER_VOTERS.map(|it| member(it, MemberKind::Agent, true, false)));
         }
+        members
+    }
+
+    pub fn charter(self, members: Vec<Member>, start: Oid) -> Charter {
         let owner = Holders::Member(name(OWNER));
         let on_paths = Condition {
-            paths: parse_paths(&["/.github/".to_owned()]).unwrap(),
+            paths: parse_paths(&["/.github/".to_owned(), "/.quorum/".to_owned()]).unwrap(),
             ..condition(OWNER, owner.clone())
         };
-        let rules = RulesInput {
-            requirements: vec![on_paths],
+        let mut rules = RulesInput {
+            requirements: vec![
+                Condition {
+                    paths: parse_paths(&["/.claude/".to_owned()]).unwrap(),
+                    ..condition(MAINTAINER_REQUIREMENT, Holders::Role(name("tester")))
+                },
+                on_paths,
+            ],
             checks: vec![condition(CI_CHECK, Holders::Role(name("tester")))],
             ..RulesInput::default()
         };
+        if self.lacks_ci_check {
+            rules.checks.clear();
+        }
         let mut policy = Policy::default();
         policy.objections = self.has_objections;
         policy.overriders = Some(owner);
@@ -130,7 +153,7 @@ impl Setup {
 impl World {
     pub fn new(setup: Setup) -> Self {
         let site = Site::new();
-        let ledger = Ledger::new(&name(OWNER), setup.charter(site.main));
+        let ledger = Ledger::new(&name(OWNER), setup.charter(setup.members(), site.main));
         let mut panels = vec![Panel::new(PROPOSER, setup.roster(&VOTERS), ledger.clone())];
         if setup.has_second_panel {
             panels.push(Panel::new(
@@ -138,6 +161,9 @@ impl World {
                 setup.roster(&OTHER_VOTERS),
                 ledger.clone(),
             ));
+        }
+        if setup.has_maintainers {
+            panels[0].set_maintainers(&MAINTAINERS);
         }
         Self {
             setup,
@@ -147,6 +173,8 @@ impl World {
             now: EPOCH,
             rejected: BTreeSet::new(),
             waived: BTreeSet::new(),
+            excused: BTreeSet::new(),
+            needs_no_run: BTreeSet::new(),
             left_green: BTreeSet::new(),
             vetoes: Vec::new(),
         }
@@ -256,7 +284,17 @@ impl World {
 
     /// Signs an entry, whose push wakes the panel. Returns `None` if a statement would not count.
     pub fn say(&mut self, member: &str, statements: Vec<Statement>) -> Option<EntryId> {
-        let panel = &mut self.panels[0];
+        self.say_on(0, member, statements)
+    }
+
+    /// The same on the machine of any panel.
+    pub fn say_on(
+        &mut self,
+        panel: usize,
+        member: &str,
+        statements: Vec<Statement>,
+    ) -> Option<EntryId> {
+        let panel = &mut self.panels[panel];
         let mut writer = panel.machine.writer(&name(member), Power::default());
         let id = writer.append(statements, None).ok()?;
         panel.machine.disk.ledger = writer.into_parts().0.ledger;
@@ -352,13 +390,21 @@ impl World {
     /// The owner proposes and approves a charter with one more member.
     pub fn change_charter(&mut self) {
         let newcomer = format!("author{}", self.ledger().len());
-        let edit = CharterEdit::AddMember(member(&newcomer, MemberKind::Agent, false, false));
+        self.add_member(&newcomer, false);
+    }
+
+    pub fn add_member(&mut self, newcomer: &str, votes: bool) {
+        let edit = CharterEdit::AddMember(member(newcomer, MemberKind::Agent, votes, false));
         let charter = edit.apply(self.ledger().charter(), None, |_| Vec::new());
+        self.adopt_charter(charter.unwrap());
+    }
+
+    pub fn adopt_charter(&mut self, charter: Charter) {
         let proposal = CharterProposal {
             base: self.tally().charter_in_force(),
-            charter: ProposedCharter::Known(Box::new(charter.unwrap())),
+            charter: ProposedCharter::Known(Box::new(charter)),
             text: String::new(),
-            title: "Add a member".to_owned(),
+            title: "Change the members".to_owned(),
         };
         let statements = vec![Statement::ProposeCharter(proposal)];
         let proposal = self.say(OWNER, statements).unwrap();

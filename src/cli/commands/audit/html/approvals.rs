@@ -1,19 +1,16 @@
-//! The matrix of approvals. Rows and columns have the same order, so that two members who approve
-//! each other's proposals stand out on both sides of the diagonal.
+//! The matrix of approvals, with a row for each approver and a column for each author.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
 
-use super::parts::{scrolling, section};
-use crate::client::evidence::audit::report::ApprovalPair;
+use super::parts::{said, scrolling, section};
+use crate::client::evidence::audit::table::ApprovalCount;
 
 /// Who approved whose proposals, and how often without a word.
-pub fn approvals(pairs: &[ApprovalPair]) -> Markup {
-    let members: BTreeSet<_> = pairs
-        .iter()
-        .flat_map(|pair| [&pair.approver, &pair.author])
-        .collect();
+pub fn approvals(pairs: &[ApprovalCount]) -> Markup {
+    let approvers: BTreeSet<_> = pairs.iter().map(|pair| &pair.approver).collect();
+    let authors: BTreeSet<_> = pairs.iter().map(|pair| &pair.author).collect();
     let pairs: BTreeMap<_, _> = pairs
         .iter()
         .map(|pair| ((&pair.approver, &pair.author), pair))
@@ -29,13 +26,13 @@ pub fn approvals(pairs: &[ApprovalPair]) -> Markup {
             (scrolling("Who approved whom", Some("matrix"), html! {
                 thead { tr {
                     th scope="col" { "Approver" }
-                    @for author in &members { th scope="col" { "by " (author) } }
+                    @for author in &authors { th scope="col" { "by " (said(author)) } }
                 } }
                 tbody {
-                    @for approver in &members {
+                    @for approver in &approvers {
                         tr {
-                            th scope="row" { (approver) }
-                            @for author in &members {
+                            th scope="row" { (said(approver)) }
+                            @for author in &authors {
                                 (cell(pairs.get(&(*approver, *author)).copied()))
                             }
                         }
@@ -47,7 +44,7 @@ pub fn approvals(pairs: &[ApprovalPair]) -> Markup {
     section("approvals", "Who approved whom", content)
 }
 
-fn cell(pair: Option<&ApprovalPair>) -> Markup {
+fn cell(pair: Option<&ApprovalCount>) -> Markup {
     let Some(pair) = pair else {
         return html! { td {} };
     };

@@ -8,8 +8,10 @@ use super::merges::request;
 use super::parts::{Index, day, minute, said, section, value};
 use crate::cli::commands::audit::text::duration;
 use crate::cli::texts::decision_record::{
-    check_marks, cherry_pick_words, exception_words, grounds_clause, merge_words, signers,
+    check_marks, cherry_pick_words, exception_words, grounds_clause, merge_words, pass_verb,
+    signers,
 };
+use crate::client::changes::forge::repeated::Repeated;
 use crate::client::evidence::audit::report::{DecisionRow, Report};
 use crate::client::evidence::decision_record::{CheckFact, DecisionFact, Dossier, ReviewFact};
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
@@ -87,7 +89,7 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
                     }
                 }
                 (said(&format!("{:#}", dossier.subject)))
-                span { (dossier.proposer.name) }
+                span { (index.author(row)) }
                 span { (day(time)) }
             }
             div id={ "d" (row.number) } {
@@ -151,9 +153,9 @@ struct Event<'a> {
 /// What members did, in the order of time.
 fn events(row: &DecisionRow, index: &Index<'_>) -> Markup {
     let dossier = &row.dossier;
-    let reviews = dossier.reviews.iter();
+    let reviews = dossier.distinct_reviews().into_iter();
     let (own, reviews): (Vec<_>, Vec<_>) =
-        reviews.partition(|fact| is_initial_self_approval(dossier, fact));
+        reviews.partition(|it| is_initial_self_approval(dossier, it.first));
     let proposal = html! {
         b { (dossier.proposer.name) }
         @if own.is_empty() { " proposed this" } @else { " proposed and approved this" }
@@ -163,8 +165,8 @@ fn events(row: &DecisionRow, index: &Index<'_>) -> Markup {
         time: &dossier.proposed,
         what: proposal,
     }];
-    events.extend(reviews.into_iter().map(|fact| review(dossier, fact)));
-    events.extend(dossier.checks.iter().map(check_event));
+    events.extend(reviews.iter().map(|it| review(dossier, it)));
+    events.extend(Repeated::all_in(&dossier.checks).iter().map(check_event));
     if let Some(decision) = &dossier.decision {
         events.push(agreement(decision, index));
     }
@@ -184,11 +186,15 @@ fn is_initial_self_approval(dossier: &Dossier, fact: &ReviewFact) -> bool {
         && fact.is_silent()
 }
 
-fn review<'a>(dossier: &Dossier, fact: &'a ReviewFact) -> Event<'a> {
+fn review<'a>(dossier: &Dossier, repeated: &Repeated<'a, ReviewFact>) -> Event<'a> {
+    let fact = repeated.first;
     let what = html! {
-        b { (fact.member.name) } " "
+        b { (fact.member.name) } (repeated.also()) " "
         @match fact.verdict {
-            Verdict::Approve => "approved",
+            Verdict::Approve => @match fact.relayed() {
+                Some(relayed) => { "recorded: " strong { bdi { (relayed) } } },
+                None => "approved",
+            },
             Verdict::Reject => strong class="bad" { "rejected" },
             Verdict::Abstain => "abstained",
         }
@@ -202,10 +208,11 @@ fn review<'a>(dossier: &Dossier, fact: &'a ReviewFact) -> Event<'a> {
     }
 }
 
-fn check_event(fact: &CheckFact) -> Event<'_> {
+fn check_event<'a>(repeated: &Repeated<'a, CheckFact>) -> Event<'a> {
+    let fact = repeated.first;
     let what = html! {
-        b { (fact.member.name) } " reported that the check " (fact.name) " "
-        @if fact.passed { "passed" } @else { strong class="bad" { "failed" } }
+        b { (fact.member.name) } (repeated.also()) " reported that the check " (fact.name) " "
+        @if fact.passed { (pass_verb(fact)) } @else { strong class="bad" { "failed" } }
         (check_marks(fact))
         (words(&fact.text, &fact.evidence))
     };

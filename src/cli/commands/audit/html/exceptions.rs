@@ -5,6 +5,7 @@ use maud::{Markup, html};
 
 use super::parts::{Index, head, minute, said, scrolling, section, titled};
 use crate::client::evidence::audit::report::{Exception, Report, Undecided};
+use crate::client::evidence::audit::table::MergeTable;
 
 /// How many decisions a row names. The others have its mark in the list of decisions.
 const NAMED: usize = 6;
@@ -14,7 +15,11 @@ pub fn exceptions(report: &Report, index: &Index<'_>) -> Markup {
     let all = report.exceptions.iter();
     let (found, clean): (Vec<_>, Vec<_>) = all.partition(|row| !row.decisions.is_empty());
     let content = html! {
-        p { "An exception is not a fault. It is a decision that you should understand." }
+        p {
+            "These questions cover the signed decisions, also changes of the rules, but no request "
+            "that was never merged. An exception is not a fault. It is a decision that you should "
+            "understand."
+        }
         @if !found.is_empty() {
             (scrolling("Exceptions", None, html! {
                 (head(&["What is unusual", "Decisions", "Which"], &["Decisions"]))
@@ -26,7 +31,7 @@ pub fn exceptions(report: &Report, index: &Index<'_>) -> Markup {
             ul class="clean" { @for exception in clean { li { (exception.text) } } }
         }
     };
-    section("exceptions", "Exceptions", content)
+    section("exceptions", "Unusual decisions", content)
 }
 
 fn row(exception: &Exception, index: &Index<'_>) -> Markup {
@@ -40,7 +45,7 @@ fn row(exception: &Exception, index: &Index<'_>) -> Markup {
             td {
                 ul {
                     @for row in named.filter_map(|id| index.row(*id)) {
-                        li { (titled(row)) }
+                        li { (titled(row)) ", by " (index.author(row)) }
                     }
                     @if count > NAMED { li { "and " (count - NAMED) " more" } }
                 }
@@ -72,11 +77,12 @@ pub fn sample(report: &Report, index: &Index<'_>) -> Markup {
 }
 
 /// The proposals that were not decided.
-pub fn undecided(proposals: &[Undecided]) -> Markup {
+pub fn undecided(proposals: &[Undecided], table: &MergeTable) -> Markup {
     let content = html! {
         @if proposals.is_empty() {
             p { "Every proposal of the period was decided." }
         } @else {
+            p { "No quorum approved these. One that was merged anyway is also listed as a gap." }
             (scrolling("Not decided", None, html! {
                 (head(&["Proposal", "State", "About", "Author", "Proposed", "Id"], &[]))
                 tbody {
@@ -85,7 +91,7 @@ pub fn undecided(proposals: &[Undecided]) -> Markup {
                             th scope="row" { (said(&proposal.title)) }
                             td { (proposal.state.as_str()) }
                             td { (said(&format!("{:#}", proposal.subject))) }
-                            td { (proposal.proposer) }
+                            td { (said(table.author_of(proposal))) }
                             td { (minute(&proposal.proposed)) }
                             td { code { (proposal.proposal.short()) } }
                         }

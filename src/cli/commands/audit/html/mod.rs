@@ -18,6 +18,7 @@ use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use crate::client::evidence::audit::report::{LaneEnd, Report};
+use crate::client::evidence::audit::table::{ApprovalCount, MergeTable};
 use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::merges::report::ForgeReport;
 use crate::id::Digest;
@@ -29,11 +30,20 @@ const SCRIPT: &str = include_str!("report.js");
 
 /// The page.
 pub fn page_without_merges(report: &Report) -> String {
-    page(report, &ForgeReport::default(), &[])
+    let table = MergeTable {
+        approvals: report.matrix.iter().map(ApprovalCount::from).collect(),
+        ..MergeTable::default()
+    };
+    page(report, &ForgeReport::default(), &table, &[])
 }
 
 /// The page, with the merges and gaps of branches in pull-request mode.
-pub(crate) fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedger]) -> String {
+pub(crate) fn page(
+    report: &Report,
+    forge: &ForgeReport,
+    table: &MergeTable,
+    earlier: &[EarlierLedger],
+) -> String {
     let index = Index::new(report, forge);
     let axis = Axis::of(report);
     let page = html! {
@@ -54,19 +64,20 @@ pub(crate) fn page(report: &Report, forge: &ForgeReport, earlier: &[EarlierLedge
                     p { "Ledger " code { (report.ledger) } }
                     p { (period(report)) }
                 }
-                (contents(report, forge))
+                (contents(report, forge, table))
                 main {
                     (result::result(report, &forge.forge_branches, earlier, &index))
-                    (merges::merges(&forge.forge_branches, &index))
+                    (merges::overview(table))
+                    (merges::merges(table, &forge.forge_branches, &index))
                     (exceptions::exceptions(report, &index))
                     (timeline::timeline(report, &index, axis))
-                    (approvals::approvals(&report.matrix))
+                    (approvals::approvals(&table.approvals))
                     @if let Some(all) = &report.reviewers { (reviewers::reviewers(all)) }
                     (charters::charters(report, &index, axis))
                     (flow::flow(&report.flow))
                     (exceptions::sample(report, &index))
                     (decisions::decisions(report, &index))
-                    (exceptions::undecided(&report.undecided))
+                    (exceptions::undecided(&report.undecided, table))
                     (lanes(&report.population.lanes))
                     (section("limits", "What this report cannot show", html! {
                         ul { @for limit in &report.not_shown { li { (limit) } } }
@@ -103,14 +114,18 @@ fn period(report: &Report) -> Markup {
     }
 }
 
-fn contents(report: &Report, forge: &ForgeReport) -> Markup {
+fn contents(report: &Report, forge: &ForgeReport, table: &MergeTable) -> Markup {
     let is_empty = report.decisions.is_empty();
     html! {
         nav aria-label="Contents" {
             ul {
                 li { a href="#result" { "Result" } }
-                @if !forge.forge_branches.is_empty() { li { a href="#merges" { "Pull requests" } } }
-                li { a href="#exceptions" { "Exceptions" } }
+                @if !table.records.is_empty() || !forge.forge_branches.is_empty() {
+                    li { a href="#irregular" { "Merges with exceptions" } }
+                    li { a href="#defects" { "Known defects" } }
+                    li { a href="#merges" { "All merges" } }
+                }
+                li { a href="#exceptions" { "Unusual decisions" } }
                 @if !is_empty { li { a href="#timeline" { "Timeline" } } }
                 li { a href="#approvals" { "Who approved whom" } }
                 @if report.reviewers.is_some() { li { a href="#reviewers" { "Reviewers" } } }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use maud::{Markup, html};
 
+use crate::cli::commands::audit::text::author;
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
 use crate::id::{EntryId, Oid};
@@ -50,6 +51,11 @@ impl<'a> Index<'a> {
     /// Returns `None` unless a listed decision is a clearance.
     pub fn clearance(&self, id: EntryId) -> Option<&'a ClearanceView> {
         self.clearances.get(&id).copied()
+    }
+
+    /// Names who wrote the change of a decision.
+    pub fn author(&self, row: &DecisionRow) -> Markup {
+        html! { bdi { (author(row, self.clearance(row.dossier.proposal))) } }
     }
 
     /// Links to a decision by its number. Names the id if the report does not list the decision.

@@ -11,6 +11,8 @@ pub(super) enum Cause {
     Outdated,
     /// It does not match its objects or its request.
     Untrue,
+    /// Its machine has proposed the same too often.
+    Repeated,
     Withdrawn,
     NewCharter,
     Revoked,
@@ -27,6 +29,7 @@ impl Cause {
             Self::Revised => "The request was revised.",
             Self::Outdated => "The request must be updated from its target branch.",
             Self::Untrue => "The proposal does not match the request.",
+            Self::Repeated => "The change was proposed too often.",
             Self::Withdrawn => "The proposal was withdrawn.",
             Self::NewCharter => "The charter has changed.",
             Self::Revoked => "Other voters have revoked the proposal.",

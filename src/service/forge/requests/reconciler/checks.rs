@@ -1,45 +1,38 @@
 //! The forge's CI as a check, and the checks that a panel cannot run.
 
-use git_quorum_forge::CheckState;
-use git_quorum_forge::ci::Verdict;
+use git_quorum_forge::{CheckState, JobLog};
 
+use super::cause::Cause;
+pub(super) use super::ci_state::Ci;
+use super::ci_state::{self, Wait, is_waiver};
 use super::input::Input;
 use super::plan::Planning;
 use super::untrusted;
 use crate::backoff::time_between;
+use crate::client::Result;
+use crate::client::changes::forge::no_ci::NoCi;
+use crate::client::changes::objection::signed_report;
 use crate::consensus::{ConditionKind, ConditionReport, ProposalReport, head_evidence};
 use crate::id::Oid;
-use crate::ledger::{CheckReport, limits};
-use crate::service::forge::requests::settings::CI_CHECK;
-use crate::service::forge::requests::view::{SeenCi, SeenRequest};
-
-/// Where the forge's CI stands for a proposal.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Ci {
-    /// It has passed, is waived, or is no check of the charter.
-    Passed,
-    Failed {
-        name: String,
-        link: Option<String>,
-    },
-    /// It has no result. The text names what is missing.
-    Pending(String),
-}
-
-impl Ci {
-    pub fn has_passed(&self) -> bool {
-        *self == Self::Passed
-    }
-}
+use crate::ledger::{CheckReport, Statement, limits};
+use crate::project::ci::workflows::Versions;
+use crate::service::forge::requests::settings::{CI_CHECK, CiRule};
+use crate::service::forge::requests::view::SeenRequest;
 
 /// Plans the report on the CI of a request's head, and returns where that CI stands.
+///
+/// The plan must already list the proposal as live.
 pub(super) fn advance(
     planning: &mut Planning<'_>,
     seen: &SeenRequest,
     report: &ProposalReport,
 ) -> Ci {
-    refer_checks_of_fork(planning, seen, report);
-    advance_ci(planning, report, &[seen.head], Some(seen.head))
+    let ci = advance_checks(planning, seen, report, None);
+    if matches!(ci, Ci::Failed { .. }) && ci_check(report).is_none() {
+        // No report can record the failure, so only a revocation ends the clearance.
+        planning.ended.insert(report.id, Cause::CheckFailed);
+    }
+    ci
 }
 
 /// Plans the reports for a follow-up. CI must have passed on the merged head, and must not have
@@ -49,83 +42,180 @@ pub(super) fn advance_follow_up(
     seen: &SeenRequest,
     report: &ProposalReport,
     after: Oid,
-) {
-    refer_checks_of_fork(planning, seen, report);
-    advance_ci(planning, report, &[seen.head, after], None);
-}
-
-/// Reports the verdict on the first of `commits`, unless CI has failed on another one. The report
-/// names `head`.
-fn advance_ci(
-    planning: &mut Planning<'_>,
-    report: &ProposalReport,
-    commits: &[Oid],
-    head: Option<Oid>,
 ) -> Ci {
-    let input = planning.input;
-    let Some(check) = checks_of(report).find(|it| is_ci(it)) else {
-        return Ci::Passed;
-    };
-    if check.by.iter().any(|it| input.charter.may_override(it)) {
-        return Ci::Passed;
+    advance_checks(planning, seen, report, Some(after))
+}
+
+/// `merge` is the commit of the merge if the proposal is a follow-up.
+fn advance_checks(
+    planning: &mut Planning<'_>,
+    seen: &SeenRequest,
+    report: &ProposalReport,
+    merge: Option<Oid>,
+) -> Ci {
+    refer_checks_of_fork(planning, seen, report);
+    let check = ci_check(report);
+    let mut passed_by = check.into_iter().flat_map(|it| &it.by);
+    if passed_by.any(|it| planning.input.charter.may_override(it))
+        || own_report(planning, report).is_some_and(is_waiver)
+    {
+        return Ci::Waived;
     }
-    planning.plan.commits.extend(commits);
-    let known = commits.iter().map(|it| input.view.ci.get(it));
-    let known: Vec<&SeenCi> = known.collect::<Option<_>>().unwrap_or_default();
-    let failed = known
-        .iter()
-        .find(|it| matches!(it.verdict, Verdict::Failed { .. }));
-    let Some(ci) = failed.or(known.first()) else {
-        return Ci::Pending(String::new());
+    planning.plan.commits.insert(seen.head);
+    planning.plan.commits.extend(merge);
+    let ci = state_of(planning, seen, report, merge).unwrap_or_else(|error| {
+        planning.fail(seen, error);
+        Ci::Pending(Wait::default())
+    });
+    let (text, evidence) = match &ci {
+        Ci::Passed { links } => ("The forge's CI has passed.".to_owned(), web_links(links)),
+        Ci::NothingRan(why) => (
+            format!("No CI ran, because {}.", why.reason()),
+            vec![why.evidence()],
+        ),
+        Ci::Failed {
+            name,
+            state,
+            link,
+            log,
+        } => (
+            failure_text(name, *state, log.as_ref()),
+            web_links(link.as_slice()),
+        ),
+        Ci::Pending(wait) => {
+            keep_waiting(planning, seen, report, wait);
+            return ci;
+        }
+        Ci::Waived => return ci,
     };
-    match &ci.verdict {
-        Verdict::Passed { links } => {
-            let text = "The forge's CI has passed.".to_owned();
-            sign_report(planning, (report, check), head, (true, text), links);
-            Ci::Passed
-        }
-        Verdict::Failed {
-            name, state, link, ..
-        } => {
-            let text = failure_text(name, *state, ci);
-            sign_report(
-                planning,
-                (report, check),
-                head,
-                (false, text),
-                link.as_slice(),
-            );
-            Ci::Failed {
-                name: name.clone(),
-                link: link.clone(),
-            }
-        }
-        Verdict::Pending {
-            missing,
-            running,
-            needs_person,
-        } => {
-            let names = [&missing[..], running, needs_person].concat().join(", ");
-            let is_late = time_between(ci.since, input.now) >= input.settings.ci_timeout();
-            if input.tally.is_reviewed(report.id) && (is_late || !needs_person.is_empty()) {
-                let why = if needs_person.is_empty() {
-                    format!("the forge's CI has had no result for too long ({names})")
-                } else {
-                    format!("somebody must start or approve {}", needs_person.join(", "))
-                };
-                planning.leave_to_owner(report.id, &untrusted::title(&why));
-            }
-            Ci::Pending(names)
-        }
+    if let Some(check) = check {
+        let head = merge.is_none().then_some(seen.head);
+        sign_report(
+            planning,
+            (report, check),
+            head,
+            (ci.is_satisfied(), text),
+            &evidence,
+        );
+    }
+    ci
+}
+
+fn state_of(
+    planning: &Planning<'_>,
+    seen: &SeenRequest,
+    report: &ProposalReport,
+    merge: Option<Oid>,
+) -> Result<Ci> {
+    let input = planning.input;
+    let unread = Ci::Pending(Wait::default());
+    let (Some(live), Some(on_head)) = (
+        planning.plan.live.get(&report.id),
+        input.view.ci.get(&seen.head),
+    ) else {
+        return Ok(unread);
+    };
+    let base = live.checked.base;
+    let commits = Versions {
+        target: if merge.is_some() { base } else { input.value },
+        base,
+        head: merge.unwrap_or(seen.head),
+    };
+    let mut expectation = input
+        .history
+        .expected_ci(input.settings, &seen.request, commits)?;
+    // Without the check, nobody could waive a run that never comes.
+    let rule = ci_check(report).map_or(CiRule::Nothing, |_| input.settings.ci_rule());
+    let ci = ci_state::judge(
+        input,
+        rule,
+        &expectation,
+        on_head,
+        own_report(planning, report),
+    );
+    let Some(merge) = merge else {
+        return Ok(ci);
+    };
+    let Some(on_merge) = input.view.ci.get(&merge) else {
+        return Ok(unread);
+    };
+    expectation.awaited.clear();
+    match ci_state::judge(input, CiRule::Nothing, &expectation, on_merge, None) {
+        failure @ Ci::Failed { .. } => Ok(failure),
+        _ => Ok(ci),
     }
 }
 
-fn sign_report(
+/// Has each poll read the head's CI until the timeout, and calls the owner if a person must act.
+fn keep_waiting(
+    planning: &mut Planning<'_>,
+    seen: &SeenRequest,
+    report: &ProposalReport,
+    wait: &Wait,
+) {
+    let input = planning.input;
+    let ci = input.view.ci.get(&seen.head);
+    let is_late =
+        ci.is_some_and(|it| time_between(it.since, input.now) >= input.settings.ci_timeout());
+    if !is_late {
+        planning.plan.awaited_ci.insert(seen.head);
+    }
+    let why = if !wait.needs_person.is_empty() {
+        format!(
+            "somebody must start or approve {}",
+            wait.needs_person.join(", ")
+        )
+    } else if !is_late {
+        return;
+    } else if wait.names.is_empty() {
+        "no CI has succeeded, so it needs a waiver".to_owned()
+    } else {
+        format!(
+            "the forge's CI has had no result for too long ({})",
+            wait.names.join(", ")
+        )
+    };
+    if input.tally.is_reviewed(report.id) {
+        planning.leave_to_owner(report.id, &untrusted::title(&why));
+    }
+}
+
+/// Returns the check that stands for the forge's CI. A charter of 0.4.0 may have none.
+pub(super) fn ci_check(report: &ProposalReport) -> Option<&ConditionReport> {
+    checks_of(report).find(|it| is_ci(it))
+}
+
+/// Returns the panel's last report on the CI of the present head, whether planned or signed.
+pub(super) fn own_report<'a>(
+    planning: &'a Planning<'_>,
+    report: &ProposalReport,
+) -> Option<&'a CheckReport> {
+    let input = planning.input;
+    for statement in planning
+        .plan
+        .statements
+        .get(input.proposer)
+        .into_iter()
+        .flatten()
+    {
+        if let Statement::Check(planned) = statement
+            && planned.proposal == report.id
+        {
+            return Some(planned);
+        }
+    }
+    let mut results = report.checks.iter();
+    let own = results.find(|it| it.check.as_str() == CI_CHECK && it.member == *input.proposer)?;
+    signed_report(input.tally, report.id, own)
+}
+
+/// Plans a report on the forge's CI, unless it adds nothing to the panel's last one.
+pub(super) fn sign_report(
     planning: &mut Planning<'_>,
     (report, check): (&ProposalReport, &ConditionReport),
     head: Option<Oid>,
     (passed, text): (bool, String),
-    links: &[String],
+    evidence: &[String],
 ) {
     let proposer = planning.input.proposer;
     let Some(name) = check.name.clone() else {
@@ -134,38 +224,51 @@ fn sign_report(
     let is_holder = check.by.contains(proposer)
         || check.missing.contains(proposer)
         || check.taken_back.contains(proposer);
-    let mut earlier = report.checks.iter();
-    if !is_holder
-        || earlier.any(|it| it.check == name && it.member == *proposer && it.passed == passed)
-    {
-        return;
-    }
-    let links = links.iter().map(|link| untrusted::evidence(link));
-    let evidence = head.map(head_evidence).into_iter().chain(links);
-    let report = CheckReport {
-        evidence: evidence.take(limits::EVIDENCE).collect(),
+    let items = evidence.iter().map(|item| untrusted::evidence(item));
+    let new = CheckReport {
+        evidence: head
+            .map(head_evidence)
+            .into_iter()
+            .chain(items)
+            .take(limits::EVIDENCE)
+            .collect(),
         log: None,
         name,
         passed,
         proposal: report.id,
         text,
     };
-    planning.sign(proposer, report);
+    if is_holder && own_report(planning, report).is_none_or(|old| adds_to(&new, old)) {
+        planning.sign(proposer, new);
+    }
 }
 
-fn failure_text(name: &str, state: CheckState, ci: &SeenCi) -> String {
+/// A pass follows a pass only to record a waiver, or that CI has run after all.
+fn adds_to(new: &CheckReport, old: &CheckReport) -> bool {
+    new.passed != old.passed
+        || (is_waiver(new) && !is_waiver(old))
+        || (NoCi::of(&old.evidence).is_some() && NoCi::of(&new.evidence).is_none())
+}
+
+/// Whoever posts a status chooses its link, which must not read as another kind of evidence.
+fn web_links(links: &[String]) -> Vec<String> {
+    links
+        .iter()
+        .filter(|it| it.starts_with("http"))
+        .cloned()
+        .collect()
+}
+
+fn failure_text(name: &str, state: CheckState, log: Option<&JobLog>) -> String {
     let ending = match state {
         CheckState::Cancelled => "was cancelled",
         CheckState::Skipped => "was skipped, although it is expected",
         _ => "failed",
     };
     let mut text = format!("{} {ending}.", untrusted::title(name));
-    if let Some(log) = &ci.log {
+    if let Some(log) = log {
         let job = untrusted::title(&log.job);
-        text += &format!(
-            "\nThe log of {job} ends with:\n{}",
-            untrusted::text(&log.tail)
-        );
+        text += &format!("\nFrom the log of {job}:\n{}", untrusted::text(&log.tail));
     }
     text
 }

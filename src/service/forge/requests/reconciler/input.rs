@@ -2,15 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum_forge::Request;
+
 use crate::charter::{Charter, MemberName};
 use crate::client::Result;
+use crate::client::changes::forge::attendance::Attendance;
 use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Head, Receipt};
+use crate::project::ci::workflows::{Expectation, Versions};
 use crate::service::forge::requests::settings::RequestSettings;
 use crate::service::forge::requests::view::{ForgeView, SeenRequest};
+use crate::service::forge::requests::waits::Waits;
 
-/// The ledger and the forge at one moment.
+/// The ledger, the forge and one branch at one moment.
 pub(crate) struct Input<'a> {
     pub tally: &'a Tally,
     /// The charter in force.
@@ -21,6 +26,10 @@ pub(crate) struct Input<'a> {
     pub proposer: &'a MemberName,
     /// The voters whose keys the panel has.
     pub voters: &'a [MemberName],
+    pub attendance: &'a Attendance<'a>,
+    pub waits: &'a Waits,
+    /// Whether the tally has what the other machines have published lately.
+    pub has_lanes: bool,
     pub view: &'a ForgeView,
     /// The value of the branch in that view.
     pub value: Oid,
@@ -56,6 +65,14 @@ pub(crate) trait History {
 
     fn tree_of(&self, commit: Oid) -> Result<Oid>;
 
+    /// Returns which CI applies to a request.
+    fn expected_ci(
+        &self,
+        settings: &RequestSettings,
+        request: &Request,
+        commits: Versions<Oid>,
+    ) -> Result<Expectation>;
+
     /// Returns whether a proposal matches its objects.
     fn matches(&self, proposal: EntryId) -> Result<bool>;
 
@@ -64,6 +81,9 @@ pub(crate) trait History {
 
     /// Returns the value that the branch had before the merge that left it at `after`.
     fn before_merge(&self, proposal: EntryId, after: Oid) -> Result<Option<Oid>>;
+
+    /// Returns the paths that a proposal changes.
+    fn paths_of(&self, proposal: EntryId) -> Result<Vec<String>>;
 
     /// Returns whether a proposal adds packages to a lock file.
     fn adds_packages(&self, proposal: EntryId) -> Result<bool>;
@@ -95,6 +115,25 @@ impl Input<'_> {
         seen.request.target == self.period.name.short()
     }
 
+    /// Returns whether the branch with this short name is in pull-request mode.
+    pub(super) fn protects(&self, branch: &str) -> bool {
+        self.charter
+            .forge()
+            .branches
+            .iter()
+            .any(|it| it.name.short() == branch)
+    }
+
+    /// An update of such a request would be a push to a protected branch.
+    pub(super) fn is_from_protected(&self, seen: &SeenRequest) -> bool {
+        !seen.request.is_fork && self.protects(&seen.request.branch)
+    }
+
+    /// Returns whether the settings let the panel update and merge a request.
+    pub(super) fn merges(&self, seen: &SeenRequest) -> bool {
+        self.settings.merges(&seen.request) && !self.is_from_protected(seen)
+    }
+
     /// Returns whether a proposal is a change for this branch whose entry names no request.
     pub(super) fn is_local_change(&self, id: EntryId) -> bool {
         self.tally.period_of(id).as_ref() == Some(self.period)
@@ -114,6 +153,29 @@ impl Input<'_> {
             (place.map(|it| tally.dag().entry(it.entry).seq), *id)
         });
         ids
+    }
+
+    /// Returns the local change of a request, and then the proposals of panels without follow-ups.
+    /// One by another machine can have any content, so an honest voter must have reviewed it.
+    pub(super) fn handled_proposals(&self, seen: &SeenRequest) -> Vec<EntryId> {
+        let mut ids = self.proposals_of(seen);
+        ids.retain(|id| !self.tally.is_follow_up(*id) && !self.is_local_change(*id));
+        ids.retain(|id| self.is_own(*id) || (self.is_by_peer(*id) && self.has_honest_review(*id)));
+        ids.sort_by_key(|id| self.tally.dag().find(*id));
+        self.local_change_of(seen).into_iter().chain(ids).collect()
+    }
+
+    fn has_honest_review(&self, id: EntryId) -> bool {
+        let mut reviews = self.tally.opinions(id);
+        reviews.retain(|it| self.charter.votes(&it.member));
+        reviews.len() > self.charter.threshold().f
+            || reviews.iter().any(|it| self.voters.contains(&it.member))
+            || self.tally.is_decided(id)
+    }
+
+    /// Returns whether the page and the maintainers deal with a live proposal.
+    pub(super) fn is_handled(&self, id: EntryId) -> bool {
+        self.is_own(id) || self.is_local_change(id) || self.is_by_peer(id)
     }
 
     /// Returns the local change that belongs to a request. Only the first request from its branch
@@ -150,12 +212,24 @@ impl Input<'_> {
         }
     }
 
+    pub(super) fn has_own_tip(&self, id: EntryId) -> bool {
+        self.tally
+            .tips_for(id)
+            .iter()
+            .any(|it| self.voters.contains(it.member))
+    }
+
     pub(super) fn proposer_of(&self, id: EntryId) -> Option<&MemberName> {
         Some(&self.tally.proposal(id)?.proposer)
     }
 
     pub(super) fn is_own(&self, id: EntryId) -> bool {
         self.proposer_of(id) == Some(self.proposer)
+    }
+
+    /// Returns whether the branch is known to contain a head. If that cannot be read, it is not.
+    pub(super) fn is_in_branch(&self, head: Oid) -> bool {
+        matches!(self.history.head(head), Ok(Some(facts)) if facts.merge_base == Some(head))
     }
 
     /// Returns the position of a commit that the branch is known to have had as its value.

@@ -5,7 +5,7 @@ use git_quorum_forge::Answer;
 use super::cause::Cause;
 use super::input::{HeadFacts, Input};
 use super::live::{self, Liveness};
-use super::merging;
+use super::machines::{speaker, waiting};
 use super::plan::{Action, NewProposal, Planning};
 use super::untrusted;
 use crate::client::Result;
@@ -66,14 +66,27 @@ pub(super) fn wait_for_base(
     let input = planning.input;
     if facts.merge_base == Some(input.value) {
         // The voters' tips are on their way.
-        return HeadState::Deciding;
+        let tips = input.tally.tips_at(input.period, input.value);
+        return waiting::for_tips(
+            planning,
+            input.value,
+            &tips.iter().map(|it| it.member).collect(),
+        );
     }
     let update = Action::Update(seen.request.number, seen.head);
-    let is_ours = merging::matches_pattern(input, seen) || input.local_change_of(seen).is_some();
+    let is_ours = input.merges(seen) || input.local_change_of(seen).is_some();
     if is_ours && !planning.plan.actions.contains(&update) {
         planning.plan.actions.push(update);
     }
-    HeadState::NeedsUpdate
+    outdated(input, seen)
+}
+
+fn outdated(input: &Input<'_>, seen: &SeenRequest) -> HeadState {
+    if input.is_from_protected(seen) {
+        HeadState::NeedsCopy
+    } else {
+        HeadState::NeedsUpdate
+    }
 }
 
 /// Proposes the head of a request that has no live proposal of the panel. Returns where the request
@@ -97,7 +110,7 @@ pub(super) fn propose(
             // The reviewers remember their verdicts on this content.
             Liveness::Live(_) => content = Some(earlier),
             // The same proposal would end in the same way, again and again.
-            Liveness::Ended(Cause::Outdated) if is_repeated => return Ok(HeadState::NeedsUpdate),
+            Liveness::Ended(Cause::Outdated) if is_repeated => return Ok(outdated(input, seen)),
             Liveness::Ended(_) if is_repeated => return Ok(HeadState::Malformed),
             Liveness::Ended(_) | Liveness::Waiting => {}
         }
@@ -128,11 +141,16 @@ pub(super) fn add_proposal(
     receipt: Option<Receipt>,
 ) -> Result<()> {
     let input = planning.input;
+    planning.plan.requests.insert(seen.request.number);
+    if !speaker::claim(planning, seen.head) {
+        return Ok(());
+    }
     if let Some(own) = planning.plan.statements.get_mut(input.proposer) {
         let withdrawal = last.map(|proposal| Statement::Withdraw(Withdraw { proposal }));
         own.retain(|it| Some(it) != withdrawal.as_ref());
     }
     planning.plan.proposals.push(NewProposal {
+        period: input.period.clone(),
         from,
         tree,
         title: untrusted::title(&seen.request.title),
@@ -141,6 +159,5 @@ pub(super) fn add_proposal(
         replaces: last,
         receipt,
     });
-    planning.plan.requests.insert(seen.request.number);
     Ok(())
 }

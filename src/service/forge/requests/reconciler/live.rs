@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::cause::Cause;
 use super::input::{HeadFacts, Input};
+use super::plan::Planning;
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::consensus::{ProposalReport, State};
@@ -51,6 +52,9 @@ pub(super) fn cause_by_claims(
         != Some(&id)
     {
         return Some(Cause::Revised);
+    }
+    if input.is_repeated_too_often(id) {
+        return Some(Cause::Repeated);
     }
     cause_in_ledger(input, id)
 }
@@ -155,4 +159,16 @@ pub(super) fn rejecting_owners(input: &Input<'_>, id: EntryId) -> BTreeSet<Membe
 /// Returns whether a live proposal has everything that the ledger must show for its head.
 pub(super) fn is_ready(input: &Input<'_>, report: &ProposalReport) -> bool {
     report.state == State::Approved && !awaits_owners_answer(input, report.id)
+}
+
+/// Asks the owner about a proposal that the reviewers approve, if she has rejected another version.
+pub(super) fn ask_owner_again(planning: &mut Planning<'_>, report: &ProposalReport) {
+    let input = planning.input;
+    let id = report.id;
+    if report.has_quorum()
+        && awaits_owners_answer(input, id)
+        && rejecting_owners(input, id).is_empty()
+    {
+        planning.leave_to_owner(id, "an owner has rejected an earlier version");
+    }
 }

@@ -5,6 +5,7 @@ use git_quorum_forge::{NewRequest, text};
 use super::cause::Cause;
 use super::input::HeadFacts;
 use super::live::{self, Liveness};
+use super::machines::waiting;
 use super::plan::{Action, CheckedHead, LiveProposal, Planning};
 use super::{checks, untrusted};
 use crate::client::Result;
@@ -60,11 +61,16 @@ fn advance_without_request(planning: &mut Planning<'_>, id: EntryId) -> Result<(
     let live = LiveProposal {
         checked: CheckedHead { head, base },
         is_from_fork: false,
+        has_failed_ci: false,
+        is_verdict_owed: input.owes_verdict(id),
     };
     planning.plan.live.insert(id, live);
     // A pushed branch runs with the repository's secrets, so the approvals come first.
-    let report = input.tally.report_on_head(id, head);
-    if input.tally.is_reviewed(id) && report.is_some_and(|it| checks::have_others_passed(&it)) {
+    let verdicts = waiting::for_verdicts(planning, id);
+    let report = input.believed_report(id, head);
+    if verdicts.are_settled()
+        && report.is_some_and(|it| input.is_reviewed(&it) && checks::have_others_passed(&it))
+    {
         let description = text::block(&change.text, limits::TEXT_BYTES);
         let request = NewRequest {
             title: text::title(&change.title, limits::TITLE_BYTES),

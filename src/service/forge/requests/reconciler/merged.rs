@@ -3,8 +3,9 @@
 
 use super::cause::Cause;
 use super::input::Input;
+use super::machines::waiting;
 use super::plan::{CheckedHead, LiveProposal, Planning};
-use super::{checks, intake, live, review, revoking};
+use super::{checks, intake, live, receipts, revoking};
 use crate::client::Result;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Receipt;
@@ -19,57 +20,23 @@ pub(super) fn advance(
 ) -> Result<()> {
     let input = planning.input;
     let tally = input.tally;
-    planning.merged.extend(proposals);
-    let planned_before = planned_statements(planning);
-    let mut receipts = Vec::new();
+    let mut differing = Vec::new();
     for id in proposals
         .iter()
         .copied()
         .filter(|id| !tally.is_follow_up(*id))
     {
-        let tips = tally.tips_for(id);
-        if !tips.is_empty()
-            && input.history.position(after).is_some()
-            && let Some(before) = input.history.before_merge(id, after)?
-        {
-            let receipt = Receipt {
-                after,
-                before,
-                proposal: id,
-            };
-            sign_receipt(planning, receipt);
-            receipts.push(receipt);
+        let found = receipts::of_reported(input, seen, id, after)?;
+        if let Some(receipt) = found {
+            receipts::sign(planning, seen, receipt);
+            if input.history.needs_follow_up(&receipt) {
+                differing.push(receipt);
+            }
         }
         // The revocation comes last, because tools forget a proposal that is revoked.
-        if tally.are_from_more_than_f(tips) {
-            revoking::sign_at(planning, id, after, Cause::Merged);
-        } else {
-            revoking::end(planning, id, Cause::Merged);
-        }
+        revoking::end_merged(planning, seen, id, found.map_or(after, |it| it.after));
     }
-    if planned_statements(planning) > planned_before {
-        planning.plan.requests.insert(seen.request.number);
-    }
-    receipts.retain(|receipt| input.history.needs_follow_up(receipt));
-    advance_follow_ups(planning, (seen, proposals), &receipts)
-}
-
-fn planned_statements(planning: &Planning<'_>) -> usize {
-    planning.plan.statements.values().map(Vec::len).sum()
-}
-
-fn sign_receipt(planning: &mut Planning<'_>, receipt: Receipt) {
-    let input = planning.input;
-    let mut equal = input.tally.receipts_for(receipt.proposal);
-    equal.retain(|it| *it.statement == receipt);
-    if input.tally.are_from_least_quorum(equal.iter().copied()) {
-        return;
-    }
-    for voter in input.voters {
-        if equal.iter().all(|it| it.member != voter) {
-            planning.sign(voter, receipt);
-        }
-    }
+    advance_follow_ups(planning, (seen, proposals), &differing)
 }
 
 /// Proposes what the forge has really merged, if one of `receipts` says that it differs.
@@ -79,7 +46,7 @@ fn advance_follow_ups(
     receipts: &[Receipt],
 ) -> Result<()> {
     let input = planning.input;
-    let mut has_own = false;
+    let mut has_follow_up = false;
     let mut last = None;
     for id in proposals
         .iter()
@@ -95,11 +62,16 @@ fn advance_follow_ups(
                 revoking::end(planning, id, Cause::Outdated);
                 continue;
             }
-            Err(error) => planning.fail(seen, error),
+            Err(error) => {
+                planning.fail(seen, error);
+                if input.is_by_peer(id) {
+                    continue;
+                }
+            }
         }
-        has_own |= input.is_own(id);
+        has_follow_up |= planning.relies_on(id);
     }
-    if !has_own && let Some(receipt) = receipts.last() {
+    if !has_follow_up && let Some(receipt) = receipts.last() {
         let content = (receipt.before, input.history.tree_of(receipt.after)?);
         intake::add_proposal(planning, seen, content, last, Some(*receipt))?;
     }
@@ -138,7 +110,7 @@ fn advance_confirmed(
     let Some(head) = input.tally.ref_change(id).and_then(|it| it.to) else {
         return;
     };
-    let Some(report) = input.tally.report_on_head(id, head) else {
+    let Some(report) = input.believed_report(id, head) else {
         return;
     };
     let live = LiveProposal {
@@ -147,11 +119,15 @@ fn advance_confirmed(
             base: receipt.before,
         },
         is_from_fork: seen.request.is_fork,
+        has_failed_ci: false,
+        is_verdict_owed: input.owes_verdict(id),
     };
     planning.plan.live.insert(id, live);
-    checks::advance_follow_up(planning, seen, &report, receipt.after);
-    review::ask_owner_again(planning, &report);
-    if live::is_ready(input, &report) {
+    let ci = checks::advance_follow_up(planning, seen, &report, receipt.after);
+    live::ask_owner_again(planning, &report);
+    let verdicts = waiting::for_verdicts(planning, id);
+    if live::is_ready(input, &report) && ci.is_satisfied() && verdicts.are_settled() {
+        waiting::go_on(planning, id, &verdicts);
         planning.plan.ready.insert(id);
     }
 }

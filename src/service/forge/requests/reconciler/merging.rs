@@ -2,20 +2,21 @@
 
 use std::time::Duration;
 
-use git_quorum_forge::MergeMethod;
+use git_quorum_forge::{Answer, MergeMethod};
 
 use super::input::Input;
+use super::people::People;
 use super::plan::{Action, Candidate, Planning};
-use super::untrusted;
+use super::{status, untrusted};
 use crate::backoff::time_between;
-use crate::charter::wildcard;
 use crate::client::Result;
 use crate::client::changes::notices::needs_person;
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::repo::lock_command;
 use crate::service::forge::requests::view::{Refusal, SeenCi, SeenRequest};
-use crate::service::state::request::HeadState;
+use crate::service::forge::requests::waits::Awaited;
+use crate::service::state::request::{HeadState, NotMerged};
 
 /// After how long the owner hears that the forge refuses a merge. A forge also refuses while it is
 /// still looking for conflicts.
@@ -23,15 +24,7 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Returns whether the panel merges a request by itself.
 pub(super) fn is_automatic(input: &Input<'_>, seen: &SeenRequest, id: EntryId) -> bool {
-    !seen.request.is_draft && (input.is_local_change(id) || matches_pattern(input, seen))
-}
-
-/// Returns whether a request is from a branch of this repository that `auto_merge` names. A `*`
-/// stands for any text, even with slashes.
-pub(super) fn matches_pattern(input: &Input<'_>, seen: &SeenRequest) -> bool {
-    let branch = seen.request.branch.as_bytes();
-    let matches = |pattern: &String| wildcard(pattern.as_bytes(), branch, |it| *it == b'*', u8::eq);
-    !seen.request.is_fork && input.settings.auto_merge.iter().any(matches)
+    !seen.request.is_draft && (input.is_local_change(id) || input.merges(seen))
 }
 
 /// Plans the merges of the green candidates, the oldest request first.
@@ -43,9 +36,27 @@ pub(super) fn advance(planning: &mut Planning<'_>) {
     for candidate in candidates.iter().filter(|it| it.state.is_green()) {
         let seen = candidate.seen;
         let number = seen.request.number;
-        match may_merge(planning, candidate) {
-            Ok(true) => {}
-            Ok(false) => continue,
+        let Some(people) = People::of(input, seen, candidate.id) else {
+            continue;
+        };
+        match obstacle(people, candidate) {
+            Ok(None) if input.view.ci.get(&seen.head).is_some_and(SeenCi::is_green) => {}
+            Ok(None) => continue,
+            Ok(Some(NotMerged::Paused)) if input.has_peers() => {
+                // Nobody is called only because the machines see a merge at different times.
+                let may_pass = planning.keep_waiting(
+                    Awaited::Record(input.value),
+                    input.settings.wait_for_machine(),
+                );
+                if !may_pass {
+                    hold(planning, candidate, NotMerged::Paused);
+                }
+                continue;
+            }
+            Ok(Some(why)) => {
+                hold(planning, candidate, why);
+                continue;
+            }
             Err(error) => {
                 planning.plan.errors.push(error);
                 continue;
@@ -58,8 +69,8 @@ pub(super) fn advance(planning: &mut Planning<'_>) {
         if let Some(Refusal::Because { message, since }) = &seen.refusal
             && time_between(*since, input.now) >= REFUSAL_TIMEOUT
         {
-            let why = format!("the forge does not merge it: {message}");
-            planning.leave_to_owner(candidate.id, &untrusted::title(&why));
+            let message = untrusted::title(message);
+            hold(planning, candidate, NotMerged::Refused { message });
         }
         match method(input, candidate) {
             Some(method) => planning.plan.actions.push(Action::Merge {
@@ -68,7 +79,10 @@ pub(super) fn advance(planning: &mut Planning<'_>) {
                 method,
                 state: (input.value, seen.request.updated.clone()),
             }),
-            None => planning.leave_to_owner(candidate.id, "the forge allows no way to merge it"),
+            None => {
+                let message = "it allows no way to merge this head".to_owned();
+                hold(planning, candidate, NotMerged::Refused { message });
+            }
         }
         // The merge stays in the plan, so its pauses grow if the forge refuses the update too.
         if is_behind {
@@ -90,49 +104,103 @@ fn is_next(input: &Input<'_>, candidate: &Candidate<'_>) -> bool {
         && candidate.seen.refusal.is_none()
         && input.tally.is_decided(candidate.id)
         && needs_person(input.tally, candidate.id).is_none()
+        && People::of(input, candidate.seen, candidate.id)
+            .is_some_and(|it| persons_obstacle(it).is_none())
 }
 
-/// Returns whether nothing but the forge can keep a green candidate from being merged.
-fn may_merge(planning: &mut Planning<'_>, candidate: &Candidate<'_>) -> Result<bool> {
-    let input = planning.input;
-    let id = candidate.id;
-    let ci = input.view.ci.get(&candidate.seen.head);
-    if !ci.is_some_and(SeenCi::is_green) || input.history.pauses_merges()? {
-        return Ok(false);
+/// Returns what keeps a green candidate from being merged, apart from the forge.
+fn obstacle(people: People<'_>, candidate: &Candidate<'_>) -> Result<Option<NotMerged>> {
+    let People {
+        input, seen, id, ..
+    } = people;
+    if let Some(why) = persons_obstacle(people) {
+        return Ok(Some(why));
+    }
+    if input.history.pauses_merges()? {
+        return Ok(Some(NotMerged::Paused));
     }
     if input.history.merged_onto(id, input.value)?.is_none() {
-        let branch = input.period.name.short();
-        let why = format!("it conflicts with {branch}, so its author must update it");
-        planning.leave_to_owner(id, &why);
-        return Ok(false);
+        return Ok(Some(NotMerged::Conflict));
     }
-    let head = candidate.seen.head;
     if let Some(path) = input
         .history
-        .diverged_lock_files(candidate.base, head)?
+        .diverged_lock_files(candidate.base, seen.head)?
         .first()
     {
-        let branch = input.period.name.short();
-        let command = lock_command(path.as_bytes()).unwrap_or_default();
-        let why = format!(
-            "{branch} has changed a lock file too, so its author must merge {branch} and run `{command}`"
-        );
-        planning.leave_to_owner(id, &why);
-        return Ok(false);
+        return Ok(Some(NotMerged::LockFileBehind {
+            path: untrusted::title(path),
+            command: lock_command(path.as_bytes())
+                .unwrap_or_default()
+                .to_string(),
+        }));
     }
     let mut opinions = input.tally.opinions(id).into_iter();
     let is_approved_by_owner =
         opinions.any(|it| it.verdict == Verdict::Approve && input.charter.may_override(&it.member));
     if !input.is_local_change(id) && !is_approved_by_owner && input.history.adds_packages(id)? {
-        planning.leave_to_owner(id, "it adds packages to a lock file");
-        return Ok(false);
+        return Ok(Some(NotMerged::NewPackages));
     }
-    Ok(true)
+    Ok(None)
+}
+
+/// See `ledger-spec/request-page.md`, "Automatic merges".
+fn persons_obstacle(people: People<'_>) -> Option<NotMerged> {
+    if let Some(account) = people.conversation.objector() {
+        let by = untrusted::title(&account.login);
+        return Some(NotMerged::ChangesRequested { by });
+    }
+    if people.input.is_local_change(people.id)
+        || people.approvals().any(|it| it.may_write == Answer::Yes)
+    {
+        return None;
+    }
+    if let Some(account) = people.pusher(|it| it.id != people.seen.request.author.id) {
+        let by = untrusted::title(&account.login);
+        return Some(NotMerged::ForeignPush { by });
+    }
+    // The record of an old branch may not reach back to its start.
+    let has_hole = people
+        .conversation
+        .pushes
+        .iter()
+        .skip(1)
+        .any(|it| it.by.is_none());
+    (has_hole || people.lacks_last_push()).then_some(NotMerged::UnrecordedPush)
+}
+
+/// Notes why a candidate is not merged. Clones learn of it only through a notice in the ledger.
+fn hold(planning: &mut Planning<'_>, candidate: &Candidate<'_>, why: NotMerged) {
+    let branch = planning.input.period.name.short();
+    let notice = match &why {
+        NotMerged::Conflict => Some(format!(
+            "it conflicts with {branch}, so its author must update it"
+        )),
+        NotMerged::LockFileBehind { command, .. } => Some(format!(
+            "{branch} has changed a lock file too, so its author must merge {branch} and run \
+             `{command}`"
+        )),
+        NotMerged::NewPackages => Some("it adds packages to a lock file".to_owned()),
+        NotMerged::Refused { message } => Some(format!("the forge does not merge it: {message}")),
+        // Its author waits in a clone, and does not see the page.
+        NotMerged::ChangesRequested { by } if planning.input.is_local_change(candidate.id) => {
+            Some(format!("{by} has requested changes on the forge"))
+        }
+        NotMerged::ChangesRequested { .. }
+        | NotMerged::ForeignPush { .. }
+        | NotMerged::UnrecordedPush
+        | NotMerged::Paused => None,
+    };
+    if let Some(notice) = notice {
+        planning.leave_to_owner(candidate.id, &notice);
+    }
+    let mut requests = planning.plan.open.iter_mut();
+    if let Some(request) = requests.find(|it| it.number == candidate.seen.request.number) {
+        request.not_merged = Some(why);
+    }
 }
 
 fn method(input: &Input<'_>, candidate: &Candidate<'_>) -> Option<MergeMethod> {
     let allowed = input.view.merge_methods.iter().copied();
     let mut methods = input.settings.merge_method.into_iter().chain(allowed);
-    // A fast-forward to a merge commit would take earlier merges off the first-parent line.
-    methods.find(|it| *it != MergeMethod::FastForward || !candidate.brings_merge)
+    methods.find(|it| status::unprovable(*it, &candidate.facts).is_none())
 }

@@ -1,12 +1,11 @@
 //! Takes an open request a step further.
 
-use super::cause::Cause;
 use super::input::{HeadFacts, Input};
 use super::live::{self, Liveness};
-use super::plan::{Candidate, CheckedHead, LiveProposal, Planning};
-use super::{checks, intake, local, merging, review, revoking, status, tips};
+use super::plan::{LiveVersion, Planning};
+use super::{clearing, intake, local, revoking};
 use crate::client::Result;
-use crate::id::{EntryId, Oid};
+use crate::id::EntryId;
 use crate::service::forge::requests::view::SeenRequest;
 use crate::service::state::request::HeadState;
 
@@ -26,16 +25,19 @@ pub(super) fn advance<'a>(
         return Ok(HeadState::NothingToMerge);
     }
     let mut states = Vec::new();
-    let mut has_own_proposal = false;
+    let mut versions = Vec::new();
+    let mut has_proposal = false;
     for id in proposals
         .iter()
         .copied()
         .filter(|id| input.tally.is_unfinished(*id))
     {
         match live::liveness(input, (seen, proposals), &facts, id) {
-            Ok(Liveness::Live(base)) => {
-                states.push(advance_live(planning, (seen, &facts), id, base));
-            }
+            Ok(Liveness::Live(base)) => match clearing::advance(planning, seen, &facts, id, base) {
+                Some(version) if input.is_handled(id) => versions.push(version),
+                Some(version) => states.push(version.state),
+                None => states.push(HeadState::Deciding),
+            },
             Ok(Liveness::Waiting) => {
                 states.push(intake::wait_for_base(planning, seen, &facts));
             }
@@ -44,14 +46,25 @@ pub(super) fn advance<'a>(
                 continue;
             }
             // A faulty member's proposal without objects must not stop the others.
-            Err(error) => planning.fail(seen, error),
+            Err(error) => {
+                planning.fail(seen, error);
+                if input.is_by_peer(id) {
+                    continue;
+                }
+            }
         }
-        has_own_proposal |= input.is_own(id) || input.is_local_change(id);
+        has_proposal |= planning.relies_on(id);
     }
-    if has_own_proposal {
+    if let Some(version) = leading(planning, versions) {
+        states.push(version.state.clone());
+        planning.versions.insert(seen.request.number, version);
+    }
+    if has_proposal {
         intake::use_up_label(planning, seen);
     } else if local::close_if_over(planning, seen, &facts)? {
         states.push(HeadState::Over);
+    } else if is_empty(input, &facts)? {
+        states.push(HeadState::Empty);
     } else {
         states.push(intake::propose(planning, (seen, proposals), &facts)?);
     }
@@ -59,57 +72,26 @@ pub(super) fn advance<'a>(
     Ok(states.into_iter().max().unwrap_or(HeadState::Unknown))
 }
 
-/// Plans the reports, tips and posts of a live proposal, and returns where it stands.
-fn advance_live<'a>(
-    planning: &mut Planning<'a>,
-    (seen, facts): (&'a SeenRequest, &HeadFacts),
-    id: EntryId,
-    base: Oid,
-) -> HeadState {
-    let input = planning.input;
-    let head = seen.head;
-    let live = LiveProposal {
-        checked: CheckedHead { head, base },
-        is_from_fork: seen.request.is_fork,
-    };
-    planning.plan.live.insert(id, live);
-    let Some(report) = input.tally.report_on_head(id, head) else {
-        return HeadState::Deciding;
-    };
-    local::bind(planning, seen, id);
-    review::advance(planning, seen, &report);
-    review::ask_owner_again(planning, &report);
-    let ci = checks::advance(planning, seen, &report);
-    let mut state = status::of_undecided(input, &report, &ci);
-    if live::is_ready(input, &report) && ci.has_passed() {
-        planning.plan.ready.insert(id);
-        if tips::sign_for(planning, id, &facts.head) && input.tally.is_decided(id) {
-            state = status::of_cleared(input, &report, facts);
-        }
-    } else if checks::is_ci_over(input, &report) {
-        revoking::end(planning, id, Cause::CheckFailed);
-    } else if is_stranded(input, id) {
-        revoking::end(planning, id, Cause::Objection);
-    } else if !checks::can_pass(input, &report) {
-        planning.ended.insert(id, Cause::CheckFailed);
+/// Coding agents open their requests with a commit that changes nothing.
+fn is_empty(input: &Input<'_>, facts: &HeadFacts) -> Result<bool> {
+    match facts.merge_base {
+        Some(base) => Ok(input.history.tree_of(base)? == facts.head.tree),
+        None => Ok(false),
     }
-    if merging::is_automatic(input, seen, id) {
-        planning.candidates.push(Candidate {
-            seen,
-            id,
-            base,
-            brings_merge: facts.brings_merge,
-            state: state.clone(),
-        });
-    }
-    state
 }
 
-/// Returns whether a clearance has lost an approval before it got its tips. Nobody would revoke it,
-/// and no reviewer looks at a proposal that is decided.
-fn is_stranded(input: &Input<'_>, id: EntryId) -> bool {
-    let tally = input.tally;
-    tally.is_decided(id)
-        && !tally.is_reviewed(id)
-        && !tally.are_from_more_than_f(tally.tips_for(id))
+/// Returns the live proposal that the page is about. All machines must choose the same one, because
+/// the codes of commands depend on it.
+fn leading<'a>(planning: &Planning<'_>, versions: Vec<LiveVersion<'a>>) -> Option<LiveVersion<'a>> {
+    let input = planning.input;
+    let speaker = input.attendance.speaker().map(|it| it.witness);
+    versions.into_iter().max_by_key(|version| {
+        let id = version.report.id;
+        (
+            version.state.is_green(),
+            !planning.given_up.contains(&id),
+            input.is_local_change(id) || input.proposer_of(id) == speaker,
+            id,
+        )
+    })
 }

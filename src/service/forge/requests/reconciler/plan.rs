@@ -1,25 +1,32 @@
 //! What the reconciler returns.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use git_quorum_forge::{MergeMethod, NewRequest, NewReview, Status};
+use git_quorum_forge::{MergeMethod, NewRequest, NewReview, Post, Status};
 
 use super::cause::Cause;
-use super::input::Input;
+use super::ci_state::Ci;
+use super::input::{HeadFacts, Input};
+use super::maintainers::Maintainers;
 use crate::charter::MemberName;
 use crate::client::Error;
 use crate::client::changes::notices::{Notice, may_ask_for_person, needs_person};
+use crate::consensus::{Period, ProposalReport};
 use crate::id::{EntryId, Oid};
-use crate::ledger::{PullRequest, Receipt, Statement};
+use crate::ledger::{ForgeStatement, PullRequest, Receipt, Statement};
 use crate::service::forge::requests::view::{Intent, SeenRequest};
+use crate::service::forge::requests::waits::Awaited;
 use crate::service::state::request::{HeadState, OpenRequest};
 
-/// What a panel does now about its branch.
+/// What a panel does now about its branches.
 #[derive(Debug, Default)]
 pub(crate) struct Plan {
     pub proposals: Vec<NewProposal>,
     /// What each member signs, in this order.
     pub statements: BTreeMap<MemberName, Vec<Statement>>,
+    /// The statements that must share an entry.
+    pub entries: BTreeMap<MemberName, Vec<Vec<Statement>>>,
     /// What the next visit does on the forge before it fetches, in this order.
     pub actions: Vec<Action>,
     /// What the panel will sign after that fetch.
@@ -32,7 +39,17 @@ pub(crate) struct Plan {
     pub requests: BTreeSet<u64>,
     /// The commits whose CI matters.
     pub commits: BTreeSet<Oid>,
-    /// The open requests for the branch, with their states.
+    /// Those of them whose CI a request waits for.
+    pub awaited_ci: BTreeSet<Oid>,
+    /// The requests that wait for a post by the speaker.
+    pub awaited_posts: BTreeSet<u64>,
+    /// What the panel lacks from other machines.
+    pub awaited: BTreeSet<Awaited>,
+    /// Whether any of these waits has time left.
+    pub is_waiting: bool,
+    /// The proposals of open requests that other machines seem to have recorded as merged.
+    pub reported_merges: BTreeSet<EntryId>,
+    /// The open requests for the branches, with their states.
     pub open: Vec<OpenRequest>,
     /// Each concerns one request, which has to wait.
     pub errors: Vec<Error>,
@@ -45,6 +62,10 @@ pub(crate) struct LiveProposal {
     pub checked: CheckedHead,
     /// Whether its code may not run on this machine.
     pub is_from_fork: bool,
+    /// Whether the forge's CI has failed on its head, and is not waived. No review starts then.
+    pub has_failed_ci: bool,
+    /// Whether the reviewer reads it even if the other machines have decided or rejected it.
+    pub is_verdict_owed: bool,
 }
 
 /// The commit on which a check runs.
@@ -59,6 +80,7 @@ pub(crate) struct CheckedHead {
 /// A proposal whose synthetic commit is not written yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct NewProposal {
+    pub period: Period,
     pub from: Oid,
     pub tree: Oid,
     pub title: String,
@@ -76,7 +98,9 @@ pub(crate) enum Action {
     SetStatus(Oid, Status),
     /// Sets this status only if the panel's present one is green.
     ReplaceGreen(Oid, Status),
-    PostReview(u64, NewReview),
+    /// Sets the present status again, with the link to the summary.
+    LinkStatus(Oid, Status),
+    Write(u64, PageWrite),
     RemoveLabel(u64),
     /// Pushes the commit of a local change, and opens a request unless its branch has had one.
     Open(Oid, NewRequest),
@@ -94,27 +118,57 @@ pub(crate) enum Action {
     },
 }
 
+/// A change to the page of a request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum PageWrite {
+    Comment(String),
+    Review(NewReview),
+    Edit(Post, String),
+    Resolve { thread: String, is_resolved: bool },
+}
+
+/// A live proposal of an open request.
+pub(super) struct LiveVersion<'a> {
+    pub state: HeadState,
+    /// The objectors on other machines that no command has answered.
+    pub held_for: BTreeSet<MemberName>,
+    pub report: ProposalReport,
+    pub ci: Ci,
+    /// `None` while the posts cannot be read.
+    pub maintainers: Option<Maintainers<'a>>,
+    /// Whether the panel merges it once it is green.
+    pub is_automatic: bool,
+    /// Whether the panel waits for the reviewer of some machine.
+    pub awaits_verdicts: bool,
+}
+
 /// A live proposal that the panel merges once it is green.
 pub(super) struct Candidate<'a> {
     pub seen: &'a SeenRequest,
     pub id: EntryId,
     /// The merge base of its head.
     pub base: Oid,
-    pub brings_merge: bool,
+    pub facts: HeadFacts,
     pub state: HeadState,
 }
 
 /// A plan in the making.
 pub(super) struct Planning<'a> {
+    /// That of the branch whose turn it is.
     pub input: &'a Input<'a>,
     /// Why proposals have stopped being live, as far as the forge shows it.
     pub ended: BTreeMap<EntryId, Cause>,
-    /// The proposals whose requests are merged.
-    pub merged: BTreeSet<EntryId>,
-    /// Where each head of an open request stands.
-    pub states: BTreeMap<Oid, HeadState>,
+    /// Those of them that their proposers should withdraw.
+    pub given_up: BTreeSet<EntryId>,
+    /// The merged proposals that need a revocation, each with the last commit of its merge.
+    pub merged: BTreeMap<EntryId, Oid>,
+    /// For each head, the open request whose state its status shows.
+    pub heads: BTreeMap<Oid, OpenRequest>,
     /// The live proposals that the panel merges once they are green.
     pub candidates: Vec<Candidate<'a>>,
+    /// What the page of each request is about.
+    pub versions: BTreeMap<u64, LiveVersion<'a>>,
+    pub wants_new_speaker: bool,
     pub plan: Plan,
 }
 
@@ -123,11 +177,26 @@ impl<'a> Planning<'a> {
         Self {
             input,
             ended: BTreeMap::new(),
-            merged: BTreeSet::new(),
-            states: BTreeMap::new(),
+            given_up: BTreeSet::new(),
+            merged: BTreeMap::new(),
+            heads: BTreeMap::new(),
             candidates: Vec::new(),
+            versions: BTreeMap::new(),
+            wants_new_speaker: false,
             plan: Plan::default(),
         }
+    }
+
+    /// Takes a step for each branch.
+    pub fn on_each(&mut self, branches: &'a [Input<'a>], step: fn(&mut Self)) {
+        for input in branches {
+            self.input = input;
+            step(self);
+        }
+    }
+
+    pub fn state_of(&self, head: Oid) -> Option<&HeadState> {
+        Some(&self.heads.get(&head)?.state)
     }
 
     pub fn sign(&mut self, member: &MemberName, statement: impl Into<Statement>) {
@@ -152,6 +221,20 @@ impl<'a> Planning<'a> {
         is_prepared
     }
 
+    /// Lets a wait run. Returns `false` once it has reached the limit.
+    pub fn keep_waiting(&mut self, awaited: Awaited, limit: Duration) -> bool {
+        let has_time_left = self.input.waits.spent_on(&awaited) < limit;
+        self.plan.awaited.insert(awaited);
+        self.plan.is_waiting |= has_time_left;
+        has_time_left
+    }
+
+    /// Returns whether a live proposal makes another one needless. Another machine may never
+    /// withdraw one that cannot be cleared.
+    pub fn relies_on(&self, id: EntryId) -> bool {
+        self.input.is_handled(id) && !(self.input.is_by_peer(id) && self.given_up.contains(&id))
+    }
+
     /// Says that a proposal needs the owner, unless somebody has said so.
     pub fn leave_to_owner(&mut self, id: EntryId, why: &str) {
         let tally = self.input.tally;
@@ -162,6 +245,12 @@ impl<'a> Planning<'a> {
         {
             self.sign(voter, Notice::NeedsPerson(why).on(id));
         }
+    }
+
+    pub fn has_planned_receipt(&self, id: EntryId) -> bool {
+        self.plan.statements.values().flatten().any(
+            |it| matches!(it, Statement::Forge(ForgeStatement::Receipt(it)) if it.proposal == id),
+        )
     }
 
     fn has_planned_comment(&self, member: &MemberName, id: EntryId) -> bool {

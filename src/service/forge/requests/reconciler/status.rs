@@ -1,22 +1,27 @@
 //! Finds where a head stands, and posts its commit status.
 
+use std::collections::BTreeSet;
+
 use git_quorum_forge::{CheckState, MergeMethod, Status, text};
 
 use super::checks::{self, Ci};
 use super::input::{HeadFacts, Input};
-use super::plan::{Action, Planning};
+use super::plan::{Action, LiveVersion, Planning};
 use super::{live, untrusted};
 use crate::charter::MemberName;
-use crate::client::changes::notices::needs_person;
-use crate::consensus::{ProposalReport, State};
+use crate::client::changes::notices::{is_disputed, needs_person};
+use crate::client::changes::request_versions::carried_rejections;
+use crate::consensus::{ConditionKind, ProposalReport, State};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
-use crate::service::forge::requests::settings::STATUS;
+use crate::service::forge::requests::settings::{MAINTAINER_REQUIREMENT, STATUS};
 use crate::service::forge::requests::view::SeenRequest;
-use crate::service::state::request::{HeadState, OpenRequest};
+use crate::service::state::request::{Decision, HeadState, OpenRequest, UnprovableMerge};
 
 /// Returns where a live proposal stands while it is not green.
-pub(super) fn of_undecided(input: &Input<'_>, report: &ProposalReport, ci: &Ci) -> HeadState {
+pub(super) fn of_undecided(input: &Input<'_>, version: &LiveVersion<'_>) -> HeadState {
+    let LiveVersion { report, ci, .. } = version;
+    let maintainers = version.maintainers.as_ref();
     let tally = input.tally;
     let id = report.id;
     let mut objectors = live::rejecting_owners(input, id);
@@ -27,6 +32,10 @@ pub(super) fn of_undecided(input: &Input<'_>, report: &ProposalReport, ci: &Ci) 
             objectors.insert(objection.member);
         }
     }
+    let carried = carried_rejections(tally, id).into_iter();
+    let members = carried.map(|it| it.entry.member.clone());
+    objectors.extend(members.filter(|it| input.voters.contains(it)));
+    objectors.extend(version.held_for.iter().cloned());
     if objectors.is_empty() && report.state == State::Rejected {
         let rejections = report
             .opinions
@@ -34,7 +43,7 @@ pub(super) fn of_undecided(input: &Input<'_>, report: &ProposalReport, ci: &Ci) 
             .filter(|it| it.verdict == Verdict::Reject);
         objectors.extend(rejections.map(|it| it.member.clone()));
     }
-    if let Ci::Failed { name, link } = ci {
+    if let Ci::Failed { name, link, .. } = ci {
         let name = name.clone();
         let link = link.clone();
         return HeadState::CheckFailed { name, link };
@@ -43,19 +52,79 @@ pub(super) fn of_undecided(input: &Input<'_>, report: &ProposalReport, ci: &Ci) 
         let name = name.to_owned();
         return HeadState::CheckFailed { name, link: None };
     }
-    if !has_owner_rejected && let Some(reason) = needs_person(tally, id) {
-        HeadState::NeedsOwner { reason }
+    if !has_owner_rejected
+        && let Some(reason) = needs_person(tally, id).or_else(|| unspoken_need(input, version))
+    {
+        match pending_decision(input, report, ci, &objectors) {
+            Some(decision) if maintainers.is_some_and(|it| it.can_make(decision)) => {
+                HeadState::NeedsMaintainer { decision }
+            }
+            _ => HeadState::NeedsOwner { reason },
+        }
     } else if !objectors.is_empty() {
         let by = objectors.into_iter().collect();
         HeadState::Rejected { by }
-    } else if let Ci::Pending(names) = ci
-        && tally.is_reviewed(id)
+    } else if let Ci::Pending(wait) = ci
+// After a failure, the review waits for the next run.
+&& (tally.is_reviewed(id) || !checks::can_pass(input, report))
     {
         HeadState::WaitsForCi {
-            names: names.clone(),
+            names: wait.names.join(", "),
         }
     } else {
         HeadState::Deciding
+    }
+}
+
+/// Returns why a proposal needs a person although no notice says so, because of another machine.
+fn unspoken_need(input: &Input<'_>, version: &LiveVersion<'_>) -> Option<String> {
+    let id = version.report.id;
+    let maintainers = version.maintainers.as_ref()?;
+    let mut held = maintainers
+        .rejections
+        .iter()
+        .filter(|it| version.held_for.contains(&it.entry.member));
+    let why = if held.any(|it| is_disputed(input.tally, id, it.entry.id)) {
+        "the author disputes a finding".to_owned()
+    } else if let Some(member) = version
+        .held_for
+        .intersection(&maintainers.earlier_objectors)
+        .next()
+    {
+        format!("{member} has rejected an earlier version, and has not reviewed this one")
+    } else if input.tally.is_reviewed(id) && !input.is_reviewed(&version.report) {
+        "a person must approve it".to_owned()
+    } else {
+        return None;
+    };
+    Some(format!("{}: {why}", input.proposer))
+}
+
+/// Returns what a proposal that needs a person waits for. `None` if that takes an owner's key.
+fn pending_decision(
+    input: &Input<'_>,
+    report: &ProposalReport,
+    ci: &Ci,
+    objectors: &BTreeSet<MemberName>,
+) -> Option<Decision> {
+    if live::awaits_owners_answer(input, report.id) {
+        return None;
+    }
+    if !objectors.is_empty() {
+        return objectors
+            .iter()
+            .all(|it| input.answers_to_maintainers(it))
+            .then_some(Decision::Findings);
+    }
+    let lacking = report
+        .conditions
+        .iter()
+        .filter(|it| !it.satisfied && it.kind != ConditionKind::Check);
+    let names = Vec::from_iter(lacking.map(|it| it.name.as_ref().map(|name| name.as_str())));
+    match names[..] {
+        [Some(MAINTAINER_REQUIREMENT)] => Some(Decision::Approval),
+        [] if !ci.is_satisfied() && checks::have_others_passed(report) => Some(Decision::Ci),
+        _ => None,
     }
 }
 
@@ -69,10 +138,28 @@ pub(super) fn of_cleared(
         return HeadState::NeedsRebase;
     }
     let merged = input.history.merged_onto(report.id, input.value);
+    let relayed = input.relayed_on(report.id);
+    let mut by = approvers(input, report);
+    by.retain(|member| relayed.iter().all(|it| it.member != *member));
     HeadState::Cleared {
-        by: approvers(input, report),
+        by,
+        relayed,
         // This only changes the text, so a failed merge must not hold the status back.
         has_conflict: matches!(merged, Ok(None)),
+        avoid: input
+            .view
+            .merge_methods
+            .iter()
+            .filter_map(|it| unprovable(*it, facts))
+            .collect(),
+    }
+}
+
+pub(super) fn unprovable(method: MergeMethod, facts: &HeadFacts) -> Option<UnprovableMerge> {
+    match method {
+        MergeMethod::FastForward if facts.brings_merge => Some(UnprovableMerge::FastForward),
+        MergeMethod::Rebase if facts.head.authors.is_empty() => Some(UnprovableMerge::Rebase),
+        _ => None,
     }
 }
 
@@ -112,34 +199,57 @@ pub(super) fn set(
     } else {
         untrusted::title(&seen.request.title)
     };
-    planning.plan.open.push(OpenRequest {
+    let request = OpenRequest {
         number: seen.request.number,
         title,
         branch: seen.request.target.clone(),
         proposals,
-        state: state.clone(),
-    });
-    let rank = |it: &HeadState| (*it == HeadState::NeedsLabel, it.clone());
-    let known = planning.states.entry(seen.head).or_insert(state.clone());
-    if rank(&state) < rank(known) {
-        *known = state;
+        state,
+        not_merged: None,
+    };
+    let rank = |it: &OpenRequest| (it.state == HeadState::NeedsLabel, it.state.clone());
+    if planning
+        .heads
+        .get(&seen.head)
+        .is_none_or(|known| rank(&request) < rank(known))
+    {
+        planning.heads.insert(seen.head, request.clone());
     }
+    planning.plan.open.push(request);
 }
 
 /// Plans each status that the forge does not show. Statuses come before all other actions.
 pub(super) fn post_all(planning: &mut Planning<'_>) {
     let input = planning.input;
     let mut actions = Vec::new();
-    for (head, state) in &planning.states {
+    let branch = input.period.name.short();
+    for (head, request) in planning.heads.iter().filter(|(_, it)| it.branch == branch) {
         let Some(ci) = input.view.ci.get(head) else {
             continue;
         };
-        let wanted = commit_status(state, input.period.name.short());
-        let is_shown = ci.status.as_ref().is_some_and(|shown| {
-            shown.state == wanted.state && shown.description == wanted.description
-        });
-        if !is_shown {
-            actions.push(Action::SetStatus(*head, wanted));
+        let mut wanted = commit_status(&request.state, branch);
+        let requests = input
+            .view
+            .requests
+            .values()
+            .filter(|it| it.head == *head && it.is_open() && input.is_for_branch(it));
+        let mut conversations = requests.filter_map(|it| it.conversation.as_ref());
+        let conversation = conversations.find(|it| it.any_summary().is_some());
+        if let Some(summary) = conversation.and_then(|it| it.any_summary()) {
+            wanted.url = Some(summary.url.clone());
+        }
+        match &ci.status {
+            Some(shown)
+                if shown.state == wanted.state && shown.description == wanted.description =>
+            {
+                let link = shown.url.as_deref().unwrap_or_default();
+                if shown.url != wanted.url
+                    && conversation.is_some_and(|it| !it.summary_links.contains(link))
+                {
+                    actions.push(Action::LinkStatus(*head, wanted));
+                }
+            }
+            _ => actions.push(Action::SetStatus(*head, wanted)),
         }
     }
     planning.plan.actions.splice(..0, actions);
@@ -155,10 +265,14 @@ fn commit_status(head: &HeadState, branch: &str) -> Status {
         | HeadState::NeedsRebase => CheckState::Failure,
         HeadState::Unknown
         | HeadState::NothingToMerge
+        | HeadState::Empty
+        | HeadState::NeedsMaintainer { .. }
         | HeadState::NeedsLabel
         | HeadState::NeedsUpdate
+        | HeadState::NeedsCopy
         | HeadState::Deciding
         | HeadState::WaitsForCi { .. }
+        | HeadState::WaitsForMachines { .. }
         | HeadState::NeedsOwner { .. } => CheckState::Pending,
     };
     let url = match head {

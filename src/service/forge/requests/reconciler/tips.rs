@@ -2,6 +2,7 @@
 
 use super::input::Input;
 use super::plan::Planning;
+use crate::consensus::Signed;
 use crate::id::EntryId;
 use crate::ledger::{Head, Tip};
 use crate::service::forge::requests::view::Intent;
@@ -24,9 +25,8 @@ pub(super) fn sign_value(planning: &mut Planning<'_>) {
     }
 }
 
-/// Has each voter sign a good tip for a ready proposal. Returns whether a quorum has signed one.
-pub(super) fn sign_for(planning: &mut Planning<'_>, id: EntryId, head: &Head) -> bool {
-    let input = planning.input;
+/// Returns the good tips for a proposal with this head.
+pub(super) fn good_for<'a>(input: &Input<'a>, id: EntryId, head: &Head) -> Vec<Signed<'a, Tip>> {
     let tally = input.tally;
     let objections = tally.owners_objections(id);
     let mut good = tally.tips_for(id);
@@ -38,17 +38,23 @@ pub(super) fn sign_for(planning: &mut Planning<'_>, id: EntryId, head: &Head) ->
                 .iter()
                 .all(|it| tally.knows_answer(tip.place, id, *it))
     });
+    good
+}
+
+/// Has each voter sign a good tip for a ready proposal.
+pub(super) fn sign_for(planning: &mut Planning<'_>, id: EntryId, head: &Head) {
+    let input = planning.input;
+    let good = good_for(input, id, head);
     let intent = Intent::Tip {
         proposal: id,
         head: head.commit,
-        objections: objections.len(),
+        objections: input.tally.owners_objections(id).len(),
     };
     for voter in input.voters {
         if good.iter().all(|tip| tip.member != voter) && planning.is_prepared(intent) {
             planning.sign(voter, tip(input, Some((id, head))));
         }
     }
-    tally.are_from_quorum(good)
 }
 
 fn tip(input: &Input<'_>, cleared: Option<(EntryId, &Head)>) -> Tip {

@@ -1,7 +1,8 @@
 //! Design decisions: their order, what they mean for changes, and what stays with the owner.
 
 use super::*;
-use crate::client::design::{Design, DesignState, DesignText, topic};
+use crate::client::changes::attention::replacement_notices;
+use crate::client::design::{Design, DesignState, DesignText, REPEAL, topic};
 use crate::consensus::Subject;
 use crate::ledger::{AnswerProposal, Ask};
 use crate::reviewer::prompt::review_key;
@@ -129,6 +130,34 @@ fn a_change_that_was_approved_in_full_keeps_its_approvals_on_another_base() {
     assert_eq!(world.reviews(again).len(), 0);
     let opinion = world.tally().opinion(&name("r1"), again);
     assert_eq!(opinion, Some(Verdict::Approve));
+}
+
+#[test]
+fn only_an_approved_repeal_opens_a_topic_again_and_it_ends_no_objection() {
+    let mut world = usual_panel();
+    let old = world.decide("ann", "storage", "SQLite", Quality::Good);
+    let change = world.propose("ann", Quality::Buggy);
+    world.settle(change);
+    let refused = world.decide("bob", "storage", REPEAL, Quality::Buggy);
+    world.settle(refused);
+    assert_eq!(world.design_state(old), DesignState::InForce);
+
+    let text = format!("{REPEAL}\nWe store nothing.");
+    let repeal = world.decide("bob", "storage", &text, Quality::Good);
+    world.settle(repeal);
+    assert_eq!(world.design_state(old), DesignState::Withdrawn);
+    assert_eq!(Design::of(world.tally()).current().count(), 0);
+    assert_eq!(world.fate(change), Fate::Rejected);
+
+    let new = world.decide("ann", "storage", "Files", Quality::Good);
+    world.settle(new);
+    assert_eq!(world.design_state(new), DesignState::InForce);
+    assert_eq!(Design::of(world.tally()).get(new).unwrap().replaces, None);
+    let notices = replacement_notices(world.tally());
+    assert_eq!(
+        Vec::from_iter(notices.iter().map(|it| it.change_id)),
+        [Some(repeal)]
+    );
 }
 
 #[test]

@@ -14,6 +14,7 @@ mod retries;
 mod reviewers;
 mod reviews;
 mod stand_ins;
+mod team_settings;
 
 use std::time::Duration;
 

@@ -1,6 +1,27 @@
 //! Reviewers that fail, rest or are paused, and the limit of a day.
 
 use super::*;
+use crate::charter::MemberKind;
+use crate::service::simulator::panel::member;
+
+#[test]
+fn a_change_waits_for_a_reviewer_that_the_charter_has_before_the_settings() {
+    let mut world = panel_without_tests(3);
+    world.machine.new_keys.push(name("r4"));
+    world.edit_charter(CharterEdit::AddMember(member(
+        "r4",
+        MemberKind::Agent,
+        true,
+        false,
+    )));
+    let id = world.propose("ann", Quality::Good);
+    world.run_for(minutes(60));
+    assert_eq!(world.fate(id), Fate::Open);
+    world.setup.reviewers = 4;
+    world.restart();
+    assert_eq!(world.settle(id), Fate::Landed);
+    assert_eq!(world.reviews(id).len(), 4);
+}
 
 #[test]
 fn a_reviewer_without_a_result_is_retried_ever_later_and_left_out_after_the_wait() {

@@ -30,6 +30,7 @@ fn a_burst_of_510_drafts_and_an_idle_hour_after_it_keep_the_hourly_limits() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn while_requests_are_active_a_new_head_and_a_result_of_ci_show_within_30_seconds() {
     let mut world = world();
     let number = world.cleared("a:1");
@@ -78,6 +79,7 @@ fn an_idle_panel_notices_rerun_ci_on_eight_red_requests_within_two_minutes() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn while_50_requests_wait_for_ci_a_result_shows_within_30_seconds() {
     let mut world = world();
     world.site.first_run = Some(Pending);

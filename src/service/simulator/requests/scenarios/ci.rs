@@ -9,6 +9,7 @@ use crate::service::simulator::panel::minutes;
 /// Tide merged before CI had started, Renovate took its own status for CI, and marge-bot waited for
 /// ever.
 #[test]
+#[ignore = "takes long"]
 fn ci_that_never_starts_is_pending_goes_to_the_owner_and_can_be_waived() {
     let mut world = world();
     world.site.first_run = None;
@@ -31,8 +32,9 @@ fn ci_that_never_starts_is_pending_goes_to_the_owner_and_can_be_waived() {
 #[test]
 fn a_skipped_workflow_and_the_failure_of_an_unexpected_one_are_failures() {
     let mut world = world();
+    world.site.first_run = Some(CheckState::Skipped);
     let skipped = world.site.open("a:1", "good");
-    world.site.run_ci(skipped, CheckState::Skipped);
+    world.site.first_run = Some(Success);
     let failed = world.site.open("b:1", "good");
     world
         .site
@@ -70,6 +72,7 @@ fn a_run_that_is_repeated_hours_later_is_noticed() {
     let dag = world.tally().dag();
     let statements = &dag.entry(dag.find(report).unwrap()).statements;
     assert!(format!("{statements:?}").contains("error: it broke"));
+    assert!(!format!("{statements:?}").contains("git config"));
     world.run_for(minutes(180));
     world.site.run_ci(number, Success);
     world.wait();

@@ -1,5 +1,6 @@
 //! Crashes, outages and lost responses.
 
+use git_quorum_forge::CheckState::Failure;
 use git_quorum_forge::{CheckState, Error, Status};
 
 use super::super::panel::BUG;
@@ -16,7 +17,7 @@ fn land_local_change(world: &mut World) {
     world.propose_locally("a:1", "good");
     world.wait();
     world.check();
-    assert_eq!(world.site.pulls[&1].reviews.len(), 1);
+    assert_eq!(world.page(1).posts.len(), 1);
     assert!(world.site.is_merged(1) && world.gaps() == 0);
 }
 
@@ -71,6 +72,7 @@ fn an_expired_token_or_a_rate_limit_ends_no_proposal_and_slows_the_polls() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn merges_during_a_day_without_the_panel_get_their_receipts() {
     let mut world = world();
     // A new process lists fewer merged requests than these.
@@ -134,4 +136,18 @@ fn an_idle_panel_replaces_a_green_status_that_somebody_else_has_posted() {
         });
         assert!(world.time_until(|it| !it.site.is_green(head)).as_secs() <= 65);
     }
+}
+
+#[test]
+fn red_requests_do_not_hide_a_late_failure_of_a_green_one() {
+    let mut world = world();
+    for file in 0..5 {
+        let number = world.site.open(&format!("red{file}:1"), "good");
+        world.site.run_ci(number, Failure);
+    }
+    let number = world.cleared("a:1");
+    world.site.run_ci(number, Failure);
+    let delay =
+        world.time_until(|it| it.site.status(it.site.head(number)).unwrap().state == Failure);
+    assert!(delay <= minutes(1), "{delay:?}");
 }

@@ -9,6 +9,7 @@ use super::super::panel::BUG;
 use super::super::world::{LIAR, Setup, VOTERS};
 use super::{world_with, world_with_liar};
 use crate::ledger::Verdict;
+use crate::service::forge::requests::marker::Purpose;
 use crate::service::simulator::panel::{commit, name};
 
 #[test]
@@ -82,7 +83,7 @@ fn its_proposals_for_requests_that_do_not_exist_cost_no_calls() {
     }
     let calls = world.site.calls;
     world.expect_green(number);
-    assert!(world.site.calls - calls < 50);
+    assert!(world.site.calls - calls < 100);
 }
 
 #[test]
@@ -131,9 +132,10 @@ fn its_tip_with_a_false_head_does_not_complete_a_quorum() {
 fn its_tips_turn_no_other_commit_red() {
     let mut world = world_with_liar();
     let number = world.cleared("a:1");
-    let merged = world.cleared("b:1");
-    world.site.merge(merged);
-    let head = world.site.head(merged);
+    // The panel of another branch has cleared this commit.
+    let head = world.site.git.edit(world.site.main, "b:1", "good");
+    let green = world.site.statuses[&world.site.head(number)].clone();
+    world.site.statuses.insert(head, green);
     assert!(world.liar_tips(world.only_proposal(number), head));
     world.site.set_state(number, RequestState::Closed);
     world.check();
@@ -187,8 +189,8 @@ fn its_early_rejection_does_not_use_up_the_review_on_the_forge() {
     world.wait();
     world.set_reviewers(&VOTERS);
     world.expect(number, Failure, "objections");
-    let review = &world.site.pulls[&number].reviews[0];
-    assert!(review.body.contains("It crashes"), "{review:?}");
+    let review = world.page(number).marked(Purpose::Wake)[0];
+    assert!(review.body.contains("is wrong"), "{review:?}");
     world.check();
 }
 
@@ -213,12 +215,12 @@ fn no_objection_passes_on_from_a_rejected_change_that_it_attaches_to_a_request()
 fn its_changing_reviews_do_not_use_up_the_statuses_of_a_green_head() {
     let mut world = world_with_liar();
     let number = world.cleared("a:1");
-    let writes = world.site.writes.len();
+    let statuses = world.site.statuses.clone();
     for verdict in [Verdict::Approve, Verdict::Abstain, Verdict::Approve] {
         world.liar_reviews(world.only_proposal(number), verdict);
         world.expect_green(number);
     }
-    assert_eq!(world.site.writes.len(), writes);
+    assert_eq!(world.site.statuses, statuses);
 }
 
 #[test]

@@ -8,6 +8,7 @@ use super::super::world::Setup;
 use super::{world, world_with};
 use crate::service::simulator::forge::branch::MALFORMED;
 use crate::service::simulator::forge::site::{BRANCH, Site};
+use crate::service::simulator::panel::{minutes, name};
 
 #[test]
 fn a_request_is_reviewed_once_turns_green_and_its_merge_is_backed() {
@@ -17,7 +18,7 @@ fn a_request_is_reviewed_once_turns_green_and_its_merge_is_backed() {
         let number = world.site.open("a:1", "good");
         world.site.push(number, "a:2", "good");
         world.expect_green(number);
-        assert_eq!(world.site.pulls[&number].reviews.len(), 1);
+        assert_eq!(world.page(number).posts.len(), 1);
         world.site.merge(number);
         world.check();
         assert_eq!(world.gaps(), 0);
@@ -58,7 +59,7 @@ fn an_updated_head_turns_green_without_a_new_proposal_or_review() {
     world.site.run_ci(number, Success);
     world.expect_green(number);
     world.assert_undisturbed(number);
-    assert_eq!(world.site.pulls[&number].reviews.len(), 1);
+    assert_eq!(world.page(number).posts.len(), 1);
     world.check();
 }
 
@@ -73,7 +74,7 @@ fn an_updated_head_whose_ci_fails_is_revoked_and_needs_no_second_review() {
     world.site.update(number);
     world.expect(number, Failure, "ci.yml");
     assert!(world.is_revoked(id) && !world.site.is_green(first_head));
-    assert_eq!(world.site.pulls[&number].reviews.len(), 1);
+    assert_eq!(world.page(number).posts.len(), 1);
     world.check();
 }
 
@@ -209,6 +210,20 @@ fn a_new_charter_replaces_each_clearance_without_a_new_review() {
     world.change_charter();
     world.expect_green(number);
     assert!(world.is_revoked(id));
+    world.check();
+}
+
+#[test]
+fn a_request_waits_for_a_reviewer_that_the_charter_has_before_the_settings() {
+    let mut world = world();
+    let number = world.cleared("a:1");
+    world.panels[0].machine.new_keys.push(name("r4"));
+    world.add_member("r4", true);
+    world.run_for(minutes(60));
+    world.expect(number, Pending, "");
+    world.panels[0].settings.members.push(name("r4"));
+    world.set_reviewers(&["r1", "r2", "r3", "r4"]);
+    world.expect(number, Success, "r4");
     world.check();
 }
 

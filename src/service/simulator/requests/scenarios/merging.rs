@@ -1,13 +1,14 @@
 //! Automatic merges, and what follows a merge.
 
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
+use git_quorum_forge::ReviewState::{Approved, ChangesRequested, Commented};
 
 use super::super::panel::BUG;
 use super::super::world::World;
 use super::world;
 use crate::ledger::Verdict;
 use crate::service::simulator::forge::branch::LOCK_FILE;
-use crate::service::simulator::forge::site::WORKFLOW;
+use crate::service::simulator::forge::site::{WORKFLOW, WRITER};
 use crate::service::simulator::panel::minutes;
 
 fn open_automatic(world: &mut World, line: &str) -> u64 {
@@ -50,6 +51,10 @@ fn the_panel_does_not_let_the_forge_merge_a_lock_file_by_lines() {
     world.owner_reviews(number, Verdict::Approve);
     world.wait();
     world.assert_needs_owner(number, "cargo update");
+    world.assert_summary(
+        number,
+        "lock file `Cargo.lock` too, so the author must update",
+    );
     assert!(world.site.is_open(number));
 }
 
@@ -162,4 +167,60 @@ fn a_bug_that_is_pushed_and_merged_between_two_polls_gets_a_follow_up_that_is_re
     world.check();
     assert_eq!(world.proposals(number).len(), 2);
     assert_eq!(world.gaps(), 1);
+}
+
+#[test]
+fn a_writers_request_for_changes_stops_an_automatic_merge_until_she_approves() {
+    let mut world = world();
+    let number = open_automatic(&mut world, "a:1");
+    world.site.review(number, "stranger", ChangesRequested);
+    world.site.review(number, WRITER, ChangesRequested);
+    world.site.review(number, WRITER, Commented);
+    world.site.push(number, "a:1", "better");
+    world.expect_green(number);
+    world.assert_summary(number, "writer has requested changes");
+    assert!(world.site.is_open(number));
+    world.site.review(number, WRITER, Approved);
+    world.check();
+    world.assert_summary(number, "This request is merged");
+}
+
+#[test]
+fn a_request_for_changes_between_the_green_status_and_the_merge_still_stops_it() {
+    let mut world = world();
+    let number = open_automatic(&mut world, "a:1");
+    world.time_until(|it| it.site.is_green(it.site.head(number)));
+    world.site.review(number, WRITER, ChangesRequested);
+    world.check();
+    assert!(world.site.is_open(number));
+}
+
+#[test]
+fn somebody_elses_commit_on_a_bots_branch_needs_a_writers_approval_of_that_version() {
+    for pusher in [Some(WRITER), None] {
+        let mut world = world();
+        let number = open_automatic(&mut world, "a:1");
+        world.site.review(number, WRITER, Approved);
+        world.site.push(number, "try:1", "experiment");
+        world.site.credit_push(number, pusher);
+        world.site.review(number, "stranger", Approved);
+        world.expect_green(number);
+        world.assert_summary(number, "somebody with write access approves");
+        assert!(world.site.is_open(number));
+        world.site.review(number, WRITER, Approved);
+        world.check();
+        assert!(world.site.is_merged(number));
+    }
+}
+
+#[test]
+fn an_empty_request_is_neither_reviewed_nor_merged() {
+    let mut world = world();
+    let number = world.site.open("a:1", "");
+    world.site.automate(number);
+    world.expect(number, Pending, "changes no file");
+    assert_eq!(world.proposals(number), []);
+    world.site.push(number, "a:1", "good");
+    world.check();
+    assert!(world.site.is_merged(number));
 }

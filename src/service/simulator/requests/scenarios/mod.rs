@@ -1,15 +1,24 @@
 //! One story for each rule. Most end with a check of all promises.
 
+mod branches;
 mod budget;
 mod ci;
+mod commands;
+mod expected_ci;
 mod failures;
 mod intake;
 mod liar;
 mod liveness;
 mod local;
+mod machines;
+mod maintainers;
+mod merged;
 mod merging;
 mod objections;
+mod observations;
+mod page;
 mod publishing;
+mod versions;
 
 use std::time::Duration;
 
@@ -20,7 +29,8 @@ use crate::backoff::time_between;
 use crate::client::Code;
 use crate::client::changes::notices::needs_person;
 use crate::id::EntryId;
-use crate::service::simulator::panel::{minutes, name};
+use crate::service::simulator::forge::page::Page;
+use crate::service::simulator::panel::{Habit, minutes, name};
 
 /// Returns a panel of three voters that has read its forge.
 fn world() -> World {
@@ -33,6 +43,19 @@ fn world_with_liar() -> World {
         has_liar: true,
         ..Setup::default()
     })
+}
+
+/// The same as `start` makes it with two maintainers. Only `r1` finds bugs.
+fn team() -> World {
+    let mut world = world_with(Setup {
+        has_objections: true,
+        has_maintainers: true,
+        ..Setup::default()
+    });
+    for reviewer in ["r2", "r3"] {
+        world.set_habit(reviewer, Habit::ApprovesAll);
+    }
+    world
 }
 
 fn world_with(setup: Setup) -> World {
@@ -115,6 +138,43 @@ impl World {
     fn set_reviewers(&mut self, reviewers: &[&str]) {
         self.panels[0].roster.reviewers = reviewers.iter().copied().map(name).collect();
         self.restart();
+    }
+
+    fn set_habit(&mut self, reviewer: &str, habit: Habit) {
+        self.panels[0]
+            .machine
+            .programs
+            .habits
+            .insert(name(reviewer), habit);
+    }
+
+    fn page(&self, number: u64) -> &Page {
+        &self.site.pulls[&number].page
+    }
+
+    /// Opens a request with a bug, and waits until it is red.
+    #[track_caller]
+    fn with_bug(&mut self, line: &str) -> u64 {
+        let number = self.site.open(line, super::panel::BUG);
+        self.expect(number, CheckState::Failure, "objections of r1");
+        number
+    }
+
+    #[track_caller]
+    fn assert_summary(&self, number: u64, words: &str) {
+        let summary = &self.page(number).summary().body;
+        assert!(summary.contains(words), "{summary}");
+    }
+
+    /// Waits, and asserts a part of the panel's last answer.
+    #[track_caller]
+    fn expect_answer(&mut self, number: u64, words: &str) {
+        self.wait();
+        let answers = self.page(number).answers();
+        assert!(
+            answers.last().is_some_and(|it| it.contains(words)),
+            "{answers:#?}"
+        );
     }
 
     fn error_codes(&self) -> Vec<Code> {

@@ -5,11 +5,9 @@ use std::time::Duration;
 use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::Error;
 
-use super::super::panel::BUG;
 use super::super::world::{Setup, World};
 use super::{world, world_with};
 use crate::ledger::{Revoke, Verdict};
-use crate::service::simulator::forge::site::WRITER;
 use crate::service::simulator::panel::{OWNER, review};
 
 fn world_with_objections() -> World {
@@ -17,20 +15,6 @@ fn world_with_objections() -> World {
         has_objections: true,
         ..Setup::default()
     })
-}
-
-#[test]
-fn a_rejection_is_posted_once_wakes_the_agent_and_mentions_nobody_else() {
-    let mut world = world_with_objections();
-    let number = world.site.open("a:1", BUG);
-    world.expect(number, Failure, "objections of r1, r2");
-    let body = &world.site.pulls[&number].reviews[0].body;
-    assert!(body.starts_with("@agent") && body.contains("It crashes"));
-    assert!(!body.contains("@somebody"), "{body}");
-    world.site.push(number, "a:1", "good");
-    world.expect_green(number);
-    assert_eq!(world.site.pulls[&number].reviews.len(), 2);
-    world.check();
 }
 
 #[test]
@@ -160,30 +144,4 @@ fn an_objection_to_a_local_change_passes_on_to_the_panels_revision() {
     let objections = world.tally().objections(world.proposals(1)[1]);
     assert_eq!(objections.len(), 1);
     assert_eq!(objections[0].rejected, local);
-}
-
-#[test]
-fn only_an_unedited_dispute_by_a_writer_is_signed_and_only_once() {
-    let mut world = world();
-    let number = world.site.open("a:1", BUG);
-    world.wait();
-    let site = &mut world.site;
-    site.comment(number, "stranger", "/quorum dispute by a stranger");
-    site.comment(number, WRITER, "/quorum dispute edited")
-        .is_edited = true;
-    site.comment(number, WRITER, "I will not /quorum dispute this");
-    site.comment(number, WRITER, "/quorum dispute It cannot crash.");
-    world.wait();
-    world.site.push(number, "a:2", BUG);
-    world.check();
-    let proposals = world.proposals(number).into_iter();
-    let comments = proposals.flat_map(|id| world.tally().comments(id));
-    let texts = Vec::from_iter(comments.map(|(_, it)| it.text.as_str()));
-    assert_eq!(
-        texts,
-        [
-            "Comment 3 on the forge, by writer: It cannot crash.",
-            "needs the person: the author disputes a finding"
-        ]
-    );
 }

@@ -2,8 +2,13 @@
 //!
 //! A function that returns `None` makes the response a 404.
 
+mod discussion;
+mod feed;
+pub mod github;
+
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::SystemTime;
 
@@ -12,6 +17,8 @@ use git_quorum_forge::testing::User;
 use git2::Oid;
 use serde_json::{Value, json};
 
+use self::discussion::Discussion;
+use self::feed::Feed;
 use super::http::{Request, Response};
 use super::repository::Repository;
 
@@ -20,11 +27,16 @@ pub struct Api {
     site: String,
     /// One item for each token.
     users: Vec<User>,
+    expired_tokens: Vec<String>,
+    /// How the paths end at which a token of the App will expire.
+    pub expiries: Vec<&'static str>,
     /// The statuses that each protected branch requires.
     protected: BTreeMap<String, Vec<String>>,
     pulls: BTreeMap<usize, Pull>,
     /// The statuses of each commit, the newest first.
     statuses: BTreeMap<String, Vec<Value>>,
+    discussion: Discussion,
+    feed: Feed,
 }
 
 struct Pull {
@@ -37,7 +49,8 @@ struct Pull {
     head: Oid,
     state: State,
     updated: SystemTime,
-    reviews: Vec<Value>,
+    merged_by: Option<User>,
+    timeline: Vec<Value>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -61,9 +74,13 @@ impl Api {
             repository,
             site,
             users: Vec::new(),
+            expired_tokens: Vec::new(),
+            expiries: Vec::new(),
             protected: BTreeMap::new(),
             pulls: BTreeMap::new(),
             statuses: BTreeMap::new(),
+            discussion: Discussion::default(),
+            feed: Feed::default(),
         }
     }
 
@@ -78,16 +95,37 @@ impl Api {
     }
 
     pub fn holder_of(&self, token: &str) -> Option<User> {
+        if self.expired_tokens.iter().any(|it| it == token) {
+            return None;
+        }
         self.users.iter().find(|it| it.token == token).cloned()
+    }
+
+    pub fn expire_token_if_due(&mut self, request: &Request) {
+        let path = request.url.path();
+        if request.method == "POST"
+            && let Some(due) = self.expiries.iter().position(|it| path.ends_with(it))
+            && let Some(user) = request.token().and_then(|it| self.holder_of(&it))
+            && user.name == github::APP
+        {
+            self.expiries.remove(due);
+            self.expired_tokens.push(user.token);
+        }
     }
 
     /// Moves the head of each open request to its branch, or closes it if the branch is gone.
     pub fn follow_branches(&mut self) {
+        let pusher = |branch: &str, tip| {
+            let login = self.repository.pusher(branch, tip);
+            json!(login.and_then(|it| account_named(&self.users, &it)))
+        };
+        self.feed.follow(self.repository.tips(), pusher);
         for pull in self.pulls.values_mut().filter(|it| it.is_open()) {
             match self.repository.tip(&pull.branch) {
                 Some(tip) if tip == pull.head => continue,
                 Some(tip) => {
-                    pull.head = tip;
+                    let is_forced = !self.repository.descends_from(tip, pull.head);
+                    pull.add_push(pusher(&pull.branch, tip), tip, is_forced);
                     self.repository.set_ref(&pull.head_ref(), tip);
                 }
                 None => pull.state = State::Closed,
@@ -98,13 +136,12 @@ impl Api {
 
     /// Answers a call of a path below `/api/v1`.
     pub fn respond(&mut self, user: &User, path: &str, request: &Request) -> Response {
-        let call = Call {
-            user,
-            request,
-            body: serde_json::from_slice(&request.body).unwrap_or_default(),
-        };
+        let call = Call::new(user, request);
         let response = match &Vec::from_iter(path.split('/').skip(1))[..] {
             ["user"] => Some(Response::json(&account(user))),
+            ["users", login] => account_named(&self.users, login)
+                .as_ref()
+                .map(Response::json),
             ["repos", "ann", "app", rest @ ..] if request.method == "GET" => self.read(rest, &call),
             ["repos", "ann", "app", rest @ ..] => self.write(rest, &call),
             _ => None,
@@ -123,12 +160,10 @@ impl Api {
                 "allow_squash_merge": true,
             }),
             ["actions", "runs"] => json!({"total_count": 0, "workflow_runs": []}),
+            ["activities", "feeds"] => return Some(call.page(&self.feed.entries, Value::clone)),
             ["branch_protections", _] => json!({"block_on_outdated_branch": false}),
             ["branches", name @ ..] => self.describe_branch(&name.join("/"))?,
-            ["collaborators", name, "permission"] => {
-                let user = self.users.iter().find(|it| it.name == *name)?;
-                json!({"permission": "write", "user": account(user)})
-            }
+            ["collaborators", name, "permission"] => self.permission_of(name)?,
             ["commits", commit, "statuses"] | ["statuses", commit] => {
                 return Some(call.page(self.statuses_of(commit), Value::clone));
             }
@@ -138,18 +173,16 @@ impl Api {
                 let pull = self.pull(number)?;
                 json!([{"ref": pull.head_ref(), "object": {"sha": pull.head.to_string()}}])
             }
-            ["issues", number, "comments" | "timeline"] => {
-                self.pull(number)?;
-                json!([])
-            }
-            ["pulls"] => return Some(self.list(call)),
+            ["issues", "comments", id] => self.comment(id)?,
+            ["issues", number, "comments"] => self.comments(number, None)?,
+            ["issues", number, "timeline"] => json!(self.pull(number)?.timeline),
+            ["pulls"] => return Some(call.page(&self.listed(call), |it| self.describe(it))),
             ["pulls", number] => self.describe(self.pull(number)?),
             ["pulls", number, "reviews"] => {
-                return Some(call.page(&self.pull(number)?.reviews, Value::clone));
+                return Some(call.page(&self.reviews(number)?, Value::clone));
             }
             ["pulls", number, "reviews", id, "comments"] => {
-                let index = id.parse::<usize>().ok()?.checked_sub(1)?;
-                self.pull(number)?.reviews.get(index)?["comments"].clone()
+                self.comments(number, Some(id.parse().ok()?))?
             }
             _ => return Some(call.unknown()),
         };
@@ -173,11 +206,17 @@ impl Api {
             }
             ("PUT", ["collaborators", _]) if call.text("permission") == "write" => {}
             ("POST", ["contents", file @ ..]) => return self.commit(&file.join("/"), call),
+            ("PATCH", ["issues", "comments", id]) => return self.edit_comment(id, call),
+            ("DELETE", ["issues", "comments", id]) => self.delete_comment(id)?,
+            ("POST", ["issues", number, "comments"]) => return self.add_comment(number, call),
             ("DELETE", ["issues", _, "labels", _]) => return None,
             ("POST", ["pulls"]) => return self.open(call),
             ("PATCH", ["pulls", number]) => self.touch(number)?.edit(call),
             ("POST", ["pulls", number, "merge"]) => return self.merge(number, call),
-            ("POST", ["pulls", number, "reviews"]) => self.touch(number)?.add_review(call),
+            ("POST", ["pulls", number, "reviews"]) => return self.add_review(number, call),
+            ("POST", ["pulls", number, "reviews", id, "dismissals"]) => {
+                self.dismiss_review(number, id)?
+            }
             ("POST", ["statuses", commit]) => self.add_status(commit, call),
             _ => return Some(call.unknown()),
         }
@@ -193,6 +232,14 @@ impl Api {
         let pull = self.pulls.get_mut(&number.parse().ok()?)?;
         pull.updated = SystemTime::now();
         Some(pull)
+    }
+
+    fn page_of(&self, number: impl Display) -> String {
+        format!("{}/ann/app/pulls/{number}", self.site)
+    }
+
+    fn permission_of(&self, login: &str) -> Option<Value> {
+        Some(json!({"permission": "write", "user": account_named(&self.users, login)?}))
     }
 
     fn statuses_of(&self, commit: &str) -> &[Value] {
@@ -215,13 +262,14 @@ impl Api {
         let base = self.repository.tip(&pull.target).unwrap();
         let mut answer = json!({
             "number": pull.number,
-            "html_url": format!("{}/ann/app/pulls/{}", self.site, pull.number),
+            "html_url": self.page_of(pull.number),
             "title": pull.title,
             "body": pull.description,
             "user": account(&pull.author),
             "state": if pull.is_open() { "open" } else { "closed" },
             "draft": pull.title.starts_with("WIP:"),
             "merged": false,
+            "merged_by": pull.merged_by.as_ref().map(account),
             "merge_base": self.repository.merge_base(base, pull.head).to_string(),
             "mergeable": pull.is_open() && self.repository.merged_tree(base, pull.head).is_some(),
             "base": {"label": pull.target, "sha": base.to_string(), "repo_id": 1},
@@ -236,7 +284,8 @@ impl Api {
         answer
     }
 
-    fn list(&self, call: &Call) -> Response {
+    /// Knows both Gitea's and GitHub's names for each order.
+    fn listed(&self, call: &Call) -> Vec<&Pull> {
         let mut pulls = Vec::from_iter(self.pulls.values());
         match call.request.parameter("state").as_deref() {
             Some("all") => {}
@@ -244,11 +293,11 @@ impl Api {
             _ => pulls.retain(|it| it.is_open()),
         }
         match call.request.parameter("sort").as_deref() {
-            Some("oldest") => {}
-            Some("recentupdate") => pulls.sort_by_key(|it| Reverse(it.updated)),
+            Some("oldest" | "created") => {}
+            Some("recentupdate" | "updated") => pulls.sort_by_key(|it| Reverse(it.updated)),
             _ => pulls.reverse(),
         }
-        call.page(&pulls, |pull| self.describe(pull))
+        pulls
     }
 
     fn add_status(&mut self, commit: &str, call: &Call) {
@@ -272,13 +321,19 @@ impl Api {
         let parent = repository.tip(call.text("branch"))?;
         let content = BASE64_STANDARD.decode(call.text("content")).unwrap();
         let tree = repository.with_file(repository.tree_of(parent), file, &content);
-        let commit = repository.commit(branch, &[parent], tree, call.text("message"));
+        let commit = repository.commit(
+            &call.user.name,
+            branch,
+            &[parent],
+            tree,
+            call.text("message"),
+        );
         let answer = json!({"commit": {"sha": commit.to_string()}});
         Some(Response::json(&answer))
     }
 
     fn open(&mut self, call: &Call) -> Option<Response> {
-        let pull = Pull {
+        let mut pull = Pull {
             number: self.pulls.len() + 1,
             author: call.user.clone(),
             title: call.text("title").to_owned(),
@@ -288,7 +343,8 @@ impl Api {
             head: self.repository.tip(call.text("head"))?,
             state: State::Open,
             updated: SystemTime::now(),
-            reviews: Vec::new(),
+            merged_by: None,
+            timeline: Vec::new(),
         };
         let is_same =
             |it: &Pull| it.is_open() && it.branch == pull.branch && it.target == pull.target;
@@ -296,6 +352,7 @@ impl Api {
             return Some(Response::error(409, "pull request already exists"));
         }
         self.repository.set_ref(&pull.head_ref(), pull.head);
+        pull.add_push(account(call.user), pull.head, false);
         let answer = self.describe(&pull);
         self.pulls.insert(pull.number, pull);
         Some(Response::json(&answer))
@@ -321,8 +378,13 @@ impl Api {
             return Some(Response::error(409, "merge conflict"));
         };
         let title = format!("{} (#{number})", pull.title);
-        self.touch(number)?.state = State::Merged {
-            commit: self.repository.commit(&pull.target, &parents, tree, &title),
+        let commit = self
+            .repository
+            .commit(&call.user.name, &pull.target, &parents, tree, &title);
+        let merged = self.touch(number)?;
+        merged.merged_by = Some(call.user.clone());
+        merged.state = State::Merged {
+            commit,
             at: SystemTime::now(),
         };
         Some(Response::json(&json!({})))
@@ -360,19 +422,34 @@ impl Pull {
         }
     }
 
-    fn add_review(&mut self, call: &Call) {
-        let mut review = call.body.clone();
-        review["id"] = (self.reviews.len() + 1).into();
-        review["user"] = account(call.user);
-        review["state"] = review["event"].take();
-        for comment in review["comments"].as_array_mut().unwrap() {
-            comment["position"] = comment["new_position"].take();
+    /// Moves the head. As on Gitea, a force-push erases the earlier pushes from the timeline.
+    fn add_push(&mut self, pusher: Value, head: Oid, is_forced: bool) {
+        let last = self.timeline.last().and_then(|it| it["id"].as_u64());
+        let mut commits = vec![head.to_string()];
+        if is_forced {
+            self.timeline.clear();
+            commits.insert(0, self.head.to_string());
         }
-        self.reviews.push(review);
+        self.head = head;
+        self.timeline.push(json!({
+            "id": last.unwrap_or_default() + 1,
+            "type": "pull_push",
+            "user": pusher,
+            "body": json!({"is_force_push": is_forced, "commit_ids": commits}).to_string(),
+            "created_at": now(),
+        }));
     }
 }
 
-impl Call<'_> {
+impl<'a> Call<'a> {
+    fn new(user: &'a User, request: &'a Request) -> Self {
+        Self {
+            user,
+            request,
+            body: serde_json::from_slice(&request.body).unwrap_or_default(),
+        }
+    }
+
     fn text(&self, field: &str) -> &str {
         self.body[field].as_str().expect(field)
     }
@@ -399,6 +476,17 @@ impl Call<'_> {
 
 fn account(user: &User) -> Value {
     json!({"id": user.id.parse::<u64>().unwrap(), "login": user.name})
+}
+
+fn account_named(users: &[User], login: &str) -> Option<Value> {
+    users
+        .iter()
+        .find(|it| it.name.eq_ignore_ascii_case(login))
+        .map(account)
+}
+
+fn now() -> String {
+    timestamp(SystemTime::now())
 }
 
 fn timestamp(time: SystemTime) -> String {

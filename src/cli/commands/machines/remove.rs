@@ -1,0 +1,36 @@
+//! `git quorum machines remove`: takes machines out of the charter.
+
+use super::owner_args::OwnerArgs;
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::charter::workflow::parse_names;
+use crate::setup::{MachineChange, Team, change_machines};
+
+/// Remove machines for good. Asks the owner.
+///
+/// At least four machines must be left, or exactly one. A quorum of the present machines votes on
+/// the removal, so keep them running until the command has ended.
+#[derive(Debug, clap::Args)]
+pub struct RemoveArgs {
+    /// The machines.
+    #[arg(required = true, value_name = "NAME")]
+    names: Vec<String>,
+    #[command(flatten)]
+    owner: OwnerArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum machines remove codex copilot gemini",
+    "Go back from four machines to one.",
+)];
+
+pub const DATA: Data = Data::of::<Team>();
+
+pub fn run(args: RemoveArgs) -> CommandResult {
+    let change = MachineChange {
+        removed: parse_names(&args.names)?,
+        timeout: args.owner.timeout(),
+        ..MachineChange::default()
+    };
+    args.owner.run(|site| change_machines(site, &change))
+}

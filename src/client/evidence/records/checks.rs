@@ -1,0 +1,163 @@
+//! How each check of a merged change ended.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::charter::MemberName;
+use crate::client::changes::forge::maintainer::MaintainerAct;
+use crate::client::changes::forge::no_ci::NoCi;
+use crate::client::evidence::decision_record::{CheckFact, Dossier};
+use crate::client::session::witnesses::Witnesses;
+use crate::consensus::{ConditionKind, Tally, head_of_report};
+use crate::id::Oid;
+use crate::ledger::Statement;
+
+/// A check of a merged change.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct CheckRecord {
+    /// The name of the check.
+    pub name: MemberName,
+    /// How it ended.
+    pub outcome: CheckOutcome,
+}
+
+/// How a check ended.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[serde(tag = "state", rename_all = "kebab-case")]
+pub(crate) enum CheckOutcome {
+    /// It ran and passed.
+    Passed,
+    /// It failed, and nobody waived it.
+    Failed {
+        /// The first line of the report.
+        failure: String,
+    },
+    /// Somebody let it pass without a successful run.
+    Waived {
+        /// Logins of maintainers, or a member.
+        by: Vec<String>,
+        /// The reason that they gave.
+        reason: String,
+        /// The first line of the last report of a failure. `None` if there is none.
+        failure: Option<String>,
+    },
+    /// No run was needed.
+    NotRun {
+        /// Why not.
+        cause: NoCi,
+    },
+    /// The ledger has no result for the merged head.
+    NoResult,
+}
+
+/// Returns the checks of a change. If the merged `head` is known, reports on others do not count.
+pub(super) fn checks_of(tally: &Tally, dossier: &Dossier, head: Option<Oid>) -> Vec<CheckRecord> {
+    let witnesses = Witnesses::for_proposal(tally, dossier.proposal);
+    let mut records = Vec::new();
+    for condition in &dossier.conditions {
+        if condition.kind == ConditionKind::Check
+            && let Some(name) = condition.name.clone()
+        {
+            let mut reports = Vec::from_iter(&dossier.checks);
+            reports.retain(|it| it.name == name && applies(tally, it, head) == Some(true));
+            let outcome = outcome(&witnesses, &reports);
+            records.push(CheckRecord { name, outcome });
+        }
+    }
+    records
+}
+
+/// Returns whether a report is by a holder of its check, and names no other head.
+fn applies(tally: &Tally, fact: &CheckFact, head: Option<Oid>) -> Option<bool> {
+    let dag = tally.dag();
+    let entry = dag.entry(dag.find(fact.entry)?);
+    let charter = &dag.charter(entry.charter)?.charter;
+    let check = charter
+        .rules()
+        .checks
+        .iter()
+        .find(|it| it.name == fact.name)?;
+    let named = entry
+        .statements
+        .iter()
+        .find_map(|statement| match statement {
+            Statement::Check(report) if report.evidence == fact.evidence => head_of_report(report),
+            _ => None,
+        });
+    // An owner's waiver outlasts an update of the head.
+    let fits =
+        head.is_none() || named.is_none() || named == head || charter.may_override(&entry.member);
+    Some(fits && check.by.include(charter.member(&entry.member)?))
+}
+
+fn outcome(witnesses: &Witnesses<'_>, reports: &[&CheckFact]) -> CheckOutcome {
+    let is_believed = |fact: &CheckFact| {
+        !witnesses.include(&fact.member.name) || witnesses.confirm(&signers_of(fact, reports))
+    };
+    let mut last = BTreeMap::from_iter(reports.iter().map(|it| (&it.member.name, *it)));
+    if last.values().any(|it| is_believed(it)) {
+        last.retain(|_, it| is_believed(it));
+    }
+    let failure = reports
+        .iter()
+        .filter(|it| !it.passed)
+        .max_by_key(|it| is_believed(it))
+        .map(|it| witnesses.attribute(first_line(it), &signers_of(it, reports)));
+    if let Some(waiver) = last.values().find(|it| it.by_hand) {
+        return CheckOutcome::Waived {
+            by: waived_by(witnesses, waiver, &signers_of(waiver, reports)),
+            reason: waiver.text.clone(),
+            failure,
+        };
+    }
+    match (
+        last.values().find(|it| it.passed && is_believed(it)),
+        failure,
+    ) {
+        (Some(pass), _) => match NoCi::of(&pass.evidence) {
+            Some(cause) => CheckOutcome::NotRun { cause },
+            None => CheckOutcome::Passed,
+        },
+        (None, Some(failure)) => CheckOutcome::Failed { failure },
+        (None, None) => CheckOutcome::NoResult,
+    }
+}
+
+/// Returns the members whose reports would give the same record as this one.
+fn signers_of<'a>(fact: &CheckFact, reports: &[&'a CheckFact]) -> Vec<&'a MemberName> {
+    let agreeing = reports.iter().filter(|it| agree(fact, it));
+    agreeing.map(|it| &it.member.name).collect()
+}
+
+fn agree(one: &CheckFact, other: &CheckFact) -> bool {
+    if one.passed != other.passed || one.by_hand != other.by_hand {
+        false
+    } else if one.by_hand {
+        one.text == other.text
+            && MaintainerAct::all_in(&one.evidence) == MaintainerAct::all_in(&other.evidence)
+    } else if one.passed {
+        NoCi::of(&one.evidence) == NoCi::of(&other.evidence)
+    } else {
+        first_line(one) == first_line(other)
+    }
+}
+
+fn first_line(fact: &CheckFact) -> &str {
+    fact.text.lines().next().unwrap_or_default()
+}
+
+fn waived_by(
+    witnesses: &Witnesses<'_>,
+    waiver: &CheckFact,
+    signers: &[&MemberName],
+) -> Vec<String> {
+    let acts = MaintainerAct::all_in(&waiver.evidence);
+    if acts.is_empty() || !witnesses.include(&waiver.member.name) {
+        return vec![waiver.member.name.to_string()];
+    }
+    acts.iter()
+        .map(|it| witnesses.attribute(&it.login, signers))
+        .collect()
+}

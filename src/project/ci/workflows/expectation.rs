@@ -1,0 +1,186 @@
+//! Which CI applies to one head (`ledger-spec/forge-ci.md`, "Expected CI").
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::files::{Applies, SOME_BRANCH, Workflow, Workflows};
+use super::trigger::{Event, Firing, Occasion};
+
+/// The three commits that a merge looks at, or their workflows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Versions<T> {
+    /// The present value of the target branch.
+    pub target: T,
+    pub base: T,
+    pub head: T,
+}
+
+/// What the owner has said about CI.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Choice<'a> {
+    pub named: &'a [String],
+    pub ignored: &'a [String],
+    /// Whether workflows are awaited even if she has not named them.
+    pub awaits_workflows: bool,
+}
+
+/// The CI that a head waits for.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Expectation {
+    /// The workflow files and statuses that must appear.
+    pub awaited: BTreeMap<String, Basis>,
+    pub demand: Demand,
+    /// The `name` of each workflow, by its file.
+    pub titles: BTreeMap<String, String>,
+    /// The workflows that a request starts only when it is closed.
+    pub on_closing: BTreeSet<String>,
+}
+
+/// Why a name is awaited. The cure for a run that does not start depends on it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Basis {
+    Trigger,
+    /// Only a push starts it, and only if that very push changes certain paths.
+    PathsOfPush,
+    /// The target has added or changed its triggers since the merge base.
+    NewOnTarget,
+    /// See [`Applies::Unreadable`].
+    Unreadable(String),
+    /// The owner has named it, and no workflow file explains the name.
+    NameOnly,
+}
+
+/// What the target's own workflows ask of a change. No request can alter this.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Demand {
+    /// None of them is for requests.
+    #[default]
+    NoWorkflow,
+    /// Their path filters exclude the change.
+    Filtered,
+    Run,
+}
+
+impl Expectation {
+    pub fn of(
+        versions: Versions<&Workflows>,
+        occasion: &Occasion<'_>,
+        choice: &Choice<'_>,
+    ) -> Self {
+        let mut expectation = Self::default();
+        for (path, workflow) in versions.merged() {
+            let file = &workflow.file;
+            let mut names = Vec::from_iter(
+                choice
+                    .named
+                    .iter()
+                    .filter(|it| may_report(workflow, it, occasion)),
+            );
+            if choice.awaits_workflows && workflow.firing(occasion, None) == Firing::Fires {
+                names.push(file);
+            }
+            for name in names {
+                let basis = basis(workflow, versions.head.0.get(path), occasion);
+                expectation.awaited.insert(name.clone(), basis);
+            }
+            if waits_for_closing(workflow) {
+                expectation.on_closing.insert(file.clone());
+            }
+        }
+        for name in choice.named {
+            if !versions.target.knows(name) && !versions.head.knows(name) {
+                expectation.awaited.insert(name.clone(), Basis::NameOnly);
+            }
+        }
+        expectation
+            .awaited
+            .retain(|name, _| !choice.ignored.contains(name));
+
+        // Gitea runs the files of the head, so their titles win.
+        for workflow in versions.target.0.values().chain(versions.head.0.values()) {
+            expectation
+                .titles
+                .insert(workflow.file.clone(), workflow.title.clone());
+        }
+        let counted = versions
+            .target
+            .0
+            .values()
+            .filter(|it| !choice.ignored.contains(&it.file));
+        expectation.demand = counted
+            .map(|it| demand(it, occasion))
+            .max()
+            .unwrap_or_default();
+        expectation
+    }
+}
+
+impl<'a> Versions<&'a Workflows> {
+    /// Returns the target's workflows, with the request's own changes to their triggers.
+    fn merged(self) -> BTreeMap<&'a String, &'a Workflow> {
+        let mut merged = BTreeMap::from_iter(&self.target.0);
+        merged
+            .retain(|path, _| self.head.0.contains_key(*path) || !self.base.0.contains_key(*path));
+        for (path, workflow) in &self.head.0 {
+            if self
+                .base
+                .0
+                .get(path)
+                .is_none_or(|old| old.on != workflow.on)
+            {
+                merged.insert(path, workflow);
+            }
+        }
+        merged
+    }
+}
+
+/// Returns whether a name is that of a workflow or its job, and the triggers admit the request.
+fn may_report(workflow: &Workflow, name: &str, occasion: &Occasion<'_>) -> bool {
+    let event = workflow.event_of_job(name);
+    (workflow.file == name || event.is_some())
+        && workflow.firing(occasion, event) >= Firing::Optional
+}
+
+fn basis(workflow: &Workflow, at_head: Option<&Workflow>, occasion: &Occasion<'_>) -> Basis {
+    let mut firing = workflow
+        .triggers
+        .iter()
+        .flatten()
+        .filter(|it| it.firing(occasion) >= Firing::Optional);
+    if let Applies::Unreadable(text) = workflow.applies(occasion.target) {
+        Basis::Unreadable(text)
+    } else if at_head.is_none_or(|it| it.on != workflow.on) {
+        Basis::NewOnTarget
+    } else if firing.all(|it| it.event == Event::Push && it.filters_paths()) {
+        Basis::PathsOfPush
+    } else {
+        Basis::Trigger
+    }
+}
+
+fn waits_for_closing(workflow: &Workflow) -> bool {
+    let of_requests = workflow
+        .triggers
+        .iter()
+        .flatten()
+        .filter(|it| it.event != Event::Push);
+    let triggers = Vec::from_iter(of_requests);
+    !triggers.is_empty() && !triggers.iter().any(|it| it.can_fire())
+}
+
+/// An author must not escape CI through a fork or the name of her branch, so this also asks what
+/// an ordinary branch would start.
+fn demand(workflow: &Workflow, occasion: &Occasion<'_>) -> Demand {
+    let ordinary = Occasion {
+        branch: Some(SOME_BRANCH),
+        ..*occasion
+    };
+    match workflow
+        .firing(occasion, None)
+        .max(workflow.firing(&ordinary, None))
+    {
+        Firing::Fires => Demand::Run,
+        Firing::Filtered => Demand::Filtered,
+        Firing::Optional | Firing::Never => Demand::NoWorkflow,
+    }
+}

@@ -1,0 +1,18 @@
+//! Tells from a project's workflow files which of them the forge starts for a pull request
+//! ([Which CI counts](../../../../docs/reference/forge-ci.md)).
+
+mod expectation;
+mod files;
+mod filter;
+mod tree;
+mod trigger;
+
+pub(crate) use expectation::{Basis, Choice, Demand, Expectation, Versions};
+pub(crate) use files::{Applies, Workflows};
+pub(crate) use tree::{read_workflows, workflow_directory};
+pub(crate) use trigger::Occasion;
+
+#[cfg(test)]
+mod oracle_tests;
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,186 @@
+use git_quorum_forge::{Kind, Request};
+use serde_json::json;
+
+use super::filter::Filter;
+use super::*;
+
+const ALWAYS: &str = "on: pull_request";
+const FOR_DOCS: &str = "on: {pull_request: {paths: ['docs/**']}}";
+const BROKEN: &str = "on: [";
+
+const ALL: Choice<'_> = Choice {
+    named: &[],
+    ignored: &[],
+    awaits_workflows: true,
+};
+
+/// Returns a commit whose only workflow is `ci.yml`. An empty text stands for no file.
+fn with(text: &str) -> Workflows {
+    let mut workflows = Workflows::default();
+    if !text.is_empty() {
+        workflows.add(Kind::GitHub, "ci.yml", text);
+    }
+    workflows
+}
+
+/// The request changes `src/a.rs`.
+fn expect([target, base, head]: [&str; 3], choice: &Choice<'_>, is_fork: bool) -> Expectation {
+    let request = Request {
+        target: "main".to_owned(),
+        branch: "topic".to_owned(),
+        is_fork,
+        ..Request::default()
+    };
+    let versions = Versions {
+        target: &with(target),
+        base: &with(base),
+        head: &with(head),
+    };
+    Expectation::of(
+        versions,
+        &Occasion::of(&request, &["src/a.rs".to_owned()]),
+        choice,
+    )
+}
+
+/// The patterns and the matches are those of GitHub's "Filter pattern cheat sheet".
+#[test]
+fn patterns_match_as_github_documents() {
+    let table = r"
+        feature/* | feature/my-branch | feature/a/b
+        feature/** | feature/beta-a/my-branch feature/your-branch | features/a
+        main | main | main2 a/main Main
+        * | main README.md | a/b
+        ** | all/the/files.md |
+        *feature | mona-feature feature | a/feature
+        v2* | v2 v2.0 | v1
+        v[12].[0-9]+.[0-9]+ | v1.10.1 v2.0.0 | v3.0.0 v1..1 v1x0x0
+        [CB]at | Cat Bat | Hat
+        *.jsx? | page.js page.jsx | page.jsxx
+        *.js | app.js | js/app.js
+        **.js | index.js src/js/app.js | a.json
+        docs/* | docs/README.md | docs/a/b
+        docs/** | docs/README.md docs/mona/octocat.txt | a/docs/b
+        docs/**/*.md | docs/README.md docs/a/markdown/file.md | docs/a.txt
+        **/docs/** | docs/hello.md space/docs/plan/space.doc | mydocs/a
+        **/README.md | README.md js/README.md | NOT-README.md
+        **/*src/** | a/src/app.js my-src/code/js/app.js | srcs/a
+        **/*-post.md | my-post.md path/their-post.md | post.md
+        **/migrate-*.sql | migrate-10909.sql db/sept/migrate-v1.sql | migrate-/a.sql
+        *.md !README.md | hello.md | README.md docs/hello.md
+        *.md !README.md README* | hello.md README.md README.doc | a.doc
+        a!\* | a!* | a!b";
+    for row in table.trim().lines() {
+        let columns = Vec::from_iter(
+            row.split('|')
+                .map(|it| Vec::from_iter(it.split_whitespace())),
+        );
+        for (key, wants_matches) in [("paths", true), ("paths-ignore", false)] {
+            let filter = Filter::parse(Kind::GitHub, &json!({key: columns[0]}), "paths").unwrap();
+            for name in columns[1..].concat() {
+                let is_admitted = columns[1].contains(&name) == wants_matches;
+                assert_eq!(filter.admits(&[name]), is_admitted, "{key} {name}: {row}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_summary_says_for_which_requests_a_workflow_is_awaited() {
+    let applies = |text| with(text).summary("main").remove("ci.yml").unwrap();
+    assert_eq!(applies(FOR_DOCS), Applies::DependsOnPaths);
+    assert_eq!(
+        applies("on: {push: , pull_request: {paths: [a]}}"),
+        Applies::Always
+    );
+    for text in [
+        "on: {push: {branches: [main]}}",
+        "on: {pull_request: {types: [opened]}}",
+        "on: pull_request_target",
+    ] {
+        assert_eq!(applies(text), Applies::Never, "{text}");
+    }
+    for text in [BROKEN, "jobs: {}", "on: {push: {paths: ['[a']}}"] {
+        let has_cure =
+            matches!(applies(text), Applies::Unreadable(it) if it.contains("triggers of ci.yml"));
+        assert!(has_cure, "{text}");
+    }
+}
+
+#[test]
+fn the_target_decides_unless_the_request_changes_the_triggers() {
+    use Demand::{Filtered, NoWorkflow, Run};
+    let on_push = "on: {push: {paths: ['src/**']}}";
+    let cases = [
+        ("is behind", [ALWAYS, "", ""], Some(Basis::NewOnTarget), Run),
+        (
+            "has an old filter",
+            [ALWAYS, FOR_DOCS, FOR_DOCS],
+            Some(Basis::NewOnTarget),
+            Run,
+        ),
+        ("has a deleted file", ["", ALWAYS, ALWAYS], None, NoWorkflow),
+        ("adds", ["", "", ALWAYS], Some(Basis::Trigger), NoWorkflow),
+        ("deletes", [ALWAYS, ALWAYS, ""], None, Run),
+        ("excludes itself", [ALWAYS, ALWAYS, FOR_DOCS], None, Run),
+        (
+            "repairs",
+            [BROKEN, BROKEN, ALWAYS],
+            Some(Basis::Trigger),
+            Run,
+        ),
+        ("is excluded", [FOR_DOCS; 3], None, Filtered),
+        ("is pushed", [on_push; 3], Some(Basis::PathsOfPush), Run),
+    ];
+    for (case, texts, basis, demand) in cases {
+        let mut expectation = expect(texts, &ALL, false);
+        assert_eq!(expectation.awaited.remove("ci.yml"), basis, "{case}");
+        assert_eq!(expectation.demand, demand, "{case}");
+    }
+}
+
+#[test]
+fn a_fork_starts_no_run_for_a_push_and_so_needs_a_waiver() {
+    let expectation = expect(["on: push"; 3], &ALL, true);
+    assert!(expectation.awaited.is_empty());
+    assert_eq!(expectation.demand, Demand::Run);
+}
+
+#[test]
+fn a_name_is_awaited_unless_its_own_triggers_exclude_the_request() {
+    let cases = [
+        ("ci.yml", [ALWAYS; 3], true),
+        ("ci.yml", ["on: pull_request_target"; 3], true),
+        ("ci.yml", [FOR_DOCS; 3], false),
+        ("ci.yml", [ALWAYS, ALWAYS, ""], false),
+        ("ci.yml", ["", ALWAYS, ALWAYS], false),
+        ("ci.yml / a (pull_request)", [ALWAYS; 3], true),
+        ("ci.yml / a (push)", [ALWAYS; 3], false),
+        ("jenkins", [ALWAYS; 3], true),
+    ];
+    for (name, texts, is_awaited) in cases {
+        let named = &[name.to_owned()];
+        let choice = Choice {
+            named,
+            ignored: &[],
+            awaits_workflows: false,
+        };
+        let awaited = Vec::from_iter(expect(texts, &choice, false).awaited.into_keys());
+        assert_eq!(awaited, is_awaited.then_some(name).as_slice(), "{texts:?}");
+        let ignoring = Choice {
+            ignored: named,
+            ..choice
+        };
+        assert!(expect(texts, &ignoring, false).awaited.is_empty());
+    }
+}
+
+#[test]
+fn neither_a_commented_out_file_nor_an_odd_number_makes_a_request_wait() {
+    for text in [
+        format!("# {ALWAYS}\n\n"),
+        format!("{FOR_DOCS}\nenv: {{A: 1234e567}}"),
+    ] {
+        assert!(expect([&text; 3], &ALL, false).awaited.is_empty(), "{text}");
+    }
+}

@@ -1,0 +1,60 @@
+//! Finds the workflow files in the tree of a commit.
+
+use git_quorum_forge::Kind;
+
+use super::files::Workflows;
+use crate::client::Result;
+use crate::id::Oid;
+use crate::project::ci::yaml;
+use crate::reader;
+use crate::repo::{ObjectKind, Objects};
+
+pub(crate) fn read_workflows(objects: &Objects, forge: Kind, commit: Oid) -> Result<Workflows> {
+    let Some(directory) = workflow_directory(objects, forge, commit)? else {
+        return Ok(Workflows::default());
+    };
+    let mut workflows = Workflows::default();
+    for entry in objects.changed_files_of_trees(None, Some(directory))? {
+        let path = String::from_utf8_lossy(&entry.path);
+        let Some(file) = entry.new else { continue };
+        if !is_workflow(forge, &path) {
+            continue;
+        }
+        let mut bytes = Vec::new();
+        if file.is_regular() && objects.size_of(file.oid)? <= yaml::FILE_BYTES as u64 {
+            bytes = objects.expect(file.oid, ObjectKind::Blob)?;
+        }
+        workflows.add(forge, &path, &reader::to_text_lossy(&bytes));
+    }
+    Ok(workflows)
+}
+
+/// Returns the tree of the first directory that exists. The forge reads no other.
+pub(crate) fn workflow_directory(
+    objects: &Objects,
+    forge: Kind,
+    commit: Oid,
+) -> Result<Option<Oid>> {
+    let paths: &[&str] = match forge {
+        Kind::GitHub => &[".github/workflows"],
+        Kind::Gitea => &[
+            ".forgejo/workflows",
+            ".gitea/workflows",
+            ".github/workflows",
+        ],
+    };
+    for path in paths {
+        if let Some(entry) = objects.entry_at(commit, path.as_bytes())?
+            && entry.is_directory()
+        {
+            return Ok(Some(entry.oid));
+        }
+    }
+    Ok(None)
+}
+
+/// GitHub does not look into subdirectories.
+fn is_workflow(forge: Kind, path: &str) -> bool {
+    (path.ends_with(".yml") || path.ends_with(".yaml"))
+        && (forge == Kind::Gitea || !path.contains('/'))
+}

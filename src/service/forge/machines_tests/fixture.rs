@@ -1,0 +1,332 @@
+//! Two machines of a ledger with four voters, and their forge.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ed25519_dalek::{Signer as _, SigningKey};
+use serde_json::{Value, json};
+
+use crate::charter::{MemberName, ProposedCharter, PublicKey};
+use crate::client::Context;
+use crate::client::session::Session;
+use crate::consensus::{Tally, agreement_statement, pre_authentication_encoding};
+use crate::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
+use crate::ledger::testing::charter_protecting;
+use crate::ledger::{
+    CharterProposal, GenesisPayload, LedgerRefs, Payload, Precommit, Prevote, RefProposal, Review,
+    Statement, Unsigned, Verdict, encode, encode_genesis, parse, signed_data,
+};
+use crate::repo::testing::Sandbox;
+use crate::repo::{RefEdit, RefPush, Repo};
+use crate::service::forge::intake::{Findings, Intake};
+use crate::service::forge::publication::{Offer, Publisher, Selection};
+use crate::service::forge::remote::{ForgeRemote, LEDGERS};
+use crate::store::{exchange, push_kept};
+
+const MAIN: &str = "refs/heads/main";
+
+/// The voters are `v1` to `v4`, and the witnesses `w1` to `w4`.
+pub struct Machines {
+    pub sandbox: Sandbox,
+    pub forge: Repo,
+    /// Its gate gets every new entry.
+    pub first: Machine,
+    pub second: Machine,
+    /// What the next entry knows.
+    pub tally: Tally,
+    pub refs: LedgerRefs,
+    start: Oid,
+}
+
+pub struct Machine {
+    pub gate: Repo,
+    pub forge: ForgeRemote,
+    clone: Repo,
+    context: Context,
+}
+
+pub fn set(repo: &Repo, name: &str, value: Option<Oid>) {
+    repo.transaction(&[RefEdit::force(name.to_owned(), value)])
+        .unwrap();
+}
+
+fn secret(name: &str) -> SigningKey {
+    SigningKey::from_bytes(format!("{name:32}").as_bytes().try_into().unwrap())
+}
+
+fn key(name: &str) -> PublicKey {
+    PublicKey::admit(secret(name).verifying_key().to_bytes()).unwrap()
+}
+
+fn signed(unsigned: &Unsigned, signer: &str) -> Vec<u8> {
+    let signature = secret(signer).sign(&signed_data(&unsigned.signed_bytes));
+    unsigned
+        .with_signature(&key(signer), &signature.to_bytes())
+        .unwrap()
+}
+
+fn member(name: &str, roles: &[&str]) -> Value {
+    json!({
+        "domain": format!("m{}", &name[1..]), "key": key(name), "kind": "agent", "name": name,
+        "roles": roles, "vote": roles.is_empty(),
+    })
+}
+
+fn charter(witnesses: usize, start: Oid) -> Value {
+    let third = charter_protecting(&[MAIN])
+        .upgraded()
+        .next_upgrade()
+        .unwrap();
+    let mut charter = json!(third.next_upgrade().unwrap());
+    let voters = (1..=4).map(|it| member(&format!("v{it}"), &[]));
+    let others = (1..=witnesses).map(|it| member(&format!("w{it}"), &["machine"]));
+    charter["members"] = voters.chain(others).collect();
+    charter["rules"]["quorum"] = json!(3);
+    charter["forge"]["branches"] = json!([{"ref": MAIN, "start": start}]);
+    charter
+}
+
+impl Machines {
+    pub fn new() -> Self {
+        Self::with_witnesses(4)
+    }
+
+    pub fn with_witnesses(count: usize) -> Self {
+        let sandbox = Sandbox::new();
+        let forge = sandbox.bare("forge");
+        let gate = sandbox.bare("first");
+        let start = sandbox.commit_text(&gate, &[], &[("readme", "readme")]);
+        let payload = GenesisPayload {
+            succeeds: None,
+            v: 4,
+            member: "v3".parse().unwrap(),
+            nonce: LedgerNonce::new([7; 16]),
+            charter: serde_json::from_value(charter(count, start)).unwrap(),
+        };
+        let unsigned = encode_genesis(&payload, ObjectFormat::Sha1, 1).unwrap();
+        let raw = signed(&unsigned, "v3");
+        let genesis = gate.objects().unwrap().write_commit(&raw).unwrap();
+        let refs = LedgerRefs::of(unsigned.id);
+        let machine = |gate: Repo, name: &str| {
+            let clone = sandbox.bare(name);
+            for repo in [&gate, &clone] {
+                repo.objects().unwrap().write_commit(&raw).unwrap();
+                set(repo, &refs.genesis(), Some(genesis));
+            }
+            clone
+                .set_config("quorum.ledger", &unsigned.id.to_string())
+                .unwrap();
+            clone
+                .set_config("remote.origin.url", gate.git_dir().to_str().unwrap())
+                .unwrap();
+            let settings = json!({"member": "w1", "key": "key", "url": forge.git_dir()});
+            Machine {
+                forge: ForgeRemote::new(&clone, &serde_json::from_value(settings).unwrap())
+                    .unwrap(),
+                context: Context::new(sandbox.path().join("state")),
+                gate,
+                clone,
+            }
+        };
+        Self {
+            first: machine(gate, "first-clone"),
+            second: machine(sandbox.bare("second"), "second-clone"),
+            tally: Tally::found(parse(&raw).unwrap(), genesis).unwrap(),
+            sandbox,
+            forge,
+            refs,
+            start,
+        }
+    }
+
+    /// Returns the full name of a ref of the ledger.
+    pub fn name(&self, rest: &str) -> String {
+        format!("{}{rest}", self.refs.prefix())
+    }
+
+    pub fn on_forge(&self) -> BTreeMap<String, Oid> {
+        self.forge.list(&[]).unwrap()
+    }
+
+    pub fn charter(&self, witnesses: usize) -> Value {
+        charter(witnesses, self.start)
+    }
+
+    pub fn charter_without(&self, name: &str) -> Value {
+        let mut charter = self.charter(4);
+        charter["members"]
+            .as_array_mut()
+            .unwrap()
+            .retain(|it| it["name"] != name);
+        let dag = self.tally.dag();
+        let last = dag.entry(dag.tips(&name.parse().unwrap())[0]).id;
+        charter["removed"] = json!([{"key": key(name), "last": last, "name": name}]);
+        charter
+    }
+
+    pub fn say(&mut self, member: &str, statements: Vec<Statement>) -> EntryId {
+        let (id, oid) = self.sign(member, member, self.tally.charter_in_force(), statements);
+        set(
+            &self.first.gate,
+            &self.name(&format!("lane/{member}")),
+            Some(oid),
+        );
+        id
+    }
+
+    /// Proposes a charter that gives a new name a liar's key. Returns an entry with that name.
+    pub fn impersonate(&mut self, name: &str) -> Oid {
+        let mut charter = self.charter(1);
+        let mut stranger = member(name, &["machine"]);
+        stranger["key"] = json!(key("liar"));
+        charter["members"].as_array_mut().unwrap().push(stranger);
+        let undecided = self.propose_charter(charter);
+        self.sign(name, "liar", undecided, vec![]).1
+    }
+
+    fn sign(
+        &mut self,
+        name: &str,
+        signer: &str,
+        charter: EntryId,
+        statements: Vec<Statement>,
+    ) -> (EntryId, Oid) {
+        let member: MemberName = name.parse().unwrap();
+        let dag = self.tally.dag();
+        let mut parents = dag.tips(&member);
+        if parents.is_empty() {
+            parents.extend(dag.find(dag.ledger()));
+        }
+        let seq = dag.entry(parents[0]).seq + 1;
+        parents.extend(dag.childless());
+        parents.dedup();
+        let payload = Payload {
+            charter,
+            ledger: dag.ledger(),
+            member,
+            parents: parents.iter().map(|it| dag.entry(*it).id).collect(),
+            seq,
+            statements,
+            v: 4,
+        };
+        let commits = Vec::from_iter(parents.iter().map(|it| dag.entry(*it).oid));
+        let unsigned = encode(&payload, &commits, 1).unwrap();
+        let raw = signed(&unsigned, signer);
+        let oid = self
+            .first
+            .gate
+            .objects()
+            .unwrap()
+            .write_commit(&raw)
+            .unwrap();
+        self.tally.insert(parse(&raw).unwrap(), oid).unwrap();
+        (unsigned.id, oid)
+    }
+
+    /// Proposes a new file. Nothing here compares the digests with the objects.
+    pub fn propose(&mut self, member: &str, file: &str) -> (EntryId, Oid) {
+        let commit = self
+            .sandbox
+            .commit_text(&self.first.gate, &[self.start], &[(file, file)]);
+        let proposal = RefProposal {
+            base: self.tally.dag().ledger(),
+            because: vec![],
+            carries: vec![],
+            change: Digest::of(file.as_bytes()),
+            from: Some(self.start),
+            name: MAIN.parse().unwrap(),
+            renews: None,
+            rewrite: false,
+            state: Digest::of(file.as_bytes()),
+            text: String::new(),
+            title: file.to_owned(),
+            to: Some(commit),
+            touches: vec![],
+        };
+        let id = self.say(member, vec![Statement::Propose(proposal)]);
+        set(&self.first.gate, &self.refs.proposal(id), Some(commit));
+        (id, commit)
+    }
+
+    pub fn propose_charter(&mut self, charter: Value) -> EntryId {
+        let proposal = CharterProposal {
+            base: self.tally.charter_in_force(),
+            charter: ProposedCharter::Known(serde_json::from_value(charter).unwrap()),
+            text: String::new(),
+            title: "Next".to_owned(),
+        };
+        self.say("v1", vec![Statement::ProposeCharter(proposal)])
+    }
+
+    /// Decides without the second machine. `v4` casts the last vote.
+    pub fn decide(&mut self, proposal: EntryId) {
+        let voters = ["v1", "v3", "v4"];
+        let round = 0.into();
+        let approval = Statement::Review(Review {
+            evidence: vec![],
+            proposal,
+            text: String::new(),
+            verdict: Verdict::Approve,
+        });
+        for statement in [approval, Statement::Prevote(Prevote { proposal, round })] {
+            for voter in voters {
+                self.say(voter, vec![statement.clone()]);
+            }
+        }
+        let charter = self.tally.charter_in_force();
+        let body = agreement_statement(&self.tally, charter, proposal, round).unwrap();
+        for voter in voters {
+            let signature = secret(voter)
+                .sign(&pre_authentication_encoding(&body))
+                .to_bytes();
+            let vote = Precommit {
+                proposal,
+                round,
+                signature,
+            };
+            self.say(voter, vec![Statement::Precommit(vote)]);
+        }
+        assert!(self.tally.is_decided(proposal));
+    }
+}
+
+impl Machine {
+    pub fn value(&self, name: &str) -> Option<Oid> {
+        self.gate.read(name).unwrap()
+    }
+
+    /// Syncs the clone as a member does, which includes the push of `kept/`.
+    pub fn sync(&self) -> Session {
+        let mut session = Session::open(self.clone.clone(), &self.context).unwrap();
+        let loaded = &mut session.loaded;
+        let mut shown = exchange(&self.clone, loaded, "origin").unwrap().remote_refs;
+        push_kept(&self.clone, loaded, "origin", &mut shown).unwrap();
+        session
+    }
+
+    pub fn updates(&self) -> Vec<RefPush> {
+        let mut publisher = Publisher::default();
+        publisher.update(&self.sync()).unwrap();
+        let offer = Offer {
+            publication: publisher.publication().clone(),
+            selection: Selection::Except(BTreeSet::new()),
+            may_push: true,
+        };
+        let listed = self.forge.list_matching(&[LEDGERS]).unwrap();
+        offer.updates(&self.forge, &listed).unwrap().refs
+    }
+
+    pub fn publish(&self) {
+        self.forge.push(&self.updates()).unwrap();
+    }
+
+    /// Polls as the second machine's relay, which must never find a rival.
+    pub fn take(&self) -> Findings {
+        let listed = self.forge.list_matching(&[LEDGERS]).unwrap();
+        let intake = Intake::new(self.sync(), &self.forge, "origin", &listed).unwrap();
+        let findings = intake
+            .run(&["v2", "w2"].map(|it| it.parse().unwrap()))
+            .unwrap();
+        assert!(findings.rival.is_none());
+        findings
+    }
+}

@@ -1,0 +1,160 @@
+//! The commands that people give on the page of a request.
+
+use git_quorum_forge::{Account, Answer, Post, PostKind, text};
+
+/// The word with which a command begins.
+pub(super) const PREFIX: &str = "/quorum";
+
+/// How many commands of one post are read.
+const PER_POST: usize = 5;
+
+/// Gitea keeps only about 200 characters of a comment as it was written. It cannot show an edit
+/// further down that was made in the same second.
+const START_CHARS: usize = 180;
+
+/// A command, which need not be valid. Its texts are untrusted.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Command {
+    /// `None` if the first word is none that the panel knows.
+    pub verb: Option<Verb>,
+    /// In lower case. It is empty for a verb that takes none.
+    pub code: String,
+    pub why: String,
+    pub author: Account,
+    pub may_write: Answer,
+    pub place: Place,
+    /// The id of its post, and its position among the commands there.
+    pub post: u64,
+    index: usize,
+    pub url: String,
+    /// Whether its post is a plain comment that somebody has edited.
+    pub is_edited: bool,
+    /// Whether its verb and its code are within the first [`START_CHARS`] of its post.
+    pub is_near_start: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Verb {
+    Dispute,
+    Accept,
+    Dismiss,
+    Waive,
+}
+
+/// The kind of post that has a command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Place {
+    Comment,
+    Review,
+    Reply,
+}
+
+impl Verb {
+    pub const ALL: [Self; 4] = [Self::Dispute, Self::Accept, Self::Dismiss, Self::Waive];
+
+    fn word(self) -> &'static str {
+        match self {
+            Self::Dispute => "dispute",
+            Self::Accept => "accept",
+            Self::Dismiss => "dismiss",
+            Self::Waive => "waive",
+        }
+    }
+
+    /// Returns the command as a code span, which gives no command itself.
+    pub fn usage(self, code: &str) -> String {
+        match self {
+            Self::Dispute => format!("`{PREFIX} {} WHY`", self.word()),
+            _ => format!("`{PREFIX} {} {code} WHY`", self.word()),
+        }
+    }
+}
+
+impl Place {
+    /// Ledgers and markers hold these words.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Comment => "Comment",
+            Self::Review => "Review",
+            Self::Reply => "Reply",
+        }
+    }
+}
+
+impl Command {
+    /// Returns the commands of a post, as yet without what only the forge can tell.
+    pub fn all_in(post: &Post) -> Vec<Self> {
+        let mut commands = Self::all_in_part(post, &post.body);
+        let start = String::from_iter(post.body.chars().take(START_CHARS));
+        for (command, early) in commands.iter_mut().zip(Self::all_in_part(post, &start)) {
+            command.is_near_start = early.verb == command.verb && early.code == command.code;
+        }
+        if commands.is_empty() && is_near_miss(&post.body) {
+            commands.push(Self::parse(post, 0, ""));
+        }
+        commands
+    }
+
+    /// Names the command within its request.
+    pub fn key(&self) -> String {
+        format!("{}-{}-{}", self.place.word(), self.post, self.index)
+    }
+
+    fn all_in_part(post: &Post, body: &str) -> Vec<Self> {
+        let texts = text::commands(body, PREFIX);
+        let read = texts.iter().take(PER_POST).enumerate();
+        read.map(|(index, text)| Self::parse(post, index, text))
+            .collect()
+    }
+
+    fn parse(post: &Post, index: usize, text: &str) -> Self {
+        let (word, rest) = first_word(text);
+        let verb = Verb::ALL.into_iter().find(|it| it.word() == word);
+        let (code, why) = match verb {
+            None | Some(Verb::Dispute) => (String::new(), rest),
+            Some(_) => first_word(rest),
+        };
+        Self {
+            verb,
+            code,
+            why: without_trailer(why, verb),
+            author: post.author.clone(),
+            may_write: Answer::Unknown,
+            place: match post.kind {
+                PostKind::Comment => Place::Comment,
+                PostKind::Review { .. } => Place::Review,
+                _ => Place::Reply,
+            },
+            post: post.id,
+            index,
+            url: post.url.clone(),
+            is_edited: false,
+            is_near_start: false,
+        }
+    }
+}
+
+/// Returns whether a post begins with what was meant as a command, such as one pasted as code.
+fn is_near_miss(body: &str) -> bool {
+    let bare = body.trim_start_matches(|it: char| it.is_whitespace() || "`-*".contains(it));
+    bare.strip_prefix(PREFIX)
+        .is_some_and(|rest| rest.starts_with([' ', ':']))
+}
+
+/// Cuts off what a mail program or a bot has appended, because a reason is signed and published.
+/// A dispute may quote its evidence.
+fn without_trailer(why: &str, verb: Option<Verb>) -> String {
+    let own = why.lines().take_while(|line| {
+        let is_from_mail = *line == "-- " || (line.starts_with("On ") && line.ends_with("wrote:"));
+        let is_foreign = line.starts_with('>') || line.starts_with("<!--");
+        !is_from_mail && (verb == Some(Verb::Dispute) || !is_foreign)
+    });
+    Vec::from_iter(own).join("\n").trim_end().to_owned()
+}
+
+/// Returns the first word in lower case and without punctuation around it, and the rest.
+fn first_word(text: &str) -> (String, &str) {
+    let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    let bare = word.trim_matches(|it: char| it.is_ascii_punctuation());
+    (bare.to_lowercase(), rest.trim())
+}

@@ -1,0 +1,267 @@
+//! Answers each command once, and records disputes (`ledger-spec/request-page.md`, "Commands").
+
+use std::collections::BTreeSet;
+
+use git_quorum_forge::Answer;
+
+use super::context::Page;
+use super::markdown;
+use crate::client::changes::request_versions::rejections_of_version;
+use crate::id::EntryId;
+use crate::ledger::Comment;
+use crate::service::forge::requests::command::{Command, Verb};
+use crate::service::forge::requests::conversation::Conversation;
+use crate::service::forge::requests::marker::Purpose;
+use crate::service::forge::requests::reconciler::machines::speaker;
+use crate::service::forge::requests::reconciler::maintainers::{Flaw, Maintainers};
+use crate::service::forge::requests::reconciler::plan::{PageWrite, Planning};
+use crate::service::forge::requests::reconciler::untrusted;
+
+/// How many commands one comment answers.
+const PER_COMMENT: usize = 20;
+
+/// How many accounts without write access get an answer on one request.
+const STRANGERS: usize = 20;
+
+/// What stands between the post and the author in the record of a dispute.
+const BY: &str = " on the forge, by ";
+
+/// The words of an answer, or those of a refusal.
+type Outcome = Result<String, String>;
+
+/// Returns one comment with the answers that are due.
+pub(super) fn advance(planning: &mut Planning<'_>, page: &Page<'_>) -> Option<PageWrite> {
+    let mut due = awaiting_answers(page.conversation);
+    // 0.4.0 recorded disputes without an answer. Nobody waits for one on a request that is over.
+    due.retain(|it| page.open.is_some() || !is_recorded(page, it));
+    let mut parts = Vec::new();
+    for command in due.into_iter().take(PER_COMMENT) {
+        let (purpose, words) = match carry_out(planning, page, command) {
+            Some(Ok(words)) => (Purpose::Answer, words),
+            Some(Err(words)) => {
+                let subject = markdown::link("command", &command.url);
+                (
+                    Purpose::Refusal,
+                    format!("Your {subject} has no effect. {words}"),
+                )
+            }
+            None => continue,
+        };
+        parts.push(format!(
+            "{} {words}",
+            markdown::mention(&command.author.login)
+        ));
+        parts.push(purpose.marker(command.key()).to_string());
+        if command.may_write != Answer::Yes {
+            parts.push(Purpose::Stranger.marker(&command.author.id).to_string());
+        }
+    }
+    (!parts.is_empty()).then(|| PageWrite::Comment(markdown::paragraphs(parts)))
+}
+
+/// Returns whether some commands will never get an answer.
+pub(super) fn ignores_some(conversation: &Conversation) -> bool {
+    unanswered(conversation).count() > awaiting_answers(conversation).len()
+}
+
+fn unanswered(conversation: &Conversation) -> impl Iterator<Item = &Command> {
+    conversation
+        .commands
+        .iter()
+        .filter(|it| !conversation.has_answered(it))
+}
+
+/// A stranger can delete her command, so the panel counts its own answers.
+fn awaiting_answers(conversation: &Conversation) -> Vec<&Command> {
+    let answered = conversation
+        .markers
+        .iter()
+        .filter(|it| it.purpose == Purpose::Stranger);
+    let mut strangers = BTreeSet::from_iter(answered.map(|it| &it.key));
+    let mut commands = Vec::new();
+    for command in unanswered(conversation) {
+        let account = &command.author.id;
+        if command.may_write == Answer::Yes {
+            commands.push(command);
+        } else if strangers.len() < STRANGERS && !strangers.contains(account) {
+            strangers.insert(account);
+            commands.push(command);
+        }
+    }
+    commands
+}
+
+/// Returns the login and the words in the record of a dispute. `None` for any other comment.
+pub(super) fn parse_dispute(text: &str) -> Option<(&str, &str)> {
+    text.split_once(BY)?.1.split_once(": ")
+}
+
+/// Returns `None` until the ledger has what the answer will claim.
+fn carry_out(planning: &mut Planning<'_>, page: &Page<'_>, command: &Command) -> Option<Outcome> {
+    if command.verb == Some(Verb::Dispute) && is_recorded(page, command) {
+        return Some(Ok(
+            "Your dispute is recorded. The summary shows what comes of it.".to_owned(),
+        ));
+    }
+    let (verb, maintainers) = match admit(page, command) {
+        Ok(admitted) => admitted,
+        Err(why) => return Some(Err(why)),
+    };
+    if verb != Verb::Dispute {
+        return Some(outcome_of_ruling(page, maintainers, command));
+    }
+    let proposal = maintainers.people.id;
+    if let Some(why) = obstacle_to_dispute(page, command, proposal) {
+        return Some(Err(why));
+    }
+    if !speaker::claim(planning, page.seen.head) {
+        return None;
+    }
+    let login = untrusted::title(&command.author.login);
+    let text = format!(
+        "{}{login}: {}",
+        start_of_record(command),
+        untrusted::text(&command.why)
+    );
+    planning.sign(page.input.proposer, Comment { proposal, text });
+    None
+}
+
+/// Checks what every command needs.
+fn admit<'a>(page: &Page<'a>, command: &Command) -> Result<(Verb, &'a Maintainers<'a>), String> {
+    match command.may_write {
+        Answer::Yes => {}
+        Answer::No => {
+            return Err("Only people with write access can give commands here.".to_owned());
+        }
+        Answer::Unknown => {
+            return Err(
+                "The forge does not tell the panel whether you have write access. Ask \
+                the panel's owner to add your login to `writers` in its settings, and then \
+                comment again."
+                    .to_owned(),
+            );
+        }
+    }
+    let verb = command.verb.ok_or_else(help)?;
+    match (page.maintainers(), page.open) {
+        (Some(maintainers), _) => Ok((verb, maintainers)),
+        (None, Some(open)) => Err(format!(
+            "Nobody has reviewed this version. {}",
+            markdown::prose(&open.sentence())
+        )),
+        (None, None) if page.seen.is_open() => {
+            Err("The panel does not review requests for this branch.".to_owned())
+        }
+        (None, None) => Err("This request is no longer open.".to_owned()),
+    }
+}
+
+fn help() -> String {
+    let lines = Verb::ALL.map(|verb| {
+        let effect = match verb {
+            Verb::Dispute => "asks the reviewers to judge their findings again",
+            Verb::Accept => "lets a maintainer accept the findings as known defects",
+            Verb::Dismiss => "lets a maintainer say that the findings are wrong or fixed",
+            Verb::Waive => "lets a maintainer merge this commit without CI",
+        };
+        format!("- {} {effect}.", verb.usage("CODE"))
+    });
+    format!(
+        "Write a new comment with one of these, as plain text. The summary shows the code.\n\n{}",
+        lines.join("\n")
+    )
+}
+
+fn obstacle_to_dispute(page: &Page<'_>, command: &Command, id: EntryId) -> Option<String> {
+    let input = page.input;
+    let mut rejections = rejections_of_version(input.tally, id).into_iter();
+    if command.is_edited {
+        Some(explain(page, Flaw::Edited))
+    } else if input.tally.is_reviewed(id)
+        || rejections.all(|it| input.charter.is_owner(&it.entry.member))
+    {
+        Some("No reviewer holds a finding against the present version.".to_owned())
+    } else if input.is_local_change(id) {
+        Some(
+            "This change was proposed in a clone, where its author can dispute with \
+             `git quorum comment ID -m WHY`."
+                .to_owned(),
+        )
+    } else {
+        None
+    }
+}
+
+fn outcome_of_ruling(page: &Page<'_>, maintainers: &Maintainers<'_>, command: &Command) -> Outcome {
+    if let Some(flaw) = maintainers.flaw_of(command) {
+        return Err(explain(page, flaw));
+    }
+    let words = match maintainers.ruling(&command.code).map(|it| it.verb) {
+        None if maintainers.qualified.len() < maintainers.needed => {
+            "Noted, but this request takes two maintainers, and nobody else qualifies. \
+             The summary has the owner's command."
+        }
+        None => "Noted. This request takes the same command from a second maintainer.",
+        Some(Verb::Waive) => "You have waived CI for this commit. The audit will list the waiver.",
+        Some(_)
+            if maintainers
+                .objectors()
+                .any(|it| maintainers.ruling_on(it).is_none()) =>
+        {
+            "Done for the findings that you saw. More have arrived since, so see the summary."
+        }
+        Some(Verb::Dismiss) => {
+            "You have dismissed the findings of this version. The audit will say so."
+        }
+        Some(_) => {
+            "You have accepted the findings of this version. They stay on record as known defects."
+        }
+    };
+    Ok(words.to_owned())
+}
+
+fn explain(page: &Page<'_>, flaw: Flaw) -> String {
+    let words = match flaw {
+        Flaw::NoMaintainer if page.input.settings.maintainers.is_empty() => {
+            "It takes a maintainer, and this panel has none. Its owner can name one with \
+             `git quorum start --maintainer LOGIN`."
+        }
+        Flaw::NoMaintainer => {
+            "You are not one of this panel's maintainers. The summary says who can decide."
+        }
+        Flaw::OwnRequest => {
+            "You have opened this request or pushed to it, so somebody else must decide."
+        }
+        Flaw::WrongPlace => {
+            "It counts only at the start of a plain comment, and not in a review or a thread."
+        }
+        Flaw::Edited => {
+            "The comment was edited, which any writer could have done. Write a new one. Gitea can \
+             confirm an unedited comment only if your activity is not hidden."
+        }
+        Flaw::WrongCode => {
+            "Its code is missing, or is not the one for the present version. Somebody may have \
+             pushed meanwhile, so read the summary again and copy the command from there."
+        }
+        Flaw::NoReason => {
+            "Write a new comment with your reason after the code, because the audit shows it."
+        }
+    };
+    words.to_owned()
+}
+
+fn start_of_record(command: &Command) -> String {
+    format!("{} {}{BY}", command.place.word(), command.post)
+}
+
+fn is_recorded(page: &Page<'_>, command: &Command) -> bool {
+    let input = page.input;
+    let start = start_of_record(command);
+    input
+        .handled_proposals(page.seen)
+        .into_iter()
+        .chain(page.proposal)
+        .flat_map(|id| input.tally.comments(id))
+        .any(|(entry, it)| input.is_any_witness(&entry.member) && it.text.starts_with(&start))
+}

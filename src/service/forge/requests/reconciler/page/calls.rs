@@ -1,0 +1,85 @@
+//! Mentions the people for whom the panel has begun to wait. An edit would notify nobody.
+
+use std::collections::BTreeSet;
+
+use super::context::Page;
+use super::markdown;
+use crate::audit::provenance::is_for_maintainer;
+use crate::client::changes::findings::latest_reviews;
+use crate::service::forge::requests::marker::Purpose;
+use crate::service::forge::requests::reconciler::plan::PageWrite;
+use crate::service::state::request::{Actor, Decision, HeadState};
+
+pub(super) fn write(page: &Page<'_>) -> Option<PageWrite> {
+    let summary = page.conversation.any_summary()?;
+    let open = page.open?;
+    let everybody = Vec::from_iter(&page.input.settings.maintainers);
+    let author = vec![&page.seen.request.author];
+    let (need, accounts, words) = match &open.state {
+        HeadState::NeedsMaintainer { decision, .. } => {
+            let (need, words) = match decision {
+                Decision::Approval => ("approval", "This request needs your approval."),
+                Decision::Findings => {
+                    ("findings", "Please decide on the findings of this request.")
+                }
+                Decision::Ci => ("ci", "This request is stuck on its CI."),
+            };
+            (need, page.maintainers()?.qualified.clone(), words)
+        }
+        HeadState::WaitsForMachines { .. } | HeadState::NeedsOwner { .. } => (
+            "owner",
+            everybody,
+            "Please pass this request on to the panel's owner.",
+        ),
+        HeadState::Rejected { by } if by.iter().any(|it| page.input.charter.may_override(it)) => (
+            "rejection",
+            author,
+            "The panel's owner has rejected this request.",
+        ),
+        _ => {
+            let is_for_author = open.not_merged.as_ref()?.actor()? == Actor::Author;
+            // The author is often a bot, which reads no mentions.
+            let accounts = if is_for_author && everybody.is_empty() {
+                author
+            } else {
+                everybody
+            };
+            (
+                "merge",
+                accounts,
+                "This request is cleared, but its merge needs help.",
+            )
+        }
+    };
+    let key = format!("{need}-{}", versions_with_acts(page));
+    if !page.has_result()
+        || accounts.is_empty()
+        || page.conversation.has_posted(Purpose::Call, &key)
+    {
+        return None;
+    }
+    let mentions = Vec::from_iter(accounts.iter().map(|it| markdown::mention(&it.login)));
+    Some(PageWrite::Comment(format!(
+        "{} {words} {} says why, and what to do.\n\n{}",
+        mentions.join(" "),
+        markdown::link("The summary", &summary.url),
+        Purpose::Call.marker(key)
+    )))
+}
+
+/// Counts the earlier versions for which a maintainer has answered a call.
+fn versions_with_acts(page: &Page<'_>) -> usize {
+    let tally = page.input.tally;
+    let change_of = |id| tally.ref_change(id).map(|it| it.change);
+    let mut changes = BTreeSet::new();
+    for id in page.input.handled_proposals(page.seen) {
+        if latest_reviews(tally, id)
+            .iter()
+            .any(|(_, it)| is_for_maintainer(it))
+        {
+            changes.insert(change_of(id));
+        }
+    }
+    changes.remove(&page.proposal.and_then(change_of));
+    changes.len()
+}

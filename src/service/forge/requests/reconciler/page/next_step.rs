@@ -1,0 +1,344 @@
+//! The part of the summary that says who must act, and how.
+
+use git_quorum_forge::text;
+
+use super::context::Page;
+use super::markdown::{self, paragraphs, prose};
+use super::problems::Fate;
+use crate::client::changes::notices::is_disputed;
+use crate::client::changes::objection::signed_report;
+use crate::client::changes::request_versions::{
+    VERSIONS, rejected_versions, rejections_of_version,
+};
+use crate::consensus::{ConditionKind, ConditionReport};
+use crate::service::forge::requests::command::Verb;
+use crate::service::forge::requests::reconciler::checks::{self, Ci};
+use crate::service::forge::requests::reconciler::live;
+use crate::service::forge::requests::reconciler::plan::LiveVersion;
+use crate::service::forge::requests::settings::{CI_CHECK, MAINTAINER_REQUIREMENT};
+use crate::service::state::request::{Decision, HeadState, OpenRequest};
+use crate::wording::{and_more, with_and};
+
+/// How many files, requirements and maintainers a sentence names.
+const NAMED: usize = 5;
+
+/// The most lines from the end of a log, and the most bytes.
+const LOG_LINES: usize = 12;
+const LOG_BYTES: usize = 4200;
+
+pub(super) fn text(page: &Page<'_>) -> String {
+    let Some(open) = page.open else {
+        return String::new();
+    };
+    let Some(version) = page.live else {
+        return prose(&open.sentence());
+    };
+    if let Some(number) = page.held_by {
+        return format!(
+            "#{number} has the same commit, and a commit has only one status. It turns green once \
+             that request is cleared or closed."
+        );
+    }
+    if !live::rejecting_owners(page.input, version.report.id).is_empty() {
+        return "The author can push a new version, which the owner must then approve, or close \
+                the request."
+            .to_owned();
+    }
+    let mut steps = vec![on_findings(page, version), on_ci(page, version)];
+    steps.extend(on_local_check(page, version));
+    let conditions = version.report.conditions.iter();
+    let lacking = conditions.filter(|it| it.kind == ConditionKind::Requirement && !it.satisfied);
+    let for_files = Vec::from_iter(
+        lacking
+            .take(NAMED)
+            .map(|it| on_requirement(page, version, it)),
+    );
+    let is_explained = if for_files.is_empty() {
+        steps.iter().any(|it| !it.is_empty())
+    } else {
+        version.report.has_quorum() || !page.problems_with(Fate::Open).is_empty()
+    };
+    if !is_explained {
+        steps.push(on_state(page, open));
+    }
+    paragraphs([steps, for_files].concat())
+}
+
+fn on_state(page: &Page<'_>, open: &OpenRequest) -> String {
+    match &open.state {
+        HeadState::Deciding | HeadState::WaitsForCi { .. } => {
+            "Nobody needs to do anything yet.".to_owned()
+        }
+        HeadState::NeedsOwner { reason } => format!(
+            "No program takes it further: {}. The owner sees her choices with `git quorum next`.",
+            prose(without_member(reason).trim_end_matches('.'))
+        ),
+        HeadState::Cleared {
+            has_conflict,
+            avoid,
+            ..
+        } => match &open.not_merged {
+            Some(why) => prose(&why.sentence(&open.branch)),
+            None if *has_conflict || !avoid.is_empty() => prose(&open.sentence()),
+            None if page.live.is_some_and(|it| it.is_automatic) => {
+                "The panel will merge it.".to_owned()
+            }
+            None if page.conversation.objector().is_some() => {
+                "The author should answer that review before anybody merges.".to_owned()
+            }
+            None => "Anybody with write access can merge it, as far as the panel is concerned."
+                .to_owned(),
+        },
+        _ => prose(&open.sentence()),
+    }
+}
+
+fn on_findings(page: &Page<'_>, version: &LiveVersion<'_>) -> String {
+    let tally = page.input.tally;
+    let id = version.report.id;
+    let rejections = rejections_of_version(tally, id);
+    let waits_for_person = matches!(
+        page.state(),
+        Some(HeadState::NeedsOwner { .. } | HeadState::NeedsMaintainer { .. })
+    );
+    let is_for_maintainer = matches!(
+        page.state(),
+        Some(HeadState::NeedsMaintainer {
+            decision: Decision::Findings,
+            ..
+        })
+    );
+    let count = page.problems_with(Fate::Open).len();
+    if count == 0 && !is_for_maintainer && version.held_for.is_empty() {
+        return String::new();
+    }
+    let (subject, defects) = if count == 1 {
+        ("this", "this defect")
+    } else {
+        ("one of these", "all of these defects")
+    };
+    let silent = Vec::from_iter(
+        page.maintainers()
+            .into_iter()
+            .flat_map(|it| &it.earlier_objectors),
+    );
+    let for_author = if rejections.is_empty() && !silent.is_empty() {
+        String::new()
+    } else if rejected_versions(tally, id) >= VERSIONS {
+        format!(
+            "{VERSIONS} or more versions were rejected. You can still push a fix, but now only a \
+             person can end a problem whose file has not changed."
+        )
+    } else if !rejections
+        .iter()
+        .any(|it| is_disputed(tally, id, it.entry.id))
+    {
+        format!(
+            "Push a fix, or reply {} if {subject} is wrong.",
+            Verb::Dispute.usage("")
+        )
+    } else if waits_for_person {
+        "The dispute has not ended the objection. Push a fix, or wait for a person to decide."
+            .to_owned()
+    } else {
+        "The reviewers are judging the dispute.".to_owned()
+    };
+    let accept =
+        way_to(page, Verb::Accept).unwrap_or_else(|| owners_way(page, OwnersAct::Override));
+    let mut step = match count {
+        0 => format!("To merge it all the same, {accept}."),
+        _ => format!("To merge with {defects}, {accept}."),
+    };
+    if let Some(code) = page.maintainers().and_then(|it| it.code_for(Verb::Dismiss)) {
+        step += &format!(
+            " If the reviewers are wrong, a maintainer uses {} instead.",
+            Verb::Dismiss.usage(code)
+        );
+    }
+    let mut parts = vec![for_author];
+    for member in silent {
+        parts.push(format!(
+            "{member} has rejected an earlier version, and has not reviewed this one. Its \
+             objection stands until it does, and the command below ends that objection too."
+        ));
+    }
+    parts.push(step);
+    paragraphs(parts)
+}
+
+fn on_ci(page: &Page<'_>, version: &LiveVersion<'_>) -> String {
+    let is_referred = page.input.tally.is_reviewed(version.report.id)
+        && matches!(
+            page.state(),
+            Some(HeadState::NeedsOwner { .. } | HeadState::NeedsMaintainer { .. })
+        )
+        && !live::awaits_owners_answer(page.input, version.report.id);
+    let mut parts = Vec::new();
+    match &version.ci {
+        Ci::Failed { log, .. } => {
+            parts.extend(log.iter().map(|it| end_of_log(&it.tail)));
+            let is_unread = version.report.opinions.is_empty() && !page.is_being_read();
+            let review = if is_unread {
+                " The review starts after that."
+            } else {
+                ""
+            };
+            parts.push(format!("Push a fix, or run CI again.{review}"));
+        }
+        Ci::Pending(wait) => parts.push(match &wait.cure {
+            Some(cure) => prose(cure),
+            None if !wait.needs_person.is_empty() => {
+                format!(
+                    "Somebody with write access must start or approve {}.",
+                    some_of(&wait.needs_person)
+                )
+            }
+            None if is_referred && !wait.names.is_empty() => format!(
+                "CI still has no result for {}. Check that it has a runner.",
+                some_of(&wait.names)
+            ),
+            None => return String::new(),
+        }),
+        Ci::Passed { .. } | Ci::NothingRan(_) | Ci::Waived => return String::new(),
+    }
+    if checks::ci_check(&version.report).is_some() {
+        let waive = way_to(page, Verb::Waive)
+            .unwrap_or_else(|| owners_way(page, OwnersAct::Waive(CI_CHECK)));
+        parts.push(format!("To merge this commit without CI, {waive}."));
+    } else {
+        parts.push(
+            "If it does not matter, the owner can add it to `git quorum start --ignore-ci LIST`."
+                .to_owned(),
+        );
+    }
+    paragraphs(parts)
+}
+
+fn on_local_check(page: &Page<'_>, version: &LiveVersion<'_>) -> Option<String> {
+    let report = &version.report;
+    let name = checks::failed_check(report)?;
+    let failure = report
+        .checks
+        .iter()
+        .find(|it| !it.passed && it.check.as_str() == name)?;
+    let output = &signed_report(page.input.tally, report.id, failure)?.text;
+    let waive = owners_way(page, OwnersAct::Waive(name));
+    Some(paragraphs([
+        format!("The panel's own check `{name}` has failed:"),
+        end_of_log(output),
+        format!("Push a fix. To merge without this check, {waive}."),
+    ]))
+}
+
+fn on_requirement(
+    page: &Page<'_>,
+    version: &LiveVersion<'_>,
+    requirement: &ConditionReport,
+) -> String {
+    let input = page.input;
+    // The files only explain the step, so it is shown without them too.
+    let mut paths = input
+        .history
+        .paths_of(version.report.id)
+        .unwrap_or_default();
+    paths.retain(|path| {
+        let touched = input.charter.touched(&input.period.name, || {
+            Ok::<_, ()>(vec![path.clone().into_bytes()])
+        });
+        touched.is_ok_and(|names| names.iter().any(|it| Some(it) == requirement.name.as_ref()))
+    });
+    let is_for_maintainers = requirement
+        .name
+        .as_ref()
+        .is_some_and(|it| it.as_str() == MAINTAINER_REQUIREMENT);
+    let how = if is_for_maintainers
+        && page
+            .maintainers()
+            .is_some_and(|it| it.can_make(Decision::Approval))
+    {
+        format!(
+            "{} can do that with an approving review of this version, for this target branch",
+            qualified(page).join(" or ")
+        )
+    } else if requirement
+        .missing
+        .iter()
+        .any(|it| input.charter.may_override(it))
+    {
+        format!(
+            "no approval on this page counts for that, but {}",
+            owners_way(page, OwnersAct::Approve)
+        )
+    } else {
+        format!(
+            "{} can do that with `git quorum approve ID`",
+            with_and(&requirement.missing)
+        )
+    };
+    let files = if paths.is_empty() {
+        "this branch".to_owned()
+    } else {
+        some_of(&paths)
+    };
+    format!("A person must approve the change to {files}: {how}.")
+}
+
+/// Says how maintainers give a command. `None` if too few of them qualify.
+fn way_to(page: &Page<'_>, verb: Verb) -> Option<String> {
+    let maintainers = page.maintainers()?;
+    let command = verb.usage(maintainers.code_for(verb)?);
+    let logins = qualified(page);
+    Some(match (maintainers.needed, logins.len()) {
+        (1, _) => format!("{} can comment {command}", logins.join(" or ")),
+        (_, 2) => format!("{} must both comment {command}", with_and(logins)),
+        _ => format!("two of {} must each comment {command}", with_and(logins)),
+    })
+}
+
+#[derive(Clone, Copy)]
+enum OwnersAct<'a> {
+    Approve,
+    Override,
+    Waive(&'a str),
+}
+
+fn owners_way(page: &Page<'_>, act: OwnersAct<'_>) -> String {
+    let charter = page.input.charter;
+    let mut names = charter.members().iter().map(|it| &it.name);
+    let owner = names
+        .find(|it| charter.may_override(it))
+        .map_or("NAME", |it| it.as_str());
+    let number = page.seen.request.number;
+    let command = match act {
+        OwnersAct::Approve => format!("git quorum approve '#{number}'"),
+        OwnersAct::Override => format!("git quorum approve '#{number}' --override"),
+        OwnersAct::Waive(check) => format!("git quorum check '#{number}' {check} --pass"),
+    };
+    format!(
+        "the panel's owner (the person who has set up these reviews) can run this in a clone: \
+         `{command} --as {owner} -m WHY`"
+    )
+}
+
+fn qualified(page: &Page<'_>) -> Vec<String> {
+    let accounts = page.maintainers().into_iter().flat_map(|it| &it.qualified);
+    accounts.take(NAMED).map(|it| prose(&it.login)).collect()
+}
+
+fn some_of(names: &[String]) -> String {
+    let shown = Vec::from_iter(names.iter().take(NAMED).map(|it| markdown::code(it)));
+    shown.join(", ") + &and_more(names.len() - shown.len())
+}
+
+fn end_of_log(log: &str) -> String {
+    let lines = Vec::from_iter(log.trim_end().lines());
+    let last = lines.rchunks(LOG_LINES).next().unwrap_or_default();
+    text::block(&last.join("\n"), LOG_BYTES)
+        .trim_end()
+        .to_owned()
+}
+
+/// A reason begins with the member that has signed it, which means nothing to a colleague.
+fn without_member(reason: &str) -> &str {
+    reason.split_once(": ").map_or(reason, |(_, why)| why)
+}

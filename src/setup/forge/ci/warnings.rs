@@ -1,0 +1,150 @@
+//! Finds what could make a request wait in vain, or make the panel miss a failure.
+
+use std::collections::BTreeSet;
+
+use super::choice::CiChoice;
+use super::survey::{CiSurvey, Sample};
+use crate::project::ci::workflows::Applies;
+use crate::quote;
+use crate::service::forge::requests::OutsideCi;
+use crate::setup::forge::advice::Advice;
+use crate::wording::with_commas;
+
+/// How many names are suggested for one that matches nothing.
+const NEAREST: usize = 3;
+
+pub(crate) fn warnings(choice: &CiChoice, survey: &CiSurvey) -> Vec<Advice> {
+    let mut warnings = of_files(choice, survey);
+    if choice.rule.is_none() {
+        warnings.push(Advice {
+            check: "forge-ci-rule",
+            problem: "the panel waits only for the names in its settings, and not for each \
+                      workflow that a request starts"
+                .to_owned(),
+            cure: "let the owner run this on her terminal: git quorum start --pull-requests"
+                .to_owned(),
+        });
+    }
+    match &survey.sample {
+        None => {}
+        Some(Ok(sample)) => {
+            warnings.extend(unknown_names(choice, survey, sample));
+            warnings.extend(late_ci(choice, survey));
+            warnings.extend(hidden_ci(survey, sample));
+        }
+        Some(Err(error)) => warnings.push(Advice {
+            check: "forge-ci-names",
+            problem: format!("the names of CI were not compared with what has run: {error}"),
+            cure: "run `git quorum doctor` when the forge responds".to_owned(),
+        }),
+    }
+    warnings
+}
+
+fn of_files(choice: &CiChoice, survey: &CiSurvey) -> Vec<Advice> {
+    let mut warnings = Vec::new();
+    for (file, applies) in survey.files() {
+        match applies {
+            _ if choice.ignore.contains(&file) || choice.awaits_nothing() => {}
+            Applies::Unreadable(_) => warnings.push(Advice {
+                check: "forge-ci-workflows",
+                problem: format!(
+                    "the triggers of {file} are unknown, because {}",
+                    survey.workflows.why_unreadable(&file).unwrap_or_default()
+                ),
+                cure: format!(
+                    "repair the file in a pull request, or add {} to --ignore-ci; until then, \
+                     every request waits for it",
+                    quote::shell_word(&file)
+                ),
+            }),
+            Applies::Never if choice.expect.contains(&file) => warnings.push(Advice {
+                check: "forge-ci-workflows",
+                problem: format!("--expect names {file}, which an ordinary request does not start"),
+                cure: "give it the trigger pull_request, or take it off that list".to_owned(),
+            }),
+            _ => {}
+        }
+    }
+    warnings
+}
+
+fn unknown_names(choice: &CiChoice, survey: &CiSurvey, sample: &Sample) -> Vec<Advice> {
+    let mut known = sample.names.clone();
+    known.extend(survey.files().into_keys());
+    let mut warnings = Vec::new();
+    for (option, names) in [
+        ("--expect", &choice.expect),
+        ("--ignore-ci", &choice.ignore),
+    ] {
+        for name in names.iter().filter(|it| !survey.knows(it)) {
+            let mut problem = format!(
+                "{option} names \"{name}\", which matches no workflow file and no recent status"
+            );
+            if !known.is_empty() {
+                problem += &format!(" (nearest: {})", with_commas(nearest(name, &known)));
+            }
+            warnings.push(Advice {
+                check: "forge-ci-names",
+                problem,
+                cure: format!(
+                    "unless that CI is new, run `git quorum start` with a corrected {option}"
+                ),
+            });
+        }
+    }
+    warnings
+}
+
+/// People also type a workflow's path or its title, so a name that contains the other comes first.
+fn nearest<'a>(name: &str, known: &'a BTreeSet<String>) -> Vec<&'a String> {
+    let typed = name.to_lowercase();
+    let mut names = Vec::from_iter(known);
+    names.sort_by_cached_key(|it| {
+        let other = it.to_lowercase();
+        let overlaps = other.contains(&typed) || typed.contains(&other);
+        (!overlaps, strsim::osa_distance(&typed, &other))
+    });
+    names.truncate(NEAREST);
+    names
+}
+
+fn late_ci(choice: &CiChoice, survey: &CiSurvey) -> Option<Advice> {
+    let statuses = match choice.undecided(survey).as_slice() {
+        [] if choice.outside != OutsideCi::Seen => return None,
+        [] => String::new(),
+        names => format!(" ({})", with_commas(names)),
+    };
+    Some(Advice {
+        check: "forge-ci-outside",
+        problem: format!(
+            "the owner has not said which outside statuses to expect{statuses}, so one that \
+             appears late can be missed"
+        ),
+        cure: "name those that every request gets: git quorum start --expect NAME".to_owned(),
+    })
+}
+
+fn hidden_ci(survey: &CiSurvey, sample: &Sample) -> Vec<Advice> {
+    let mut warnings = Vec::new();
+    if sample.hides_runs && !survey.files().is_empty() {
+        warnings.push(Advice {
+            check: "forge-ci-hidden",
+            problem: "the token cannot see workflow runs, so the panel shows no logs, and relies \
+                      on the jobs' statuses, which any writer can post"
+                .to_owned(),
+            cure: "use the token of an owner of the repository, on Gitea 1.25 or later".to_owned(),
+        });
+    }
+    if sample.hides_check_runs {
+        warnings.push(Advice {
+            check: "forge-ci-hidden",
+            problem:
+                "the token cannot see check runs, so the panel misses outside CI that reports \
+                      only through them"
+                    .to_owned(),
+            cure: "let the forge require those checks, or use a classic token".to_owned(),
+        });
+    }
+    warnings
+}

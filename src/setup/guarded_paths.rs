@@ -1,0 +1,171 @@
+//! The paths whose changes need a person, and how owners and maintainers divide them
+//! (`ledger-spec/pull-requests.md`, "Setting up a panel").
+
+use super::names::OWNER;
+use super::owners::give_role_to_owners_and_forge;
+use super::request::name_is_taken;
+use crate::charter::{Charter, Condition, Holders, PathPattern};
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::workflow::parse_paths;
+use crate::client::{Result, parse_name};
+use crate::reviewer::export::OBEYED;
+use crate::service::forge::requests::MAINTAINER_REQUIREMENT;
+
+/// The role of the owners and of the member `forge`, which witnesses a maintainer's approval.
+const MAINTAINER_ROLE: &str = "forge-maintainer";
+
+/// The files that decide what reviewers read. `.gitattributes` can hide files from them.
+const REVIEW_RULES: [&str; 3] = ["/.quorum/", "REVIEW.md", ".gitattributes"];
+
+/// The settings of CI and of agents, beside the instructions in [`OBEYED`].
+const CI_AND_AGENTS: [&str; 19] = [
+    "/.buildkite/",
+    "/.circleci/",
+    "/.forgejo/",
+    "/.gitea/",
+    "/.github/",
+    "/.gitlab-ci.yml",
+    "/.gitlab/",
+    "/.travis.yml",
+    "/.woodpecker*",
+    "/azure-pipelines.yml",
+    "/bitbucket-pipelines.yml",
+    "Jenkinsfile",
+    ".agents/",
+    ".claude/",
+    ".codex/",
+    ".cursor/",
+    ".cursorrules",
+    ".gemini/",
+    ".mcp.json",
+];
+
+/// Extends patterns to all that their links lead to.
+type FollowLinks<'a> = &'a dyn Fn(&mut Vec<PathPattern>) -> Result<()>;
+
+/// Returns the paths that need a person in a new charter.
+pub(super) fn all() -> Result<Vec<PathPattern>> {
+    patterns(&[&REVIEW_RULES[..], &CI_AND_AGENTS, &OBEYED].concat())
+}
+
+/// Returns whether a maintainer's approval can meet a requirement of the charter.
+pub(super) fn are_divided(charter: &Charter) -> bool {
+    Requirements::of(charter).maintainers.is_some()
+}
+
+/// Adds the edits that divide the paths or unite them, and that extend them along their links.
+pub(super) fn add_edits(
+    charter: &Charter,
+    has_maintainers: bool,
+    follow_links: FollowLinks<'_>,
+    edits: &mut Vec<CharterEdit>,
+) -> Result<()> {
+    let mut wanted = Requirements::of(charter);
+    match (has_maintainers, are_divided(charter)) {
+        (true, false) => {
+            wanted.divide(charter, follow_links)?;
+            if wanted.maintainers.is_some() {
+                give_role_to_owners_and_forge(charter, &parse_name(MAINTAINER_ROLE)?, edits)?;
+            }
+        }
+        (false, true) => {
+            wanted.unite(charter)?;
+            edits.push(CharterEdit::Drop(parse_name(MAINTAINER_REQUIREMENT)?));
+        }
+        _ => {}
+    }
+    for mut requirement in wanted.owners.into_iter().chain(wanted.maintainers) {
+        // After the division, because a link of the owners may lead into a path that has moved.
+        follow_links(&mut requirement.paths)?;
+        normalize(&mut requirement.paths);
+        if !charter.rules().requirements.contains(&requirement) {
+            edits.push(CharterEdit::Require(requirement));
+        }
+    }
+    Ok(())
+}
+
+/// The two requirements that `start` manages. One without paths applies to every change.
+struct Requirements {
+    owners: Option<Condition>,
+    maintainers: Option<Condition>,
+}
+
+impl Requirements {
+    fn of(charter: &Charter) -> Self {
+        let all = &charter.rules().requirements;
+        let is_witnessed = |it: &&Condition| {
+            it.name.as_str() == MAINTAINER_REQUIREMENT
+                && matches!(&it.by, Holders::Role(role) if role.as_str() == MAINTAINER_ROLE)
+        };
+        Self {
+            owners: all.iter().find(|it| it.name.as_str() == OWNER).cloned(),
+            maintainers: all.iter().find(is_witnessed).cloned(),
+        }
+    }
+
+    fn divide(&mut self, charter: &Charter, follow_links: FollowLinks<'_>) -> Result<()> {
+        let name = parse_name(MAINTAINER_REQUIREMENT)?;
+        if charter.rules().conditions().any(|it| it.name == name) {
+            return Err(name_is_taken(&name, "A maintainer's approval"));
+        }
+        let Some(owners) = &mut self.owners else {
+            return Ok(());
+        };
+        let mut moved = patterns(&[&CI_AND_AGENTS[..], &OBEYED].concat())?;
+        follow_links(&mut moved)?;
+        moved.retain(|it| owners.paths.contains(it));
+        if moved.is_empty() || !is_met_by_any_owner(charter, owners) {
+            return Ok(());
+        }
+        owners.paths.retain(|it| !moved.contains(it));
+        if owners.paths.is_empty() {
+            owners.paths = patterns(&REVIEW_RULES)?;
+        }
+        self.maintainers = Some(Condition {
+            by: Holders::Role(parse_name(MAINTAINER_ROLE)?),
+            name,
+            paths: moved,
+            ..owners.clone()
+        });
+        Ok(())
+    }
+
+    fn unite(&mut self, charter: &Charter) -> Result<()> {
+        let Some(moved) = self.maintainers.take() else {
+            return Ok(());
+        };
+        match &mut self.owners {
+            Some(owners) if owners.paths.is_empty() || moved.paths.is_empty() => {
+                owners.paths.clear();
+            }
+            Some(owners) => owners.paths.extend(moved.paths),
+            None => {
+                let name = parse_name(OWNER)?;
+                let overriders = charter.policy().overriders.clone();
+                let by = overriders.unwrap_or(Holders::Member(name.clone()));
+                self.owners = Some(Condition { by, name, ..moved });
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A requirement that asks for more than this is not one that a single witness may meet.
+fn is_met_by_any_owner(charter: &Charter, requirement: &Condition) -> bool {
+    charter.policy().overriders.as_ref() == Some(&requirement.by)
+        && requirement.count == 1
+        && !requirement.not_author
+        && charter.workflow().step(&requirement.name).is_none()
+}
+
+fn patterns(texts: &[&str]) -> Result<Vec<PathPattern>> {
+    let mut paths = parse_paths(&Vec::from_iter(texts.iter().map(ToString::to_string)))?;
+    normalize(&mut paths);
+    Ok(paths)
+}
+
+fn normalize(paths: &mut Vec<PathPattern>) {
+    paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+    paths.dedup();
+}
