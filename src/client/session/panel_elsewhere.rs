@@ -40,7 +40,8 @@ impl Session {
                 .to_owned(),
             None => format!(
                 "`git quorum start` has created this ledger, but no {LEDGER_FILE} names it. This \
-                 clone cannot know whether the panel still exists. Ask an owner."
+                 clone cannot know whether the panel still exists. Run `git fetch`, and ask an \
+                 owner if this note stays."
             ),
         })))
     }
