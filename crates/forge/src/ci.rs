@@ -134,9 +134,7 @@ pub fn judge(policy: &Policy, reports: &Reports) -> Verdict {
     let running = sorted(in_state(CheckState::Pending).map(|check| check.name));
     let needs_person = sorted(in_state(CheckState::NeedsPerson).map(|check| check.name));
     let is_complete = missing.is_empty() && running.is_empty() && needs_person.is_empty();
-    let has_skipped = in_state(CheckState::Skipped).any(|check| check.source == Source::Workflow);
-    let is_tested =
-        in_state(CheckState::Success).any(|check| !(has_skipped && check.is_chore(policy)));
+    let is_tested = in_state(CheckState::Success).next().is_some();
     if is_complete && is_tested {
         let links = sorted(in_state(CheckState::Success).filter_map(|check| check.link));
         return Verdict::Passed { links };
@@ -210,14 +208,6 @@ impl Check<'_> {
     fn counts(&self, policy: &Policy) -> bool {
         let is_ignored = policy.ignored.iter().any(|name| name == self.name);
         self.is_expected(policy) || (self.source != Source::Job && !is_ignored)
-    }
-
-    /// Workflows for this event run the target's code, usually to add labels or to check a title.
-    fn is_chore(&self, policy: &Policy) -> bool {
-        !self.is_expected(policy)
-            && self
-                .run
-                .is_some_and(|run| run.event == "pull_request_target")
     }
 
     fn has_failed(&self, policy: &Policy) -> bool {

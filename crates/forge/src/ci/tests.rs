@@ -337,25 +337,10 @@ fn a_hidden_run_has_the_worst_state_of_its_jobs() {
 }
 
 #[test]
-fn a_labeller_makes_up_for_neither_cancelled_nor_skipped_tests() {
-    let labeller = Run {
-        event: "pull_request_target".into(),
-        ..run(1, "label.yml", Success)
-    };
-    let mut reports = head(&[labeller], &[]);
+fn a_skipped_run_gives_way_to_a_cancelled_one() {
+    let runs = [run(2, "ci.yml", Cancelled), run(3, "ci.yml", Skipped)];
     assert!(matches!(
-        verdict(&[], &[], &reports),
-        Verdict::Passed { .. }
-    ));
-    reports.runs.push(run(3, "ci.yml", Skipped));
-    assert_eq!(verdict(&[], &[], &reports), pending(&[], &[], &[]));
-    assert!(matches!(
-        verdict(&["label.yml"], &[], &reports),
-        Verdict::Passed { .. }
-    ));
-    reports.runs.push(run(2, "ci.yml", Cancelled));
-    assert!(matches!(
-        verdict(&[], &[], &reports),
+        verdict(&[], &[], &head(&runs, &[])),
         Verdict::Failed {
             state: Cancelled,
             ..

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::files::{Applies, SOME_BRANCH, Workflow, Workflows};
+use super::files::{SOME_BRANCH, Workflow, Workflows};
 use super::trigger::{Event, Firing, Occasion};
 
 /// The three commits that a merge looks at, or their workflows.
@@ -33,6 +33,8 @@ pub(crate) struct Expectation {
     pub titles: BTreeMap<String, String>,
     /// The workflows that a request starts only when it is closed.
     pub on_closing: BTreeSet<String>,
+    /// The workflows whose success does not show that the head was tested, such as a labeller.
+    pub chores: BTreeSet<String>,
 }
 
 /// Why a name is awaited. The cure for a run that does not start depends on it.
@@ -43,7 +45,7 @@ pub(crate) enum Basis {
     PathsOfPush,
     /// The target has added or changed its triggers since the merge base.
     NewOnTarget,
-    /// See [`Applies::Unreadable`].
+    /// Its triggers cannot be read. The sentences name the file, the reason and the cure.
     Unreadable(String),
     /// The owner has named it, and no workflow file explains the name.
     NameOnly,
@@ -101,15 +103,20 @@ impl Expectation {
                 .titles
                 .insert(workflow.file.clone(), workflow.title.clone());
         }
-        let counted = versions
-            .target
-            .0
-            .values()
-            .filter(|it| !choice.ignored.contains(&it.file));
-        expectation.demand = counted
-            .map(|it| demand(it, occasion))
-            .max()
-            .unwrap_or_default();
+        for workflow in versions.target.0.values() {
+            let file = &workflow.file;
+            match demand(workflow, occasion) {
+                _ if choice.ignored.contains(file) => {}
+                Demand::NoWorkflow if !expectation.awaited.contains_key(file) => {
+                    expectation.chores.insert(file.clone());
+                }
+                demand => expectation.demand = demand.max(expectation.demand),
+            }
+        }
+        if expectation.demand == Demand::NoWorkflow {
+            // They may be all the tests that the project has.
+            expectation.chores.clear();
+        }
         expectation
     }
 }
@@ -125,7 +132,7 @@ impl<'a> Versions<&'a Workflows> {
                 .base
                 .0
                 .get(path)
-                .is_none_or(|old| old.on != workflow.on)
+                .is_none_or(|old| !old.has_triggers_of(workflow))
             {
                 merged.insert(path, workflow);
             }
@@ -136,9 +143,8 @@ impl<'a> Versions<&'a Workflows> {
 
 /// Returns whether a name is that of a workflow or its job, and the triggers admit the request.
 fn may_report(workflow: &Workflow, name: &str, occasion: &Occasion<'_>) -> bool {
-    let event = workflow.event_of_job(name);
-    (workflow.file == name || event.is_some())
-        && workflow.firing(occasion, event) >= Firing::Optional
+    workflow.reports_as(name)
+        && workflow.firing(occasion, workflow.event_of_job(name)) >= Firing::Optional
 }
 
 fn basis(workflow: &Workflow, at_head: Option<&Workflow>, occasion: &Occasion<'_>) -> Basis {
@@ -147,9 +153,13 @@ fn basis(workflow: &Workflow, at_head: Option<&Workflow>, occasion: &Occasion<'_
         .iter()
         .flatten()
         .filter(|it| it.firing(occasion) >= Firing::Optional);
-    if let Applies::Unreadable(text) = workflow.applies(occasion.target) {
-        Basis::Unreadable(text)
-    } else if at_head.is_none_or(|it| it.on != workflow.on) {
+    if let Err(why) = &workflow.triggers {
+        Basis::Unreadable(format!(
+            "The triggers of {} are unknown, because {why}. Repair the file in a pull request, or \
+             add it to the list in `git quorum start --ignore-ci LIST`.",
+            workflow.file
+        ))
+    } else if at_head.is_none_or(|it| !it.has_triggers_of(workflow)) {
         Basis::NewOnTarget
     } else if firing.all(|it| it.event == Event::Push && it.filters_paths()) {
         Basis::PathsOfPush
@@ -181,6 +191,6 @@ fn demand(workflow: &Workflow, occasion: &Occasion<'_>) -> Demand {
     {
         Firing::Fires => Demand::Run,
         Firing::Filtered => Demand::Filtered,
-        Firing::Optional | Firing::Never => Demand::NoWorkflow,
+        Firing::OnTarget | Firing::Optional | Firing::Never => Demand::NoWorkflow,
     }
 }

@@ -21,20 +21,20 @@ pub(super) struct Workflow {
     pub file: String,
     /// Its `name`, which may be empty.
     pub title: String,
-    pub on: Value,
+    on: Value,
     /// The error says why the file cannot be read.
     pub triggers: Result<Vec<Trigger>, String>,
 }
 
 /// For which requests a panel waits for a workflow.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Applies {
-    Always,
-    DependsOnPaths,
     /// Ordinary requests do not start it for each head. If it runs, it must not fail.
     Never,
-    /// Every request waits for it. The sentences name the file, the reason and the cure.
-    Unreadable(String),
+    DependsOnPaths,
+    Always,
+    /// Every request waits for it, because its triggers are unknown.
+    Unreadable,
 }
 
 impl Workflows {
@@ -60,11 +60,39 @@ impl Workflows {
     pub fn summary(&self, target: &str) -> BTreeMap<String, Applies> {
         self.0
             .values()
-            .map(|it| (it.file.clone(), it.applies(target)))
+            .map(|it| (it.file.clone(), it.applies(target, None, Firing::Fires)))
             .collect()
     }
 
-    /// Returns the bare reason of [`Applies::Unreadable`]. It completes "because".
+    /// Says how a name applies that the owner expects. `None` if no workflow explains it.
+    pub fn of_name(&self, name: &str, target: &str) -> Option<Applies> {
+        self.reporters_of(name)
+            .map(|it| it.applies(target, it.event_of_job(name), Firing::Optional))
+            .max()
+    }
+
+    /// Returns whether a name belongs to workflows that an ordinary request does not start for
+    /// each of its heads.
+    pub fn skips_heads(&self, name: &str, target: &str) -> bool {
+        let reporters = self.reporters_of(name);
+        let firing = reporters.map(|it| it.firing(&ordinary(target), it.event_of_job(name)));
+        firing.max().is_some_and(|it| it < Firing::OnTarget)
+    }
+
+    /// Returns the groups of files that requests start and that have the same `name`.
+    pub fn namesakes(&self, target: &str) -> Vec<Vec<&String>> {
+        let mut by_title: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for workflow in self.0.values() {
+            if workflow.triggers.is_ok() && workflow.firing(&ordinary(target), None) > Firing::Never
+            {
+                let files = by_title.entry(workflow.title.trim()).or_default();
+                files.push(&workflow.file);
+            }
+        }
+        by_title.into_values().filter(|it| it.len() > 1).collect()
+    }
+
+    /// Returns the reason for [`Applies::Unreadable`]. It completes "because".
     pub fn why_unreadable(&self, file: &str) -> Option<&str> {
         let mut namesakes = self.0.values().filter(|it| it.file == file);
         namesakes.find_map(|it| it.triggers.as_ref().err().map(String::as_str))
@@ -72,13 +100,25 @@ impl Workflows {
 
     /// Returns whether a name is a workflow's file, or Gitea's status for one of its jobs.
     pub fn knows(&self, name: &str) -> bool {
-        self.0
-            .values()
-            .any(|it| it.file == name || it.event_of_job(name).is_some())
+        self.reporters_of(name).next().is_some()
+    }
+
+    fn reporters_of(&self, name: &str) -> impl Iterator<Item = &Workflow> {
+        self.0.values().filter(move |it| it.reports_as(name))
     }
 }
 
 impl Workflow {
+    /// Returns whether a name is its file, or Gitea's status for one of its jobs.
+    pub fn reports_as(&self, name: &str) -> bool {
+        self.file == name || self.event_of_job(name).is_some()
+    }
+
+    /// A broken file and a commented-out one both lack `on`, but only the first is awaited.
+    pub fn has_triggers_of(&self, other: &Self) -> bool {
+        self.on == other.on && self.triggers.is_ok() == other.triggers.is_ok()
+    }
+
     /// Looks at all triggers, or `only` at one. A file that cannot be read may fire for anything.
     pub fn firing(&self, occasion: &Occasion<'_>, only: Option<Event>) -> Firing {
         let Ok(triggers) = &self.triggers else {
@@ -93,27 +133,14 @@ impl Workflow {
             .unwrap_or(Firing::Never)
     }
 
-    pub fn applies(&self, target: &str) -> Applies {
-        let triggers = match &self.triggers {
-            Ok(triggers) => triggers,
-            Err(why) => {
-                let file = &self.file;
-                return Applies::Unreadable(format!(
-                    "The triggers of {file} are unknown, because {why}. Repair the file in a pull \
-                     request, or add it to the list in `git quorum start --ignore-ci LIST`."
-                ));
-            }
-        };
-        let occasion = Occasion {
-            target,
-            branch: Some(SOME_BRANCH),
-            paths: None,
-        };
-        let firing = Vec::from_iter(
-            triggers
-                .iter()
-                .filter(|it| it.firing(&occasion) == Firing::Fires),
-        );
+    /// Looks at all triggers, or `only` at one, and counts those that reach `least`.
+    fn applies(&self, target: &str, only: Option<Event>, least: Firing) -> Applies {
+        if self.triggers.is_err() {
+            return Applies::Unreadable;
+        }
+        let mut firing = Vec::from_iter(self.triggers.iter().flatten());
+        firing.retain(|it| only.is_none_or(|event| it.event == event));
+        firing.retain(|it| it.firing(&ordinary(target)) >= least);
         if firing.is_empty() {
             Applies::Never
         } else if firing.iter().all(|it| it.filters_paths()) {
@@ -133,7 +160,16 @@ impl Workflow {
     }
 }
 
+/// Returns a request from an ordinary branch that passes every path filter.
+fn ordinary(target: &str) -> Occasion<'_> {
+    Occasion {
+        target,
+        branch: Some(SOME_BRANCH),
+        paths: None,
+    }
+}
+
 fn is_commented_out(text: &str) -> bool {
     let mut lines = text.lines().map(str::trim);
-    text.contains('#') && lines.all(|it| it.is_empty() || it.starts_with('#'))
+    text.contains('#') && lines.all(|it| matches!(it, "" | "---") || it.starts_with('#'))
 }

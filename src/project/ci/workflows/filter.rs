@@ -4,7 +4,7 @@ use git_quorum_forge::Kind;
 use regex_lite::Regex;
 use serde_json::Value;
 
-use crate::project::ci::yaml::texts;
+use crate::project::ci::yaml::{items, texts};
 
 /// A pair of lists, such as `paths` and `paths-ignore`. An empty list excludes nothing.
 #[derive(Debug)]
@@ -23,17 +23,12 @@ struct Pattern {
 impl Filter {
     /// Reads `key` and `key-ignore` of a trigger. The error names a pattern that is not valid.
     pub fn parse(forge: Kind, trigger: &Value, key: &str) -> Result<Self, String> {
-        let list = |key: &str| -> Result<Vec<Pattern>, String> {
-            let written = trigger.get(key).into_iter().flat_map(texts);
-            let invalid = |text: &str| format!("the pattern `{text:.80}` in `{key}` is not valid");
-            written
-                .map(|text| Pattern::parse(&text).ok_or_else(|| invalid(&text)))
-                .collect()
-        };
+        let ignore_key = format!("{key}-ignore");
+        let written = |key: &str| trigger.get(key).into_iter().flat_map(items);
         Ok(Self {
             forge,
-            wanted: list(key)?,
-            ignored: list(&format!("{key}-ignore"))?,
+            wanted: parse_list(key, written(key).flat_map(wanted_texts))?,
+            ignored: parse_list(&ignore_key, written(&ignore_key).flat_map(texts))?,
         })
     }
 
@@ -57,6 +52,22 @@ impl Filter {
                 .iter()
                 .any(|it| it.regex.is_match(name) != it.is_negated),
         }
+    }
+}
+
+fn parse_list(key: &str, texts: impl Iterator<Item = String>) -> Result<Vec<Pattern>, String> {
+    let invalid = |text: &str| format!("the pattern `{text:.80}` in `{key}` is not valid");
+    texts
+        .map(|text| Pattern::parse(&text).ok_or_else(|| invalid(&text)))
+        .collect()
+}
+
+/// YAML reads a bare `3.10` as the number 3.1, so such an item can mean either branch.
+fn wanted_texts(item: &Value) -> Vec<String> {
+    if item.is_f64() {
+        vec![item.to_string(), format!("{item}0")]
+    } else {
+        texts(item)
     }
 }
 

@@ -101,8 +101,9 @@ fn the_summary_says_for_which_requests_a_workflow_is_awaited() {
         assert_eq!(applies(text), Applies::Never, "{text}");
     }
     for text in [BROKEN, "jobs: {}", "on: {push: {paths: ['[a']}}"] {
-        let has_cure =
-            matches!(applies(text), Applies::Unreadable(it) if it.contains("triggers of ci.yml"));
+        assert_eq!(applies(text), Applies::Unreadable, "{text}");
+        let basis = &expect([text; 3], &ALL, false).awaited["ci.yml"];
+        let has_cure = matches!(basis, Basis::Unreadable(it) if it.contains("triggers of ci.yml"));
         assert!(has_cure, "{text}");
     }
 }
@@ -129,6 +130,7 @@ fn the_target_decides_unless_the_request_changes_the_triggers() {
             Some(Basis::Trigger),
             Run,
         ),
+        ("comments out", [BROKEN, BROKEN, "# on: ["], None, Run),
         ("is excluded", [FOR_DOCS; 3], None, Filtered),
         ("is pushed", [on_push; 3], Some(Basis::PathsOfPush), Run),
     ];
@@ -179,8 +181,43 @@ fn a_name_is_awaited_unless_its_own_triggers_exclude_the_request() {
 fn neither_a_commented_out_file_nor_an_odd_number_makes_a_request_wait() {
     for text in [
         format!("# {ALWAYS}\n\n"),
+        format!("---\n# {ALWAYS}\n"),
         format!("{FOR_DOCS}\nenv: {{A: 1234e567}}"),
     ] {
         assert!(expect([&text; 3], &ALL, false).awaited.is_empty(), "{text}");
+    }
+}
+
+#[test]
+fn a_request_that_breaks_a_commented_out_file_waits_for_it() {
+    let mut expectation = expect(["# on: push", "# on: push", BROKEN], &ALL, false);
+    let basis = expectation.awaited.remove("ci.yml");
+    assert!(matches!(basis, Some(Basis::Unreadable(_))), "{basis:?}");
+}
+
+#[test]
+fn a_file_is_read_however_it_was_saved_or_abbreviated() {
+    for text in [
+        "\u{feff}on:\r\n  pull_request:\r\n    paths: [docs/**]\r\n",
+        "---\n'on':\t\n  pull_request:\t# Why.\n    paths: [\n    docs/**,\n    ]",
+        "on: {push: {paths: &same [docs/**]}, pull_request: {paths: *same}}",
+        "on: {push: &same {paths: [docs/**]}, pull_request: {<<: *same}}",
+    ] {
+        let expectation = expect([text; 3], &ALL, false);
+        assert_eq!(expectation.demand, Demand::Filtered, "{text}");
+    }
+}
+
+#[test]
+fn a_branch_that_looks_like_a_number_keeps_its_last_zero() {
+    let workflows = with("on: {pull_request: {branches: [3.10, 22.06, 1.0, 7]}}");
+    for (target, applies) in [
+        ("3.10", Applies::Always),
+        ("22.06", Applies::Always),
+        ("1.0", Applies::Always),
+        ("3.11", Applies::Never),
+        ("70", Applies::Never),
+    ] {
+        assert_eq!(workflows.summary(target)["ci.yml"], applies, "{target}");
     }
 }

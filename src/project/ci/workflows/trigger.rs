@@ -26,8 +26,10 @@ pub(super) enum Firing {
     Never,
     /// It would fire for other paths.
     Filtered,
-    /// It may fire, but it is no test of every head.
+    /// It fires only for some heads of a request.
     Optional,
+    /// It fires for each head, but runs the target's code.
+    OnTarget,
     Fires,
 }
 
@@ -111,7 +113,7 @@ impl Trigger {
             }
             Event::Push => Firing::Fires,
             Event::PullRequest => by_types(options),
-            Event::PullRequestTarget => by_types(options).min(Firing::Optional),
+            Event::PullRequestTarget => by_types(options).min(Firing::OnTarget),
         };
         Ok(Self {
             event,

@@ -55,10 +55,15 @@ impl CiOverview {
         }
         names.retain(|it| !choice.ignore.contains(it));
         for name in names {
-            match files.get(&name) {
+            let applies = if choice.expect.contains(&name) {
+                survey.workflows.of_name(&name, &survey.branch)
+            } else {
+                files.get(&name).copied()
+            };
+            match applies {
                 None | Some(Applies::Always) => overview.always.push(name),
                 Some(Applies::DependsOnPaths) => overview.by_paths.push(name),
-                Some(Applies::Unreadable(_)) => {
+                Some(Applies::Unreadable) => {
                     overview.unreadable.push(name.clone());
                     overview.always.push(name);
                 }

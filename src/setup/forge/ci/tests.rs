@@ -224,3 +224,43 @@ fn wrong_names_broken_files_and_hidden_ci_get_warnings() {
         assert!(found.contains(part), "{found}");
     }
 }
+
+#[test]
+fn a_named_workflow_or_job_is_shown_as_the_panel_awaits_it() {
+    let mut survey = project(&[]);
+    for (file, text) in [
+        ("e2e.yml", "on: pull_request_target"),
+        ("slow.yml", "on: {pull_request: {types: [labeled]}}"),
+    ] {
+        survey.workflows.add(Kind::GitHub, file, text);
+    }
+    let job = "code.yml / a (pull_request)";
+    let choice = CiChoice {
+        rule: Some(CiRule::Named),
+        ..of_0_4_0(&["e2e.yml", "slow.yml", job, "release.yml / a (push)"])
+    };
+    assert_eq!(
+        CiOverview::of(&choice, &survey, None).headline(),
+        format!("Expected CI: e2e.yml, slow.yml; depending on the changed paths, {job}.")
+    );
+    assert_eq!(
+        problems(&choice, &survey),
+        "--expect names slow.yml, which an ordinary request does not start\n\
+         --expect names release.yml / a (push), which an ordinary request does not start"
+    );
+}
+
+#[test]
+fn workflows_with_one_title_get_a_warning_if_the_token_sees_only_their_jobs() {
+    let mut survey = project(&[]);
+    let choice = by_script(None, &pull_requests(), &survey);
+    assert_eq!(problems(&choice, &survey), "");
+    let sample = survey.sample.as_mut().unwrap().as_mut().unwrap();
+    sample.hides_runs = true;
+    let found = problems(&choice, &survey);
+    assert!(found.contains("of ci.yml and code.yml apart"), "{found}");
+    survey
+        .workflows
+        .add(Kind::Gitea, "ci.yml", "{name: CI, on: push}");
+    assert!(!problems(&choice, &survey).contains("apart"));
+}

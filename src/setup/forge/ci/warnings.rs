@@ -8,7 +8,7 @@ use crate::project::ci::workflows::Applies;
 use crate::quote;
 use crate::service::forge::requests::OutsideCi;
 use crate::setup::forge::advice::Advice;
-use crate::wording::with_commas;
+use crate::wording::{with_and, with_commas};
 
 /// How many names are suggested for one that matches nothing.
 const NEAREST: usize = 3;
@@ -43,10 +43,12 @@ pub(crate) fn warnings(choice: &CiChoice, survey: &CiSurvey) -> Vec<Advice> {
 
 fn of_files(choice: &CiChoice, survey: &CiSurvey) -> Vec<Advice> {
     let mut warnings = Vec::new();
+    if choice.awaits_nothing() {
+        return warnings;
+    }
     for (file, applies) in survey.files() {
-        match applies {
-            _ if choice.ignore.contains(&file) || choice.awaits_nothing() => {}
-            Applies::Unreadable(_) => warnings.push(Advice {
+        if applies == Applies::Unreadable && !choice.ignore.contains(&file) {
+            warnings.push(Advice {
                 check: "forge-ci-workflows",
                 problem: format!(
                     "the triggers of {file} are unknown, because {}",
@@ -57,13 +59,16 @@ fn of_files(choice: &CiChoice, survey: &CiSurvey) -> Vec<Advice> {
                      every request waits for it",
                     quote::shell_word(&file)
                 ),
-            }),
-            Applies::Never if choice.expect.contains(&file) => warnings.push(Advice {
+            });
+        }
+    }
+    for name in &choice.expect {
+        if survey.workflows.skips_heads(name, &survey.branch) {
+            warnings.push(Advice {
                 check: "forge-ci-workflows",
-                problem: format!("--expect names {file}, which an ordinary request does not start"),
+                problem: format!("--expect names {name}, which an ordinary request does not start"),
                 cure: "give it the trigger pull_request, or take it off that list".to_owned(),
-            }),
-            _ => {}
+            });
         }
     }
     warnings
@@ -135,6 +140,19 @@ fn hidden_ci(survey: &CiSurvey, sample: &Sample) -> Vec<Advice> {
                 .to_owned(),
             cure: "use the token of an owner of the repository, on Gitea 1.25 or later".to_owned(),
         });
+    }
+    if sample.hides_runs {
+        for files in survey.workflows.namesakes(&survey.branch) {
+            warnings.push(Advice {
+                check: "forge-ci-hidden",
+                problem: format!(
+                    "the token cannot tell the jobs of {} apart, so a pass in one workflow can \
+                     hide a failure in another",
+                    with_and(&files)
+                ),
+                cure: "give each of these workflows a `name` of its own".to_owned(),
+            });
+        }
     }
     if sample.hides_check_runs {
         warnings.push(Advice {

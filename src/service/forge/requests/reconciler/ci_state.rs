@@ -144,8 +144,11 @@ fn verdict(input: &Input<'_>, expectation: &Expectation, seen: &SeenCi) -> Verdi
         reports.runs = ci::runs_of_jobs(&reports.statuses, &expectation.titles);
     }
     for run in &mut reports.runs {
-        // The run stays in the list, so that its jobs do not count as outside CI.
-        if run.event != "push" && expectation.on_closing.contains(&run.workflow) {
+        let is_from_closing = run.event != "push" && expectation.on_closing.contains(&run.workflow);
+        let proves_nothing =
+            run.state == CheckState::Success && expectation.chores.contains(&run.workflow);
+        if is_from_closing || proves_nothing {
+            // The run stays in the list, so that its jobs do not count as outside CI.
             run.state = CheckState::Skipped;
         }
     }

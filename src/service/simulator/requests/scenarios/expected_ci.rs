@@ -91,6 +91,29 @@ fn a_skipped_workflow_is_no_failure_but_clears_nothing() {
 }
 
 #[test]
+fn a_labeller_or_a_greeting_does_not_stand_in_for_the_tests() {
+    for chore in [
+        "on: pull_request_target",
+        "on: {pull_request: {types: [opened]}}",
+    ] {
+        let tests = "on: {push: {paths-ignore: ['*.md']}}";
+        let mut world = project(&[("ci.yml", tests), ("chore.yml", chore)]);
+        let text = open_without_run(&mut world, "README.md:1");
+        let skipped = world.site.open("a:1", "good");
+        world.site.run_ci(skipped, Skipped);
+        for number in [text, skipped] {
+            world
+                .site
+                .run(world.site.head(number), "chore.yml", Success);
+        }
+        expect_cleared(&mut world, text, Some(NoCi::Filtered));
+        world.expect(skipped, Pending, "Waiting for CI");
+        configure(&mut world, |it| it.expect.push("chore.yml".to_owned()));
+        expect_cleared(&mut world, skipped, None);
+    }
+}
+
+#[test]
 fn a_project_needs_no_ci_until_it_has_shown_some_and_a_restart_does_not_forget_that() {
     let mut world = project(&[]);
     let first = open_without_run(&mut world, "a:1");
