@@ -1,7 +1,7 @@
 //! A blocking client for one forge's JSON API.
 //!
-//! The token goes only to the scheme, host and port of the API. A call is repeated only with a new
-//! token, after the forge has refused the old one. Every status but 2xx becomes an [`Error`].
+//! The token goes only to the scheme, host and port of the API. A call is repeated only after the
+//! forge has refused the token of an App. Every status but 2xx becomes an [`Error`].
 
 mod cache;
 mod pages;
@@ -234,16 +234,18 @@ impl Client {
             Some(tokens) if *origin == self.origin => tokens,
             _ => return call(None),
         };
-        let token = tokens.token()?;
-        let open = call(Some(&token))?;
-        if open.status() != 401 {
-            return Ok(open);
-        }
-        let has_another = tokens.discard(&token);
-        if has_another {
-            call(Some(&tokens.token()?))
-        } else {
-            Ok(open)
+        let mut token = tokens.token()?;
+        let mut retries = 0;
+        loop {
+            let open = call(Some(&token))?;
+            if open.status() != 401 {
+                return Ok(open);
+            }
+            match tokens.token_for_retry(&token, retries)? {
+                Some(next) => token = next,
+                None => return Ok(open),
+            }
+            retries += 1;
         }
     }
 

@@ -35,9 +35,10 @@ impl Token {
 pub(crate) trait TokenSource: Send + Sync {
     fn token(&self) -> Result<Token>;
 
-    /// Drops a token that the forge has refused. Returns whether another one can follow.
-    fn discard(&self, _refused: &Token) -> bool {
-        false
+    /// Returns the token for another try of a refused call, or `None` if none would help. `retries`
+    /// counts how often the call has been repeated.
+    fn token_for_retry(&self, _refused: &Token, _retries: usize) -> Result<Option<Token>> {
+        Ok(None)
     }
 }
 

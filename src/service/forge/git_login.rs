@@ -58,21 +58,26 @@ impl GitLogin {
         }
     }
 
-    /// Runs a command, and repeats it once if the forge refuses an App's token before its time.
+    /// Runs a command, and repeats it if the forge refuses an App's token.
     ///
     /// The outer error says that the App got no token.
     pub fn run<T>(&self, command: impl Fn(&Repo) -> Transfer<T>) -> Result<Transfer<T>> {
         let Some(installation) = self.load_installation().map_err(failed_login)? else {
             return Ok(command(&self.repo));
         };
-        let token = installation.token().map_err(failed_login)?;
-        match command(&self.repo.with_app_token(&token)) {
-            Err(TransportError::Denied { .. }) => {
-                installation.discard(&token);
-                let renewed = installation.token().map_err(failed_login)?;
-                Ok(command(&self.repo.with_app_token(&renewed)))
+        let mut token = installation.token().map_err(failed_login)?;
+        let mut retries = 0;
+        loop {
+            let result = command(&self.repo.with_app_token(&token));
+            if !matches!(result, Err(TransportError::Denied { .. })) {
+                return Ok(result);
             }
-            result => Ok(result),
+            let next = installation.token_for_retry(&token, retries);
+            match next.map_err(failed_login)? {
+                Some(next) => token = next,
+                None => return Ok(result),
+            }
+            retries += 1;
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use serde::Deserialize;
 use serde_json::json;
@@ -13,6 +14,9 @@ use crate::{Address, App, Error, Kind, Network, Result, Token, wire};
 
 /// How many seconds before its end a token is replaced. A long push logs in several times.
 const RENEWAL_MARGIN: u64 = 600;
+
+/// The pauses before a new token is tried again. It can take seconds to reach all of GitHub.
+const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(3)];
 
 /// The access of an [`App`] to one repository.
 pub struct Installation {
@@ -77,9 +81,22 @@ impl Installation {
         Ok(self.grant()?.token)
     }
 
-    /// Drops a token that GitHub has refused, unless another thread has replaced it.
-    pub fn discard(&self, refused: &Token) {
-        lock(&self.grant).take_if(|grant| grant.token == *refused);
+    /// Returns the token for another try of a call that GitHub has refused, or `None` to give up.
+    /// `retries` counts how often that call has been repeated.
+    ///
+    /// The first retry gets a new token. Later ones keep it and wait, for four seconds in all,
+    /// because an even newer token would be refused too.
+    pub fn token_for_retry(&self, refused: &Token, retries: usize) -> Result<Option<Token>> {
+        if retries == 0 {
+            // Another thread may have replaced it already.
+            lock(&self.grant).take_if(|grant| grant.token == *refused);
+            return self.token().map(Some);
+        }
+        let Some(pause) = PAUSES.get(retries - 1) else {
+            return Ok(None);
+        };
+        std::thread::sleep(*pause);
+        Ok(Some(refused.clone()))
     }
 
     /// Returns `text` without the present token. Sends nothing.
@@ -160,8 +177,7 @@ impl TokenSource for Installation {
         Installation::token(self)
     }
 
-    fn discard(&self, refused: &Token) -> bool {
-        Installation::discard(self, refused);
-        true
+    fn token_for_retry(&self, refused: &Token, retries: usize) -> Result<Option<Token>> {
+        Installation::token_for_retry(self, refused, retries)
     }
 }

@@ -55,7 +55,14 @@ fn a_token_is_replaced_before_it_expires() {
 }
 
 #[test]
-fn a_refused_call_is_repeated_only_once() {
+fn a_new_token_gets_time_to_become_known() {
+    let mock = Mock::with_app(ID);
+    mock.state().installed().lag = 1;
+    assert_eq!(mock.forge.open_requests(), Ok(Vec::new()));
+}
+
+#[test]
+fn a_refused_call_gets_only_one_new_token() {
     let mock = Mock::with_app(ID);
     mock.state().installed().lifetime = 0;
     assert_eq!(mock.forge.open_requests(), Err(Error::Unauthorized));

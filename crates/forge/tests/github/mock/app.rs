@@ -60,6 +60,10 @@ pub struct Installed {
     pub lifetime: u64,
     /// Each issued token, with the value of the mock's clock at which it expires.
     pub tokens: BTreeMap<String, u64>,
+    /// How many calls with a new token are refused before the token is known everywhere.
+    pub lag: usize,
+    /// How many of them are still to come.
+    lag_left: usize,
 }
 
 impl State {
@@ -76,6 +80,8 @@ pub(super) fn install(state: &mut State) {
         permissions: json!({ "contents": "write", "workflows": "write" }),
         lifetime: 3600,
         tokens: BTreeMap::new(),
+        lag: 0,
+        lag_left: 0,
     });
 }
 
@@ -84,11 +90,15 @@ pub(super) fn accepts(state: &mut State, target: &str, token: &str) -> bool {
     if target.ends_with("/installation") || target.ends_with("/access_tokens") {
         return is_valid_claim(token);
     }
+    if state.installed().lag_left > 0 {
+        state.installed().lag_left -= 1;
+        return false;
+    }
     let end = state.installed().tokens.get(token).copied();
     end.is_some_and(|end| state.clock < end)
 }
 
-/// Uses the real clock, as the adapter does.
+/// Uses the real clock, as the adapter does. A claim must also hold if that is four minutes off.
 fn is_valid_claim(token: &str) -> bool {
     let decode = |part| BASE64_URL_SAFE_NO_PAD.decode(part).unwrap();
     let (message, signature) = token.rsplit_once('.').unwrap();
@@ -96,11 +106,15 @@ fn is_valid_claim(token: &str) -> bool {
     let header: Value = serde_json::from_slice(&decode(header)).unwrap();
     let claims: Value = serde_json::from_slice(&decode(claims)).unwrap();
     let now = UNIX_EPOCH.elapsed().unwrap().as_secs();
+    let is_valid_at = |time: u64| {
+        claims["iat"].as_u64().unwrap() <= time
+            && (time..=time + 600).contains(&claims["exp"].as_u64().unwrap())
+    };
     KEY.has_signed(message, &decode(signature))
         && header["alg"] == "RS256"
         && claims["iss"] == ID
-        && claims["iat"].as_u64().unwrap() <= now
-        && (now..=now + 600).contains(&claims["exp"].as_u64().unwrap())
+        && is_valid_at(now - 240)
+        && is_valid_at(now + 240)
 }
 
 pub(super) fn installation(state: &mut State) -> Reply {
@@ -120,6 +134,7 @@ pub(super) fn issue_token(state: &mut State, call: &Call) -> Reply {
     }
     let token = format!("issued-{}", app.tokens.len());
     app.tokens.insert(token.clone(), end);
+    app.lag_left = app.lag;
     let body = json!({ "token": token, "expires_at": expires_at, "permissions": app.permissions });
     Reply::new(201, body)
 }
