@@ -82,7 +82,7 @@ impl Selection {
         selection.without_empty("edit a file, or name commits: git quorum preview HEAD~5..HEAD")
     }
 
-    /// Selects a pull request as one change. `base` stands for its target if the clone lacks that.
+    /// Selects a pull request as one change. `base` is the value of its target in the job's event.
     pub(super) fn of_request(repo: &Repo, request: &Request, base: Oid, head: Oid) -> Result<Self> {
         let mut selection = Self {
             repo: repo.clone(),
@@ -92,10 +92,10 @@ impl Selection {
             notes: Vec::new(),
             left_out: None,
         };
-        let target = repo.read(&format!("refs/remotes/origin/{}", request.target))?;
+        let target = newest_target(repo, &request.target, base)?;
         let next = "check out the request with `fetch-depth: 0`";
         selection
-            .add_as_one(&target.unwrap_or(base).to_string(), &head.to_string())
+            .add_as_one(&target.to_string(), &head.to_string())
             .map_err(|error| error.next(advice(next)))?;
         for change in &mut selection.changes {
             change.title.clone_from(&request.title);
@@ -434,6 +434,17 @@ impl Change {
         }
         Ok(claim.trim_start().to_owned())
     }
+}
+
+/// Returns the clone's copy of a target branch, unless that lacks `base`. A runner that keeps its
+/// clone can have an old copy, and other people's commits would then count as part of the request.
+fn newest_target(repo: &Repo, name: &str, base: Oid) -> Result<Oid> {
+    let Some(copy) = repo.read(&format!("refs/remotes/origin/{name}"))? else {
+        return Ok(base);
+    };
+    let is_stale =
+        repo.objects()?.contains(base)? && !repo.merge_bases(copy, base)?.contains(&base);
+    Ok(if is_stale { base } else { copy })
 }
 
 fn first_names(files: &[UntrackedFile]) -> String {

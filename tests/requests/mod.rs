@@ -13,6 +13,7 @@ mod endurance;
 mod gaps;
 mod host;
 mod hosted;
+mod job;
 mod joining;
 mod machines;
 mod maintainers;

@@ -16,7 +16,7 @@ use crate::client::{Code, Error, NextStep, Outcome, pinned_ledger};
 use crate::preview::{
     Observer, Posting, Previewed, PreviewedChange, Selection, choose_reviewers, preview,
 };
-use crate::repo::{Repo, Scratch};
+use crate::repo::{Environment, Repo, Scratch};
 use crate::reviewer::isolation::Host;
 use crate::wording::{counted, duration, with_and};
 use crate::{interrupt, quote};
@@ -72,14 +72,14 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<Previewed>();
 
 pub fn run(args: PreviewArgs) -> CommandResult {
-    let repo = shell::open_repo()?;
-    let next = next_step(&repo, &args)?;
-    let host = host(true)?;
-    let directory = shell::absolute(Path::new("."))?;
-    let view = if args.post {
-        review_and_post(&repo, &directory, &host, &args)?
+    let (view, next) = if args.post {
+        let next = Hint::words("read the comment on the pull request");
+        (review_and_post(&args)?, next)
     } else {
-        review(&repo, &directory, host, &args, None)?
+        let repo = shell::open_repo()?;
+        let next = next_step(&repo, &args)?;
+        let directory = shell::absolute(Path::new("."))?;
+        (review(&repo, &directory, host(true)?, &args, None)?, next)
     };
     let result = reply(&view, next);
     if !view.interrupted {
@@ -90,15 +90,16 @@ pub fn run(args: PreviewArgs) -> CommandResult {
     Err(Failure::silent())
 }
 
-fn review_and_post(
-    repo: &Repo,
-    directory: &Path,
-    host: &Host,
-    args: &PreviewArgs,
-) -> Result<Previewed, Failure> {
-    let posting = Posting::begin(host, &args.reviewers)?;
+fn review_and_post(args: &PreviewArgs) -> Result<Previewed, Failure> {
+    let host = host(true)?;
+    let directory = shell::absolute(Path::new("."))?;
+    let posting = Posting::begin(&host, &args.reviewers)?;
     let of_reviewers = posting.host_of_reviewers();
-    let result = review(repo, directory, of_reviewers, args, Some(&posting));
+    // A missing or refused checkout must replace an earlier approval too.
+    let result = match Repo::of_user(&directory, Environment::of_process()) {
+        Ok(repo) => review(&repo, &directory, of_reviewers, args, Some(&posting)),
+        Err(error) => Err(error.into()),
+    };
     let posted = posting.finish(&result);
     let view = result?;
     match posted {
@@ -188,9 +189,6 @@ fn confirm(reviews: usize, plan: &str) -> Result<(), Error> {
 }
 
 fn next_step(repo: &Repo, args: &PreviewArgs) -> Result<Hint, Failure> {
-    if args.post {
-        return Ok(Hint::words("read the comment on the pull request"));
-    }
     if pinned_ledger(repo)?.is_some() {
         return Ok(Hint::words(
             "a preview counts for no panel; `git quorum propose --wait` asks for a decision",

@@ -38,6 +38,9 @@ impl Api {
                 "permissions": {"contents": "write"},
             })),
             (_, None) => return Response::error(401, "Bad credentials"),
+            ("users/get-authenticated", Some(user)) if user.name == APP => {
+                return Response::error(403, "Resource not accessible by integration");
+            }
             (_, Some(user)) => self.carry_out(&route, &Call::new(user, request)),
         };
         let Some(mut answer) = answer else {
