@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 
 use crate::discussion::review_is_not_editable;
 use crate::http::{Client, Method};
+use crate::review_body::body_with_comments;
 use crate::wire::{commit_argument, encode, encode_branch, forbidden, segment, utc};
 use crate::{
     Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
@@ -147,6 +148,9 @@ impl Forge for Gitea {
     }
 
     fn may_write(&self, account: &Account) -> Result<Answer> {
+        if *account == json::account(None) {
+            return Ok(Answer::No);
+        }
         let path = format!("/collaborators/{}/permission", encode(&account.login));
         let found: json::Permission = match self.get(&path) {
             // Only an administrator may ask about others.
@@ -240,6 +244,10 @@ impl Forge for Gitea {
             "body": review.body,
             "comments": comments.collect::<Vec<_>>(),
         });
+        // Gitea would also publish the draft of a person who shares the account.
+        if self.has_own_draft(number)? {
+            return self.post_comment(number, &body_with_comments(review));
+        }
         self.post(&format!("/pulls/{number}/reviews"), &body)
     }
 

@@ -21,6 +21,7 @@ mod network;
 mod origin;
 mod poll;
 mod pushes;
+mod review_body;
 #[cfg(all(unix, any(test, feature = "testing")))]
 pub mod testing;
 pub mod text;

@@ -319,6 +319,11 @@ impl Review {
         !matches!(self.state.as_str(), "PENDING" | "REQUEST_REVIEW")
     }
 
+    /// Returns `None` unless the review is unfinished.
+    pub(super) fn author_of_draft(self) -> Option<Account> {
+        (self.state == "PENDING").then(|| account(self.user))
+    }
+
     pub(super) fn into_post(self, at: String) -> Post {
         let state = match self.state.as_str() {
             "APPROVED" | "REQUEST_CHANGES" if self.dismissed => ReviewState::Dismissed,

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use super::{Gitea, json};
 use crate::discussion::oldest_first;
 use crate::wire::utc;
-use crate::{Post, PostKind, Result};
+use crate::{Forge as _, Post, PostKind, Result};
 
 impl Gitea {
     pub(super) fn list_posts(&self, number: u64) -> Result<Vec<Post>> {
@@ -31,10 +31,25 @@ impl Gitea {
     }
 
     pub(super) fn submitted_reviews(&self, number: u64) -> Result<Vec<json::Review>> {
-        let path = self.path(&format!("/pulls/{number}/reviews?limit=50"));
-        let mut reviews: Vec<json::Review> = self.client.get_all(&path)?;
+        let mut reviews = self.all_reviews(number)?;
         reviews.retain(json::Review::is_submitted);
         Ok(reviews)
+    }
+
+    /// Returns whether the token's account has begun a review. An administrator sees all drafts.
+    pub(super) fn has_own_draft(&self, number: u64) -> Result<bool> {
+        let reviews = self.all_reviews(number)?.into_iter();
+        let authors = Vec::from_iter(reviews.filter_map(json::Review::author_of_draft));
+        if authors.is_empty() {
+            return Ok(false);
+        }
+        let own = self.account()?;
+        Ok(authors.iter().any(|it| it.id == own.id))
+    }
+
+    fn all_reviews(&self, number: u64) -> Result<Vec<json::Review>> {
+        let path = self.path(&format!("/pulls/{number}/reviews?limit=50"));
+        self.client.get_all(&path)
     }
 
     pub(super) fn timeline(&self, number: u64) -> Result<Vec<json::Event>> {

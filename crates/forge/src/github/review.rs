@@ -4,11 +4,8 @@ use serde_json::{Value, json};
 
 use super::{GitHub, commit_argument};
 use crate::http::Method;
-use crate::{Error, Forge as _, LineComment, NewReview, Result, text};
-
-/// GitHub accepts 65,536 characters in a body. This leaves room for the note about omissions.
-const MAX_BODY_BYTES: usize = 65_000;
-const MAX_PATH_BYTES: usize = 500;
+use crate::review_body::body_with_comments;
+use crate::{Error, Forge as _, LineComment, NewReview, Result};
 
 /// Posts the review. If GitHub refuses it, posts it again with the comments in the body.
 ///
@@ -37,23 +34,4 @@ pub(super) fn post(github: &GitHub, number: u64, review: &NewReview) -> Result<(
 
 fn line_comment(comment: &LineComment) -> Value {
     json!({ "path": comment.path, "line": comment.line, "side": "RIGHT", "body": comment.body })
-}
-
-/// Appends the comments that fit. None is cut, because that could leave a code block open.
-fn body_with_comments(review: &NewReview) -> String {
-    let mut body = review.body.clone();
-    let mut omitted = 0;
-    for comment in &review.comments {
-        let path = text::inline(&comment.path, MAX_PATH_BYTES);
-        let section = format!("\n\n{path}, line {}:\n\n{}", comment.line, comment.body);
-        if body.len() + section.len() <= MAX_BODY_BYTES {
-            body.push_str(&section);
-        } else {
-            omitted += 1;
-        }
-    }
-    if omitted > 0 {
-        body.push_str(&format!("\n\nComments that did not fit here: {omitted}."));
-    }
-    body.trim_start_matches('\n').to_owned()
 }

@@ -187,3 +187,37 @@ fn an_assignee_of_an_organization_need_not_be_a_writer() {
     assert_eq!(forge.may_write(&eve.account()), Ok(Answer::Unknown));
     assert_eq!(forge.tells_who_may_write(), Ok(false));
 }
+
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn the_draft_of_a_person_who_shares_the_account_stays_private() {
+    let world = World::new();
+    let (number, head) = world.propose("a");
+    let comments = json!([{"path": "a", "new_position": 1, "body": "Private."}]);
+    let draft = json!({"event": "PENDING", "body": "Draft", "comments": comments});
+    let path = world.project.path(&format!("/pulls/{number}/reviews"));
+    world.bot.api("POST", &path, draft);
+    let review = NewReview {
+        commit: head,
+        body: String::new(),
+        comments: vec![LineComment {
+            path: "a".to_owned(),
+            line: 1,
+            body: "Here.".to_owned(),
+        }],
+    };
+    world.forge.post_review(number, &review).unwrap();
+    let posts = world.forge.posts(number).unwrap();
+    let bodies = Vec::from_iter(posts.iter().map(|it| it.body.as_str()));
+    assert_eq!(bodies, ["`a`, line 1:\n\nHere."]);
+}
+
+/// Otherwise its request for changes would hold an automatic merge for ever.
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn a_deleted_account_may_not_write() {
+    let world = World::new();
+    let ghost = crate::gitea::json::account(None);
+    let as_owner = world.project.connect(&world.ann);
+    assert_eq!(as_owner.may_write(&ghost), Ok(Answer::No));
+}
