@@ -144,12 +144,20 @@ fn is_near_miss(body: &str) -> bool {
 /// Cuts off what a mail program or a bot has appended, because a reason is signed and published.
 /// A dispute may quote its evidence.
 fn without_trailer(why: &str, verb: Option<Verb>) -> String {
-    let own = why.lines().take_while(|line| {
-        let is_from_mail = *line == "-- " || (line.starts_with("On ") && line.ends_with("wrote:"));
+    let mut own = Vec::new();
+    let mut lines = why.lines().peekable();
+    while let Some(line) = lines.next() {
+        // A mail program wraps "On DATE, NAME wrote:" if it is long.
+        let wrapped = lines.peek().filter(|it| !it.starts_with("On "));
+        let introduces_mail = line.starts_with("On ")
+            && (line.ends_with("wrote:") || wrapped.is_some_and(|it| it.ends_with("wrote:")));
         let is_foreign = line.starts_with('>') || line.starts_with("<!--");
-        !is_from_mail && (verb == Some(Verb::Dispute) || !is_foreign)
-    });
-    Vec::from_iter(own).join("\n").trim_end().to_owned()
+        if line == "-- " || introduces_mail || (is_foreign && verb != Some(Verb::Dispute)) {
+            break;
+        }
+        own.push(line);
+    }
+    own.join("\n").trim_end().to_owned()
 }
 
 /// Returns the first word in lower case and without punctuation around it, and the rest.

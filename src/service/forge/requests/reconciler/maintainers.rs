@@ -202,11 +202,11 @@ impl<'a> Maintainers<'a> {
 
     /// Returns `None` until enough maintainers have given a command with this code.
     pub fn ruling(&self, code: &str) -> Option<Ruling> {
-        let all = self.commands_with(code);
-        let commands = all.get(..self.needed)?;
+        let mut all = self.commands_with(code);
         // If one maintainer accepts what another dismisses, it stays on record as a defect.
-        let accepting = commands.iter().find(|it| it.verb == Some(Verb::Accept));
-        let deciding = accepting.or(commands.first())?;
+        all.sort_by_key(|it| it.verb != Some(Verb::Accept));
+        let commands = all.get(..self.needed)?;
+        let deciding = commands.first()?;
         Some(Ruling {
             verb: deciding.verb?,
             acts: commands

@@ -65,8 +65,8 @@ pub(super) fn of_undecided(input: &Input<'_>, version: &LiveVersion<'_>) -> Head
         let by = objectors.into_iter().collect();
         HeadState::Rejected { by }
     } else if let Ci::Pending(wait) = ci
-// After a failure, the review waits for the next run.
-&& (tally.is_reviewed(id) || !checks::can_pass(input, report))
+        // After a failure, the review waits for the next run.
+        && (tally.is_reviewed(id) || !checks::can_pass(input, report))
     {
         HeadState::WaitsForCi {
             names: wait.names.join(", "),

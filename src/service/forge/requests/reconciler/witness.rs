@@ -101,7 +101,9 @@ fn witness_review(input: &Input<'_>, maintainers: &Maintainers<'_>, id: EntryId)
             verdict: Verdict::Abstain,
         });
     }
-    if acts.is_empty() || acts.iter().any(|it| signed.contains(it)) {
+    // A further approval adds nothing, but the ledger must not name one that has ended.
+    let is_current = !signed.is_empty() && signed.iter().all(|it| acts.contains(it));
+    if acts.is_empty() || is_current {
         return None;
     }
     let mut evidence = [
@@ -109,8 +111,6 @@ fn witness_review(input: &Input<'_>, maintainers: &Maintainers<'_>, id: EntryId)
         evidence_of(&acts),
     ]
     .concat();
-    // The rejection keeps its hashes. Here they would crowd out what was not read.
-    evidence.retain(|it| !it.starts_with(PROMPT) && !it.starts_with(ANSWER));
     evidence.truncate(limits::EVIDENCE);
     Some(Review {
         evidence,
@@ -173,6 +173,8 @@ fn approval_over(
         }
     }
     let mut evidence = [evidence_of(&ruling.acts), rejection.review.evidence.clone()].concat();
+    // The rejection keeps its hashes. Here they would crowd out what was not read.
+    evidence.retain(|it| !it.starts_with(PROMPT) && !it.starts_with(ANSWER));
     evidence.truncate(limits::EVIDENCE);
     Review {
         evidence,

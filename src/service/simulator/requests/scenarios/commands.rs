@@ -53,6 +53,19 @@ fn a_writers_dispute_is_signed_once_wherever_it_stands_but_not_from_code_or_a_qu
 }
 
 #[test]
+fn the_settings_take_the_login_of_a_writer_as_people_type_it() {
+    let mut world = world();
+    let settings = world.panels[0].settings.requests.as_mut().unwrap();
+    settings.writers = vec![" @Stranger".to_owned()];
+    world.restart();
+    let number = world.with_bug("a:1");
+    world
+        .site
+        .comment(number, "stranger", "/quorum dispute No.");
+    world.expect_answer(number, "is recorded");
+}
+
+#[test]
 fn the_summary_shows_how_a_dispute_ends() {
     for (habit, text, outcome) in [
         (Habit::Honest, BUG, "r1 upheld it: It is so."),
@@ -189,7 +202,8 @@ fn a_quotation_or_a_hidden_trailer_is_no_reason() {
     let number = world.with_bug("a:1");
     let offered = world.page(number).offered("accept").unwrap();
     let command = Vec::from_iter(offered.split(' ').take(3)).join(" ");
-    for trailer in ["<!-- synced -->", "> private", "-- \nBea"] {
+    let wrapped = "\nOn Fri, Oct 19, 2018, 20:03 Bob <bob@example.org>\nwrote:\n\n> private";
+    for trailer in ["<!-- synced -->", "> private", "-- \nBea", wrapped] {
         world
             .site
             .comment(number, "bea", &format!("{command}\n{trailer}"));

@@ -3,13 +3,15 @@
 //! Unless a story excuses its request, the promises fail as soon as a bug or failed CI turns green.
 
 use git_quorum_forge::CheckState::{Failure, Pending, Success};
-use git_quorum_forge::ReviewState::{Approved, Commented, Dismissed};
+use git_quorum_forge::ReviewState::{Approved, ChangesRequested, Commented, Dismissed};
 use git_quorum_forge::{Kind, PostKind};
 
 use super::super::panel::BUG;
 use super::super::world::{MAINTAINERS, PROPOSER, World};
 use super::team;
+use crate::audit::provenance::{ANSWER, PROMPT};
 use crate::client::changes::finding_state::{FindingState, findings_of};
+use crate::client::changes::findings::latest_reviews;
 use crate::ledger::Verdict;
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::simulator::forge::site::{WRITER, account};
@@ -72,6 +74,60 @@ fn an_acceptance_or_a_dismissal_clears_the_request_and_names_the_maintainer() {
         world.site.merge(number);
         world.check();
         assert_eq!(world.gaps(), 0);
+    }
+}
+
+#[test]
+fn an_acceptance_outweighs_a_dismissal_in_either_order() {
+    for (first, second, answer) in [
+        ("dismiss", "accept", "You have accepted"),
+        ("accept", "dismiss", "Another maintainer has accepted"),
+    ] {
+        let mut world = team();
+        let number = world.with_bug("a:1");
+        let later = world.page(number).offered(second).unwrap();
+        world.rule(number, "bea", first);
+        world.expect_green(number);
+        world.site.comment(number, "carl", &later);
+        world.expect_answer(number, answer);
+        world.expect_green(number);
+        assert_eq!(world.finding_states(number), [FindingState::Accepted]);
+        world.assert_undisturbed(number);
+    }
+}
+
+/// They would crowd out the files that were not read, and belong to another verdict.
+#[test]
+fn an_acceptance_does_not_repeat_the_hashes_of_the_rejection() {
+    let mut world = team();
+    let number = world.with_bug("a:1");
+    let hashes = |world: &World| {
+        let reviews = latest_reviews(world.tally(), world.only_proposal(number));
+        let (_, review) = reviews.iter().find(|it| it.0 == name("r1")).unwrap();
+        let is_hash = |it: &&String| it.starts_with(PROMPT) || it.starts_with(ANSWER);
+        review.evidence.iter().filter(is_hash).count()
+    };
+    assert_eq!(hashes(&world), 2);
+    world.rule(number, "bea", "accept");
+    world.expect_green(number);
+    assert_eq!(hashes(&world), 0);
+}
+
+#[test]
+fn a_command_that_has_cleared_a_request_is_not_refused_if_the_merge_precedes_its_answer() {
+    for (verb, text, ci) in [("accept", BUG, Success), ("waive", "good", Failure)] {
+        let mut world = team();
+        world.site.first_run = Some(ci);
+        let number = world.site.open("a:1", text);
+        world.wait();
+        world.site.refuses_posts = true;
+        world.rule(number, "bea", verb);
+        world.expect_green(number);
+        world.site.merge(number);
+        world.wait();
+        world.site.refuses_posts = false;
+        world.time_until(|it| !it.page(number).answers().is_empty());
+        world.expect_answer(number, "Your decision is on record");
     }
 }
 
@@ -245,6 +301,22 @@ fn a_finding_that_arrives_later_needs_a_second_command() {
 }
 
 #[test]
+fn a_later_finding_is_not_hidden_behind_an_accepted_one_at_its_line() {
+    let mut world = team();
+    world.set_findings("r1", "blocking: a:1: It overflows.");
+    world.set_findings("r2", "blocking: a:1: It leaks the password.");
+    let number = world.cleared("b:1");
+    world.set_habit("r2", Habit::Slow);
+    world.site.push(number, "a:1", BUG);
+    world.expect(number, Failure, "objections of r1.");
+    world.command(number, "bea", "accept");
+    world.run_for(minutes(10));
+    world.expect(number, Failure, "objections of r2.");
+    world.assert_summary(number, "It leaks the password.");
+    assert_eq!(world.page(number).marked(Purpose::Thread).len(), 1);
+}
+
+#[test]
 fn a_command_takes_two_if_an_agent_opened_the_request_or_a_pusher_is_unknown() {
     for (opener, pusher, needed) in [
         ("agent[bot]", Some("agent[bot]"), 2),
@@ -313,6 +385,29 @@ fn an_approval_meets_the_requirement_for_agent_files_until_it_is_dismissed() {
     );
     assert!(world.is_revoked(id));
     world.check();
+}
+
+#[test]
+fn the_ledger_stops_naming_an_approver_who_changes_her_mind_although_another_remains() {
+    let mut world = team();
+    let number = world.site.open(AGENT_FILE, "good");
+    for login in MAINTAINERS {
+        world.site.review(number, login, Approved);
+    }
+    world.expect(number, Success, "r3, bea and carl.");
+    world.site.review(number, "bea", ChangesRequested);
+    world.expect(number, Success, "r3 and carl.");
+    world.assert_undisturbed(number);
+    world.check();
+}
+
+#[test]
+fn dismissing_a_request_for_changes_does_not_revive_the_approval_before_it() {
+    let mut world = team();
+    let number = world.site.open(AGENT_FILE, "good");
+    world.site.review(number, "bea", Approved);
+    world.site.review(number, "bea", Dismissed);
+    world.expect(number, Pending, NEEDS_APPROVAL);
 }
 
 #[test]

@@ -6,10 +6,13 @@ use git_quorum_forge::Answer;
 
 use super::context::Page;
 use super::markdown;
+use crate::client::changes::findings::latest_reviews;
+use crate::client::changes::forge::maintainer::{MaintainerAct, Source};
+use crate::client::changes::objection::signed_report;
 use crate::client::changes::request_versions::rejections_of_version;
 use crate::id::EntryId;
 use crate::ledger::Comment;
-use crate::service::forge::requests::command::{Command, Verb};
+use crate::service::forge::requests::command::{Command, Place, Verb};
 use crate::service::forge::requests::conversation::Conversation;
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::reconciler::machines::speaker;
@@ -102,6 +105,10 @@ fn carry_out(planning: &mut Planning<'_>, page: &Page<'_>, command: &Command) ->
         return Some(Ok(
             "Your dispute is recorded. The summary shows what comes of it.".to_owned(),
         ));
+    }
+    // A post can wait for the hourly limit, and a merge does not wait for it.
+    if page.open.is_none() && has_taken_effect(page, command) {
+        return Some(Ok("Your decision is on record.".to_owned()));
     }
     let (verb, maintainers) = match admit(page, command) {
         Ok(admitted) => admitted,
@@ -214,6 +221,9 @@ fn outcome_of_ruling(page: &Page<'_>, maintainers: &Maintainers<'_>, command: &C
         Some(Verb::Dismiss) => {
             "You have dismissed the findings of this version. The audit will say so."
         }
+        Some(_) if command.verb == Some(Verb::Dismiss) => {
+            "Another maintainer has accepted the findings, so they stay on record as known defects."
+        }
         Some(_) => {
             "You have accepted the findings of this version. They stay on record as known defects."
         }
@@ -264,4 +274,25 @@ fn is_recorded(page: &Page<'_>, command: &Command) -> bool {
         .chain(page.proposal)
         .flat_map(|id| input.tally.comments(id))
         .any(|(entry, it)| input.is_any_witness(&entry.member) && it.text.starts_with(&start))
+}
+
+/// Returns whether the ledger names a command as the act of a maintainer.
+fn has_taken_effect(page: &Page<'_>, command: &Command) -> bool {
+    let tally = page.input.tally;
+    let names_it = |evidence: &[String]| {
+        let mut acts = MaintainerAct::all_in(evidence).into_iter();
+        command.place == Place::Comment && acts.any(|it| it.source == Source::Comment(command.post))
+    };
+    let mut proposals = page.input.handled_proposals(page.seen).into_iter();
+    proposals.any(|id| match command.verb {
+        Some(Verb::Accept | Verb::Dismiss) => latest_reviews(tally, id)
+            .iter()
+            .any(|(_, it)| names_it(&it.evidence)),
+        Some(Verb::Waive) => tally
+            .check_results(id)
+            .iter()
+            .filter_map(|it| signed_report(tally, id, it))
+            .any(|it| names_it(&it.evidence)),
+        Some(Verb::Dispute) | None => false,
+    })
 }

@@ -25,7 +25,8 @@ const LIKENESSES: [fn(&Finding, &Finding) -> bool; 4] = [
 
 /// The blocking findings at one line, with their forms in earlier versions.
 pub(super) struct Problem {
-    /// The first of them in the last version that has the problem, and the others.
+    /// The first of them that has the problem's fate, in the last version that has the problem. The
+    /// page leads with it, so a settled finding never hides an open one.
     pub first: TrackedFinding,
     others: Vec<TrackedFinding>,
     /// The ids of its findings in all versions.
@@ -131,8 +132,13 @@ fn by_line(findings: Vec<TrackedFinding>, of_open: impl Fn(&MemberName) -> Fate)
         match same_place {
             Some(problem) => {
                 problem.ids.insert(tracked.id.clone());
-                problem.fate = problem.fate.min(fate);
-                problem.others.push(tracked);
+                if fate < problem.fate {
+                    problem.fate = fate;
+                    let settled = std::mem::replace(&mut problem.first, tracked);
+                    problem.others.push(settled);
+                } else {
+                    problem.others.push(tracked);
+                }
             }
             None => problems.push(Problem {
                 ids: BTreeSet::from([tracked.id.clone()]),
