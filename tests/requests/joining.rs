@@ -211,7 +211,13 @@ fn a_panel_grows_to_four_machines_outlives_the_first_and_goes_back_to_one() {
     assert_eq!(run(&m3.server.clone, "stop --remove")["edited"], json!([]));
     let before = hosted.project.tip("main");
     clear("after");
-    as_owner("settings --auto-merge=*");
+    // No panel runs with an invalid value, and the correction must still arrive.
+    let id = run(&laptop, "charter show")["id"].take();
+    let valid = team["settings"].as_str().unwrap();
+    let invalid = format!("team settings: 20\nreviews_per_day = 'many'\n{valid}");
+    laptop.ok(&["comment", id.as_str().unwrap(), "-m", &invalid]);
+    m5.wait_for_event(&hosted, "cannot run with the team's settings");
+    as_owner("settings --auto-merge=* --reviews-per-day=300");
     solo.wait(|| hosted.project.tip("main") != before);
     let auditor = Server::new(solo, "auditor").clone;
     solo.wait(|| auditor.run(&["verify", "--genesis", &ledger]).code == 0);

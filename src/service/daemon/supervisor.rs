@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use crate::client::file::{directory_of, json_line};
 use crate::client::runtime::events::{Event, EventKind};
-use crate::client::{Context, Error, Result, WriteOptions};
+use crate::client::{Context, Error, Result, Session, WriteOptions};
 use crate::id::Digest;
 use crate::repo::Repo;
 use crate::service::forge::{DryPush, MirrorState, Standby};
@@ -201,13 +201,15 @@ impl Keeper<'_> {
 
     /// Blocks while this is a machine that the charter does not list, unless the panel is ended.
     fn stand_by(&self, settings: &Settings, report: &mut Report) -> Result<()> {
-        let (Some(mirror), Some(_)) = (&settings.mirror, &settings.pull_requests) else {
+        let Some(mut of_driver) = settings.of_driver().filter(|it| it.requests.is_some()) else {
             return Ok(());
         };
+        // Until the admission, the charter may give these names to another machine.
+        of_driver.members.clear();
         let repo = Repo::discover_with(&settings.clone, settings.git(&self.serve.git)?)?;
         let read_ledger = || fetched_session(&repo, &self.context, &WriteOptions::default());
         let mut session = read_ledger()?;
-        let mut standby = Standby::new(mirror, &session, &self.context)?;
+        let mut standby = Standby::new(&of_driver, &session, &self.context)?;
         while !self.has_ended()
             && let Some(state) = MachineState::of(&self.home(), session.charter()?.1)
             && state != MachineState::Admitted
@@ -220,13 +222,27 @@ impl Keeper<'_> {
                 self.rest(Duration::MAX);
             } else {
                 self.rest(standby.poll_interval);
-                let has_news = standby.take_lanes()?;
+                let has_news = standby.take_lanes(&session)?;
                 if has_news {
                     session = read_ledger()?;
                 }
             }
         }
         Ok(())
+    }
+
+    /// Fails if the panel cannot run with the team's settings. It then polls the forge in the place
+    /// of the panel's relay, or an owner's correction would never arrive.
+    fn check_team_settings(&self, settings: &Settings, session: &Session) -> Result<()> {
+        let Err(error) = settings.under(&session.loaded.tally, &self.serve.host) else {
+            return Ok(());
+        };
+        if let Some(of_driver) = settings.of_driver() {
+            let repo = Repo::discover_with(&settings.clone, settings.git(&self.serve.git)?)?;
+            let session = Session::open(repo, &self.context)?;
+            Standby::new(&of_driver, &session, &self.context)?.take_lanes(&session)?;
+        }
+        Err(error)
     }
 
     /// Checks the signature. Completes the proof if the settings are new, or `start` has asked.
@@ -241,6 +257,7 @@ impl Keeper<'_> {
         let repo = Repo::discover_with(&clone, self.serve.git.clone())?;
         let session = fetched_session(&repo, &self.context, &WriteOptions::default())?;
         check_signature(signed, &self.home(), &session, self.is_home())?;
+        self.check_team_settings(settings, &session)?;
         let commands = json_line(&session.charter()?.1.workflow().steps)?;
         let basis = Some(Digest::of((commands + signed.text()).as_bytes()));
         if report.basis == basis && report.request == self.request {
@@ -253,7 +270,7 @@ impl Keeper<'_> {
         }
         report.proof.complete(&Bench {
             settings: &settings.under(&session.loaded.tally, &self.serve.host)?,
-            session: &crate::client::Session::open(repo, &self.context)?,
+            session: &Session::open(repo, &self.context)?,
             host: &host,
             isolation: &isolation,
             stop: self.link.queue.waker.stop_flag(),

@@ -111,6 +111,7 @@ impl Driver {
     pub fn step(&mut self, clone: &mut impl PanelClone, step: Step<'_>) -> Effects {
         let now = step.now;
         let mut effects = Effects::default();
+        self.prepare_relay(step.tally);
         // A visit is due despite these errors, because it may fetch what is missing.
         match self.update_mode(clone, step) {
             Ok(signing) => effects.signing = signing,
@@ -143,6 +144,13 @@ impl Driver {
             effects.errors.push(Error::new(Code::Refused, why));
         }
         effects
+    }
+
+    /// Tells the relay what to poll for. Each step does that, but the first poll comes earlier.
+    pub fn prepare_relay(&mut self, tally: &Tally) {
+        if let Some(relay) = &mut self.relay {
+            relay.choose_branches(tally);
+        }
     }
 
     /// Begins a poll of the relay if one is due. It needs no step, so it goes on while steps fail.

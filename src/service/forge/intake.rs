@@ -50,7 +50,7 @@ pub(crate) struct Findings {
     pub has_relayed: bool,
     /// Whether the same listing needs another look.
     pub must_repeat: bool,
-    /// Why well-formed entries on the forge do not reach the panel.
+    /// Why well-formed entries or branches on the forge do not reach the panel.
     pub refusals: Vec<String>,
     /// The updates that take rubbish and spent proposals from the forge.
     pub deletions: Vec<RefPush>,

@@ -10,6 +10,7 @@ use git_quorum_forge::Forge;
 use super::condition::ForgeResult;
 use super::connection::{Commits, Connection, Listing};
 use super::driver::DriverSettings;
+use super::follow::follow_forge;
 use super::intake::{Findings, Intake};
 use super::publication::{Offer, Updates};
 use super::remote::ForgeRemote;
@@ -65,6 +66,29 @@ impl Network {
         let mut session = Session::open(self.clone.clone(), &self.context)?;
         session.fetch(home)?;
         Ok(session.loaded.tally.dag().find(rival.entry).is_some())
+    }
+
+    /// Gives the gate the branches in a listing. Returns whether one of them has moved.
+    fn follow_branches(&self, listed: &Listing) -> Result<bool> {
+        let requests = self.settings.requests.as_ref();
+        let Some(copy) = requests.and_then(|it| it.copy.as_ref()) else {
+            return Ok(false);
+        };
+        let mut has_moved = false;
+        for (name, value) in listed {
+            if name.starts_with("refs/heads/")
+                && let Ok(branch) = name.parse::<RefName>()
+                && self.clone.open_other(copy)?.read(name)? != Some(*value)
+            {
+                if !self.clone.objects()?.contains(*value)? {
+                    let fetched = self.fetch(std::slice::from_ref(name));
+                    fetched.map_err(|it| it.error("fetch from the forge"))?;
+                }
+                follow_forge(&self.clone, copy, &branch, *value)?;
+                has_moved = true;
+            }
+        }
+        Ok(has_moved)
     }
 }
 
@@ -123,10 +147,20 @@ impl Connection for Network {
         let Some(home) = &self.home else {
             return Err(Error::internal("The relay has no gate."));
         };
+        // First, because a branch that is older than the ledger looks rewritten.
+        let followed = self.follow_branches(listed);
         let mut findings = lazily_despite_damage(|| {
             let session = Session::open(self.clone.clone(), &self.context)?;
             Intake::new(session, &self.remote, home, listed)?.run(&self.settings.members)
         })?;
+        match followed {
+            Ok(has_moved) => findings.has_relayed |= has_moved,
+            // The lanes had to go on all the same. They may hold the charter that cures this.
+            Err(error) => {
+                findings.must_repeat = true;
+                findings.refusals.push(error.message);
+            }
+        }
         if let Some(rival) = &findings.rival
             && self.is_at_home(rival, home)?
         {

@@ -10,7 +10,11 @@ use super::connection::{Connection, Listing};
 use super::intake::Findings;
 use super::schedule::{Pace, Schedule};
 use crate::backoff::time_left;
+use crate::charter::RefName;
 use crate::client::Result;
+use crate::client::session::machines::Machine;
+use crate::consensus::Tally;
+use crate::store::charter_in_force;
 
 /// For how long the lanes count as current after a poll. It covers two idle pauses.
 const CURRENT: Duration = Duration::from_secs(180);
@@ -29,6 +33,8 @@ pub(super) struct Relay {
 pub(crate) struct RelayPoll {
     /// Matches the refs of the ledger.
     pattern: String,
+    /// The branches that the gate gets together with the lanes.
+    branches: Vec<RefName>,
     /// The last listing that has left nothing to do.
     settled: Option<Listing>,
 }
@@ -40,8 +46,24 @@ pub(crate) struct RelayNews {
 }
 
 impl RelayPoll {
-    pub(super) fn run(self, connection: &dyn Connection) -> Result<Option<RelayNews>> {
-        let listed = connection.list(&[&self.pattern]);
+    /// `prefix` is what the names of the ledger's refs begin with.
+    pub(super) fn new(prefix: &str) -> Self {
+        Self {
+            pattern: format!("{prefix}*"),
+            branches: Vec::new(),
+            settled: None,
+        }
+    }
+
+    /// Has the polls bring the forge branches of a ledger too.
+    pub(super) fn follow_branches(&mut self, tally: &Tally) {
+        self.branches = tally.periods().into_iter().map(|it| it.name).collect();
+    }
+
+    pub(super) fn run(&self, connection: &dyn Connection) -> Result<Option<RelayNews>> {
+        let mut patterns = Vec::from_iter(self.branches.iter().map(RefName::as_str));
+        patterns.push(&self.pattern);
+        let listed = connection.list(&patterns);
         let listed = listed.map_err(|condition| condition.error("list the ledger on the forge"))?;
         if self.settled.as_ref() == Some(&listed) {
             return Ok(None);
@@ -49,19 +71,32 @@ impl RelayPoll {
         let findings = connection.take_lanes(&listed)?;
         Ok(Some(RelayNews { listed, findings }))
     }
+
+    /// Remembers a listing that needs no further look, and returns what was found in it.
+    pub(super) fn settle(&mut self, RelayNews { listed, findings }: RelayNews) -> Findings {
+        let is_settled = !findings.must_repeat && findings.deletions.is_empty();
+        self.settled = is_settled.then_some(listed);
+        findings
+    }
 }
 
 impl Relay {
     /// `prefix` is what the names of the ledger's refs begin with.
     pub fn new(prefix: &str) -> Self {
         Self {
-            poll: RelayPoll {
-                pattern: format!("{prefix}*"),
-                settled: None,
-            },
+            poll: RelayPoll::new(prefix),
             is_polling: false,
             read_at: [None; 2],
             findings: Findings::default(),
+        }
+    }
+
+    /// Takes charge of the gate's branches while other machines can sign newer values of them.
+    pub fn choose_branches(&mut self, tally: &Tally) {
+        if charter_in_force(tally).is_some_and(|it| !Machine::all_in(it).is_empty()) {
+            self.poll.follow_branches(tally);
+        } else {
+            self.poll.branches.clear();
         }
     }
 
@@ -95,11 +130,7 @@ impl Relay {
         schedule.end_relay(polled.is_err(), now);
         match polled {
             Ok(None) => {}
-            Ok(Some(RelayNews { listed, findings })) => {
-                let is_settled = !findings.must_repeat && findings.deletions.is_empty();
-                self.poll.settled = is_settled.then_some(listed);
-                self.findings = findings;
-            }
+            Ok(Some(news)) => self.findings = self.poll.settle(news),
             // Visits reach the same forge, and report its outages.
             Err(error) => tracing::info!(%error, "the lanes on the forge were not read"),
         }

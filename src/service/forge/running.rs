@@ -56,6 +56,7 @@ impl<'a> RunningDriver<'a> {
             relay: Worker::start(connect()?, alarms.clone()),
             clone,
         };
+        running.driver.prepare_relay(&session.loaded.tally);
         if let Some(task) = running.driver.begin_relay(running.now()) {
             running.relay.run(task);
             // A later report arrives like any other.

@@ -1,14 +1,15 @@
-//! What a machine does with the forge before its admission, and after its removal.
+//! What a machine does with the forge while it runs no panel: before its admission, after its
+//! removal, and while the team's settings are invalid.
 
 use std::time::Duration;
 
 use super::condition::MirrorCondition;
-use super::connection::{Connection as _, Listing};
+use super::connection::Connection as _;
 use super::driver::DriverSettings;
 use super::network::Network;
 use super::publication::present_refs;
+use super::relay::RelayPoll;
 use super::remote::forward;
-use super::settings::MirrorSettings;
 use crate::client::{Context, Result, Session, choose_remote};
 
 /// The longest pause between two polls. The others may already wait for this machine.
@@ -18,41 +19,29 @@ const POLL_INTERVAL: Duration = Duration::from_secs(10);
 pub(crate) struct Standby {
     pub poll_interval: Duration,
     network: Network,
-    /// Matches the refs of the ledger.
-    pattern: String,
-    /// The last listing that has left nothing to do.
-    settled: Option<Listing>,
+    poll: RelayPoll,
 }
 
 impl Standby {
-    pub fn new(mirror: &MirrorSettings, session: &Session, context: &Context) -> Result<Self> {
-        let settings = DriverSettings {
-            mirror: mirror.clone(),
-            requests: None,
-            members: Vec::new(),
-        };
+    pub fn new(settings: &DriverSettings, session: &Session, context: &Context) -> Result<Self> {
         let home = choose_remote(&session.repo, None)?;
         Ok(Self {
-            poll_interval: mirror.poll_interval().min(POLL_INTERVAL),
-            network: Network::new(&settings, &session.repo, home, context)?,
-            pattern: format!("{}*", session.loaded.refs.prefix()),
-            settled: None,
+            poll_interval: settings.mirror.poll_interval().min(POLL_INTERVAL),
+            network: Network::new(settings, &session.repo, home, context)?,
+            poll: RelayPoll::new(session.loaded.refs.prefix()),
         })
     }
 
-    /// Offers the gate the lanes on the forge. Returns `false` if the forge has no news.
-    pub fn take_lanes(&mut self) -> Result<bool> {
-        let listing = self.network.list(&[&self.pattern]);
-        let listed = listing.map_err(|it| it.error("list the ledger on the forge"))?;
-        if self.settled.as_ref() == Some(&listed) {
+    /// Offers the gate the forge's branches and lanes. Returns `false` if the forge has no news.
+    pub fn take_lanes(&mut self, session: &Session) -> Result<bool> {
+        self.poll.follow_branches(&session.loaded.tally);
+        let Some(mut news) = self.poll.run(&self.network)? else {
             return Ok(false);
-        }
-        let findings = self.network.take_lanes(&listed)?;
-        for why in &findings.refusals {
+        };
+        // Only a running panel deletes refs on the forge.
+        news.findings.deletions.clear();
+        for why in self.poll.settle(news).refusals {
             tracing::warn!("{why}");
-        }
-        if !findings.must_repeat {
-            self.settled = Some(listed);
         }
         Ok(true)
     }

@@ -13,7 +13,6 @@ use crate::repo::{Environment, Repo};
 use crate::reviewer::export::Exports;
 use crate::reviewer::isolation::{Host, Isolation};
 use crate::reviewer::program::Program;
-use crate::service::forge::driver::DriverSettings;
 use crate::service::forge::{Alarms, CloneState, MirrorState, RunningDriver};
 use crate::service::restore::known_clones;
 use crate::service::state::directory::home_in;
@@ -99,19 +98,14 @@ pub(super) fn start_driver<'a>(
     context: &'a Context,
     waker: &Waker,
 ) -> Result<Option<RunningDriver<'a>>> {
-    let Some(mirror) = &settings.mirror else {
+    let Some(of_driver) = settings.of_driver() else {
         if let Err(error) = MirrorState::turn_off(&settings.directory) {
             // The file then shows an outdated condition, and nothing is pushed.
             tracing::warn!("{error}");
         }
         return Ok(None);
     };
-    let of_driver = DriverSettings {
-        mirror: mirror.clone(),
-        requests: settings.pull_requests.clone(),
-        members: settings.keys.keys().cloned().collect(),
-    };
-    let options = settings.options_of(&mirror.member);
+    let options = settings.options_of(&of_driver.mirror.member);
     let clone = CloneState::new(of_driver, &settings.directory, context, options);
     let alarms = Alarms {
         relayed: waker.push_alarm(),

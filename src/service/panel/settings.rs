@@ -24,6 +24,7 @@ use crate::reviewer::network::{NETWORK, is_proxy};
 use crate::reviewer::settings::{ReviewerSettings, Words};
 use crate::reviewer::toolchains::chooses_versions;
 use crate::service::forge::MirrorSettings;
+use crate::service::forge::driver::DriverSettings;
 use crate::service::forge::requests::RequestSettings;
 use crate::service::state::signed::SignedSettings;
 
@@ -251,10 +252,20 @@ impl Settings {
         let Some(assignment) = self.assignment(tally) else {
             return Ok(self.clone());
         };
+        let parsed = Self::parse(&assignment.apply(&self.text)?, &self.file, host);
         Ok(Self {
             name: self.name.clone(),
             mirror: self.mirror.clone(),
-            ..Self::parse(&assignment.apply(&self.text)?, &self.file, host)?
+            ..parsed.map_err(invalid_for_team)?
+        })
+    }
+
+    /// Returns `None` for a panel without a forge.
+    pub fn of_driver(&self) -> Option<DriverSettings> {
+        Some(DriverSettings {
+            mirror: self.mirror.clone()?,
+            requests: self.pull_requests.clone(),
+            members: self.keys.keys().cloned().collect(),
         })
     }
 
@@ -345,6 +356,15 @@ impl Settings {
         error.message = format!("{}: {}", quote::path(&self.file), error.message);
         error
     }
+}
+
+fn invalid_for_team(error: Error) -> Error {
+    let message = format!(
+        "The panel cannot run with the team's settings, so an owner must correct them with \
+         `git quorum machines settings`. They replace a part of {}",
+        error.message
+    );
+    Error::new(Code::BadConfig, message)
 }
 
 fn invalid(file: &Path, why: &str) -> Error {

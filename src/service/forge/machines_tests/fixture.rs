@@ -17,12 +17,14 @@ use crate::ledger::{
 };
 use crate::repo::testing::Sandbox;
 use crate::repo::{RefEdit, RefPush, Repo};
+use crate::service::forge::driver::{Driver, DriverSettings};
 use crate::service::forge::intake::{Findings, Intake};
+use crate::service::forge::network::Network;
 use crate::service::forge::publication::{Offer, Publisher, Selection};
 use crate::service::forge::remote::{ForgeRemote, LEDGERS};
 use crate::store::{exchange, push_kept};
 
-const MAIN: &str = "refs/heads/main";
+pub const MAIN: &str = "refs/heads/main";
 
 /// The voters are `v1` to `v4`, and the witnesses `w1` to `w4`.
 pub struct Machines {
@@ -34,7 +36,7 @@ pub struct Machines {
     /// What the next entry knows.
     pub tally: Tally,
     pub refs: LedgerRefs,
-    start: Oid,
+    pub start: Oid,
 }
 
 pub struct Machine {
@@ -111,10 +113,9 @@ impl Machines {
             for repo in [&gate, &clone] {
                 repo.objects().unwrap().write_commit(&raw).unwrap();
                 set(repo, &refs.genesis(), Some(genesis));
+                repo.set_config("quorum.ledger", &unsigned.id.to_string())
+                    .unwrap();
             }
-            clone
-                .set_config("quorum.ledger", &unsigned.id.to_string())
-                .unwrap();
             clone
                 .set_config("remote.origin.url", gate.git_dir().to_str().unwrap())
                 .unwrap();
@@ -171,6 +172,37 @@ impl Machines {
             Some(oid),
         );
         id
+    }
+
+    /// Moves the branch on the forge.
+    pub fn move_branch(&self, value: Oid) {
+        let refspec = format!("+{value}:{MAIN}");
+        self.first.gate.copy_into(&self.forge, &[refspec]).unwrap();
+    }
+
+    /// Runs the first poll of the second machine's driver. Returns whether its branch then looks
+    /// rewritten.
+    pub fn poll_relay(&self) -> bool {
+        let machine = &self.second;
+        let mirror = json!({
+            "member": "w2", "key": "key", "url": self.forge.git_dir(), "publish_ledger": true,
+        });
+        let requests = json!({
+            "forge": {"kind": "github", "api": "", "owner": "team", "repository": "app"},
+            "token_file": "",
+            "copy": machine.gate.git_dir(),
+        });
+        let settings = DriverSettings {
+            mirror: serde_json::from_value(mirror).unwrap(),
+            requests: serde_json::from_value(requests).unwrap(),
+            members: Vec::new(),
+        };
+        let home = Some("origin".to_owned());
+        let network = Network::new(&settings, &machine.clone, home, &machine.context).unwrap();
+        let mut driver = Driver::new(settings, Some(self.refs.prefix()));
+        driver.prepare_relay(&machine.sync().loaded.tally);
+        assert!(driver.begin_relay(0).unwrap().run(&network).has_relayed());
+        machine.sync().forge_branches().unwrap()[0].rewritten
     }
 
     /// Proposes a charter that gives a new name a liar's key. Returns an entry with that name.

@@ -4,9 +4,9 @@
 
 mod fixture;
 
-use self::fixture::{Machines, set};
+use self::fixture::{MAIN, Machines, set};
 use super::condition::MirrorCondition;
-use crate::ledger::{Statement, Withdraw};
+use crate::ledger::{Statement, Tip, Withdraw};
 
 #[test]
 #[ignore = "takes long"]
@@ -27,6 +27,31 @@ fn another_machine_gets_an_unreviewed_commit_and_restores_it_after_a_deletion() 
         team.second.publish();
         assert_eq!(team.on_forge(), whole);
     }
+}
+
+#[test]
+fn a_value_that_other_machines_have_signed_first_is_no_rewrite_until_the_forge_loses_it() {
+    let mut team = Machines::new();
+    let start = team.start;
+    let gate = &team.first.gate;
+    gate.copy_into(&team.second.gate, &[format!("{start}:{MAIN}")])
+        .unwrap();
+    let merge = team.sandbox.commit_text(gate, &[start], &[("a", "a")]);
+    team.move_branch(merge);
+    for voter in ["v1", "v3", "v4"] {
+        let tip = Tip {
+            commit: merge,
+            head: None,
+            proposal: None,
+            name: MAIN.parse().unwrap(),
+        };
+        team.say(voter, vec![tip.into()]);
+    }
+    team.first.publish();
+    assert!(!team.poll_relay());
+
+    team.move_branch(start);
+    assert!(team.poll_relay());
 }
 
 #[test]

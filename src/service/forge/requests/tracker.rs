@@ -339,7 +339,10 @@ impl RequestTracker {
         let mut branches = Vec::new();
         for period in &self.periods {
             if let Some(&value) = view.values.get(&period.name) {
-                clone.follow(&period.name, value)?;
+                // With several machines the relay does that, and its value can be newer.
+                if attendance.machines.is_empty() {
+                    clone.follow(&period.name, value)?;
+                }
                 branches.push((period, value));
             }
         }
