@@ -8,7 +8,7 @@ use super::edits::{FirstMachine, MachineEdits};
 use super::settings::set_number;
 use super::ticket::Ticket;
 use super::{joining, local, models, rules};
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
 use crate::client::changes::forge::attendance::Attendance;
 use crate::client::session::machines::witnesses;
 use crate::client::{Answer, Note, Result, Session};
@@ -42,7 +42,6 @@ pub(crate) fn change_machines(site: &Site<'_>, change: &MachineChange) -> Result
     let mut notes = Vec::new();
     if !change.removed.is_empty() {
         require_machines(charter)?;
-        check_survivors(&session, change)?;
         notes.push(Note::Install(format!(
             "On the forge, end the write access of {}, because a token can still post and merge.",
             with_and(&change.removed)
@@ -68,6 +67,10 @@ pub(crate) fn change_machines(site: &Site<'_>, change: &MachineChange) -> Result
         edits.drop_tests();
     }
     let mut amendment = edits.finish()?;
+    if !amendment.edits.is_empty() {
+        let missed = missed_machines(&session, charter);
+        rules::check_quorum_stays(charter, &amendment.apply(charter)?, &missed)?;
+    }
     let top = amendment.settings.table(&[])?;
     set_number(top, "wait_for_reviewer", change.wait_for_reviewer);
     Ok(amendment
@@ -75,21 +78,14 @@ pub(crate) fn change_machines(site: &Site<'_>, change: &MachineChange) -> Result
         .notes(notes))
 }
 
-/// Fails if the team would go back to a machine that is down. Nobody could ever undo that.
-fn check_survivors(session: &Session, change: &MachineChange) -> Result<()> {
-    let attendance = Attendance::of(&session.loaded.tally, session.charter()?.1);
-    let mut staying = attendance.machines.clone();
-    staying.retain(|it| !change.removed.contains(it.name));
-    match staying.as_slice() {
-        [last] if change.tickets.is_empty() && attendance.is_missed(last) => {
-            let message = format!("Only {} would be left, and the others miss it.", last.name);
-            Err(usage(
-                message,
-                "start that machine first, or keep another one",
-            ))
-        }
-        _ => Ok(()),
-    }
+/// Returns the machines for which more than f others have waited in vain.
+fn missed_machines<'a>(session: &'a Session, charter: &'a Charter) -> Vec<&'a MemberName> {
+    let attendance = Attendance::of(&session.loaded.tally, charter);
+    let machines = attendance.machines.iter();
+    machines
+        .filter(|it| attendance.is_missed(it))
+        .map(|it| it.name)
+        .collect()
 }
 
 /// Makes the panel here the first machine, and its settings those of the team.

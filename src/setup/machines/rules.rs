@@ -8,6 +8,7 @@ use crate::client::session::service::{CI_CHECK, FORGE_MEMBER, MAINTAINER_REQUIRE
 use crate::client::{Error, Result};
 use crate::quote;
 use crate::setup::request::usage;
+use crate::wording::with_and;
 
 /// With fewer machines, none may be faulty.
 const LEAST_MACHINES: usize = 4;
@@ -107,6 +108,33 @@ pub(super) fn check_count(count: usize) -> Result<()> {
     let next = "admit more at once, or remove all but one; to exchange a machine: \
                 git quorum machines admit TICKET --replace NAME";
     Err(usage(message, next))
+}
+
+/// Fails if a machine that is down stays, and the others that stay are no quorum of the next
+/// charter. If a new machine did not work then, nobody could ever undo the change.
+pub(super) fn check_quorum_stays(
+    present: &Charter,
+    next: &Charter,
+    missed: &[&MemberName],
+) -> Result<()> {
+    let staying = next.voters().filter(|it| present.votes(&it.name));
+    let (down, up): (Vec<_>, Vec<_>) = staying
+        .map(|it| &it.domain)
+        .partition(|it| missed.contains(it));
+    let quorum = next.threshold().q;
+    if down.is_empty() || up.len() >= quorum {
+        return Ok(());
+    }
+    let message = format!(
+        "The other machines miss {}. The new quorum would be {quorum}, and only {} of its voters \
+         are known to work, so the change could stop the team for good.",
+        with_and(down),
+        up.len()
+    );
+    Err(usage(
+        message,
+        "first start, remove or replace each machine that is down",
+    ))
 }
 
 /// Fails unless the machines of a charter can work together.

@@ -1,8 +1,8 @@
 use tempfile::TempDir;
 
 use super::edits::{FirstMachine, MachineEdits};
-use super::models;
 use super::ticket::Ticket;
+use super::{models, rules};
 use crate::charter::{Charter, Condition, MemberName};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
@@ -135,6 +135,30 @@ fn an_admission_needs_four_machines_with_names_and_accounts_of_their_own() {
     ] {
         single.refuses(&[THREE[0], THREE[1], last], why);
     }
+}
+
+#[test]
+fn while_a_machine_is_down_no_change_makes_the_quorum_depend_on_it_or_on_a_new_one() {
+    let single = Single::new();
+    let four = single.admit(&THREE).unwrap();
+    let is_allowed = |removed: &[&str], added: &[&str], missed: &[&MemberName]| {
+        let mut edits = MachineEdits::new(&four, document(SETTINGS));
+        for machine in removed {
+            edits.remove(&name(machine)).unwrap();
+        }
+        for applicant in added {
+            edits.add(&single.ticket(applicant)).unwrap();
+        }
+        let next = edits.finish().unwrap().apply(&four).unwrap();
+        rules::check_quorum_stays(&four, &next, missed).is_ok()
+    };
+    let down = [&name("m4")];
+    assert!(is_allowed(&[], &["m5 5", "m6 6", "m7 7"], &[]));
+    assert!(is_allowed(&["m4"], &["m5 5"], &down));
+    assert!(is_allowed(&["m2", "m3", "m4"], &[], &down));
+    assert!(!is_allowed(&[], &["m5 5"], &down));
+    assert!(!is_allowed(&["m3"], &["m5 5"], &down));
+    assert!(!is_allowed(&["a", "m2", "m3"], &[], &down));
 }
 
 #[test]
