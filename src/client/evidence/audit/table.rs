@@ -120,9 +120,12 @@ impl MergeTable {
         login.map_or(undecided.proposer.as_str(), String::as_str)
     }
 
+    /// Returns the record of each proposal. Its merge takes precedence over a gap that names it.
     pub fn by_proposal(&self) -> HashMap<EntryId, &MergeRecord> {
-        self.records
-            .iter()
+        let (gaps, merges): (Vec<_>, Vec<_>) =
+            self.records.iter().partition(|it| it.gap().is_some());
+        gaps.into_iter()
+            .chain(merges)
             .filter_map(|it| Some((it.proposal?, it)))
             .collect()
     }

@@ -246,6 +246,23 @@ fn a_self_approval_an_absent_reviewer_and_a_late_objection_are_exceptions() {
     assert!(report(&auditor, "text").contains("Exceptions of merges\n     1  "));
 }
 
+#[test]
+fn a_gap_that_names_a_merged_proposal_does_not_take_its_row_in_the_csv() {
+    let mut team = Team::new();
+    let request = team.open("bob", "Add refunds", &[("refund.py", REFUND)]);
+    team.approve(&request, &[]);
+    team.pass_ci(&request);
+    team.merge(&request, "carl", &[]);
+    team.push("bob", "Add more refunds", &[("refund.py", CODE)]);
+    team.observe("forge", &request, "dana", &[]);
+
+    let scene = Scene::of(team.forge);
+    let csv = report(&scene.auditor(), "csv");
+    for merger in ["carl", "dana"] {
+        assert!(csv.contains(&format!("\"bob\",\"{merger}\"")), "{csv}");
+    }
+}
+
 fn check_exceptions(audit: &Value) {
     let mut exceptions = Vec::new();
     let mut defects = Vec::new();
