@@ -64,6 +64,7 @@ fn a_branch_is_one_change_with_all_edits_and_without_ignored_files() {
         }
         let files = project.seen("claude/files");
         assert!(files.contains("\nrenamed-.claude\n"), "{files}");
+        assert!(prompt.contains("is at renamed-.github/ci.yml"), "{prompt}");
         assert!(!files.contains(".env") && !prompt.contains("+hidden"));
     }
 }
