@@ -166,11 +166,8 @@ impl Input<'_> {
     }
 
     fn has_honest_review(&self, id: EntryId) -> bool {
-        let mut reviews = self.tally.opinions(id);
-        reviews.retain(|it| self.charter.votes(&it.member));
-        reviews.len() > self.charter.threshold().f
-            || reviews.iter().any(|it| self.voters.contains(&it.member))
-            || self.tally.is_decided(id)
+        let mut voters = self.voters.iter();
+        self.is_taken_up(id) || voters.any(|it| self.tally.opinion(it, id).is_some())
     }
 
     /// Returns whether the page and the maintainers deal with a live proposal.

@@ -87,7 +87,7 @@ pub(super) fn fit(input: &Input<'_>, facts: &HeadFacts, id: EntryId) -> Result<L
     let Some(from) = start_of(input, id) else {
         return Ok(Liveness::Ended(Cause::Outdated));
     };
-    if input.history.position(base).is_none_or(|it| it < from) {
+    if input.history.position(base).is_none_or(|it| it < from) || input.may_be_padded(id, base) {
         Ok(Liveness::Ended(Cause::Revised))
     } else if input.known_position(base).is_none() {
         Ok(Liveness::Waiting)

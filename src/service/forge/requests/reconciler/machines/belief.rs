@@ -67,6 +67,27 @@ impl<'a> Input<'a> {
                 > EQUAL_PROPOSALS
     }
 
+    /// Returns whether a liar may have added earlier changes of the branch to a request's proposal.
+    /// It would still merge to the head's tree. `base` is the merge base of the head.
+    pub fn may_be_padded(&self, id: EntryId, base: Oid) -> bool {
+        let tally = self.tally;
+        if !self.has_peers()
+            || tally.named_request(id).is_none()
+            || tally.ref_change(id).is_some_and(|it| it.from == Some(base))
+        {
+            return false;
+        }
+        let mut copies = tally.proposals_of_same_request(id).into_iter();
+        !copies.any(|it| tally.is_same_change(it, id) && self.is_taken_up(it))
+    }
+
+    /// Returns whether the ledger shows every machine that an honest one has found a proposal live.
+    pub fn is_taken_up(&self, id: EntryId) -> bool {
+        let mut reviews = self.tally.opinions(id);
+        reviews.retain(|it| self.charter.votes(&it.member));
+        reviews.len() > self.charter.threshold().f || self.tally.is_decided(id)
+    }
+
     /// Returns whether other machines expect a verdict that this one has not given.
     pub fn owes_verdict(&self, id: EntryId) -> bool {
         self.has_peers()

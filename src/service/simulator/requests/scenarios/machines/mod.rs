@@ -1,6 +1,7 @@
 //! Four panels on four machines (`ledger-spec/machines.md`), of which one may be down or lie.
 
 mod absences;
+mod forgeries;
 mod lies;
 mod objections;
 mod schedules;

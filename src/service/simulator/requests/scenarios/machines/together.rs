@@ -46,6 +46,30 @@ fn requests_that_are_open_at_the_admission_keep_their_results() {
 
 #[test]
 #[ignore = "takes long"]
+fn a_clean_update_needs_a_new_proposal_only_before_the_reviews() {
+    let mut world = four_machines();
+    let reviewed = world.cleared("a:1");
+    let unreviewed = world.site.open("b:1", "good");
+    world.time_until(|it| !it.proposals(unreviewed).is_empty());
+    world.site.push_directly("c:1", "pushed");
+    for index in 1..4 {
+        world.panels[index].stop();
+    }
+    for number in [reviewed, unreviewed] {
+        assert!(world.site.update(number));
+    }
+    world.wait();
+    for index in 1..4 {
+        world.panels[index].restart();
+    }
+    world.time_until(|it| it.is_green(reviewed) && it.is_green(unreviewed));
+    assert_eq!(world.all_proposals(reviewed).len(), 1);
+    assert_eq!(world.all_proposals(unreviewed).len(), 2);
+    assert_eq!(world.term(), 0);
+}
+
+#[test]
+#[ignore = "takes long"]
 fn a_local_change_and_a_merge_with_another_tree_are_backed() {
     let mut world = four_machines();
     world.site.merges_differently = true;
