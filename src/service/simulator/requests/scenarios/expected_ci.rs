@@ -9,6 +9,7 @@ use crate::client::changes::forge::no_ci::NoCi;
 use crate::client::changes::test_result::test_results;
 use crate::ledger::Verdict;
 use crate::service::forge::requests::{CiRule, OutsideCi, RequestSettings};
+use crate::service::simulator::forge::site::WRITER;
 
 const FOR_CODE: &str = "on: {pull_request: {paths-ignore: ['*.md']}}";
 
@@ -111,6 +112,24 @@ fn a_labeller_or_a_greeting_does_not_stand_in_for_the_tests() {
         configure(&mut world, |it| it.expect.push("chore.yml".to_owned()));
         expect_cleared(&mut world, skipped, None);
     }
+}
+
+#[test]
+fn a_fork_that_starts_no_tests_needs_a_waiver_even_if_a_labeller_succeeds() {
+    let mut world = project(&[
+        ("ci.yml", "on: push"),
+        ("label.yml", "on: pull_request_target"),
+    ]);
+    let number = world.site.open("a:1", "good");
+    world.site.edit(number).request.is_fork = true;
+    world
+        .site
+        .run(world.site.head(number), "label.yml", Success);
+    world.expect(number, Pending, "add the label");
+    world.site.label(number, WRITER);
+    world.expect(number, Pending, "Waiting for CI");
+    world.waive(world.only_proposal(number));
+    world.expect_green(number);
 }
 
 #[test]
