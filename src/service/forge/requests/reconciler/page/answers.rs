@@ -175,7 +175,8 @@ fn help() -> String {
         format!("- {} {effect}.", verb.usage("CODE"))
     });
     format!(
-        "Write a new comment with one of these, as plain text. The summary shows the code.\n\n{}",
+        "Check its spelling. Then write one of these in a new comment, as plain text, and copy \
+         CODE from the summary.\n\n{}",
         lines.join("\n")
     )
 }

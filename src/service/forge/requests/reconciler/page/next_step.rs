@@ -40,8 +40,8 @@ pub(super) fn text(page: &Page<'_>) -> String {
         );
     }
     if !live::rejecting_owners(page.input, version.report.id).is_empty() {
-        return "The author can push a new version, which the owner must then approve, or close \
-                the request."
+        return "The author can close the request, or push a new version. The owner must then \
+                approve that one."
             .to_owned();
     }
     let mut steps = vec![on_findings(page, version), on_ci(page, version)];
@@ -126,8 +126,8 @@ fn on_findings(page: &Page<'_>, version: &LiveVersion<'_>) -> String {
         String::new()
     } else if rejected_versions(tally, id) >= VERSIONS {
         format!(
-            "{VERSIONS} or more versions were rejected. You can still push a fix, but now only a \
-             person can end a problem whose file has not changed."
+            "{VERSIONS} or more versions were rejected. You can still push a fix. But from now \
+             on, a problem stays open until you change its file or a person decides."
         )
     } else if !rejections
         .iter()
@@ -151,7 +151,7 @@ fn on_findings(page: &Page<'_>, version: &LiveVersion<'_>) -> String {
     };
     if let Some(code) = page.maintainers().and_then(|it| it.code_for(Verb::Dismiss)) {
         step += &format!(
-            " If the reviewers are wrong, a maintainer uses {} instead.",
+            " If the reviewers are wrong, they use {} instead.",
             Verb::Dismiss.usage(code)
         );
     }
