@@ -339,12 +339,16 @@ pub fn programs(row: &DecisionRow) -> Vec<String> {
             continue;
         };
         let (member, program) = (&review.member.name, &made_by.program);
-        lines.push(match &made_by.model {
+        let run = match &made_by.model {
             Some(model) => format!("{member} ran {program} with the model {model}"),
             None => format!("{member} ran {program}"),
-        });
-        if made_by.stands_in_for.is_some() {
-            lines.push(format!("that was a stand-in for {member}"));
+        };
+        // A maintainer's acceptance repeats the evidence of the rejection, without a new run.
+        if review.relayed().is_none() || !lines.contains(&run) {
+            lines.push(run);
+            if made_by.stands_in_for.is_some() {
+                lines.push(format!("that was a stand-in for {member}"));
+            }
         }
         for (mark, id, why) in review.text.lines().filter_map(Mark::parse) {
             if mark == Mark::Retracted {

@@ -206,6 +206,9 @@ fn the_audit_of_a_quarter_names_ten_irregular_events_and_who_is_responsible() {
             assert!(format == "csv" || text.contains(caveat), "{format}");
         }
     }
+    let run = "codex ran codex 2.1 with the model gpt-5\n";
+    let text = report(&auditor, "text");
+    assert!(text.contains(run) && !text.contains(&format!("{run}        {run}")));
     for command in [&["show", "#2"][..], &["why", "#2"], &["status", "#2"]] {
         let text = auditor.run(command).out;
         assert!(text.contains(ACCEPTED), "{text}");
