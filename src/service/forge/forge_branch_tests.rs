@@ -24,6 +24,7 @@ use crate::ledger::{
 };
 use crate::repo::testing::Sandbox;
 use crate::repo::{RefEdit, Repo};
+use crate::reviewer::rules::commit_with_rules;
 use crate::store::{exchange, lane_of, push_kept};
 
 const MAIN: &str = "refs/heads/main";
@@ -496,4 +497,16 @@ fn the_mirror_pushes_no_forge_branch_even_if_the_mode_changes_while_it_runs() {
     let fresh = step(&mut Driver::new(settings, None), &session, an_hour_later);
     assert!(fresh.task.is_none());
     assert_eq!(fresh.errors[0].code, Code::BadConfig);
+}
+
+#[test]
+fn the_rules_for_a_review_come_from_the_branch_and_not_from_the_base() {
+    let mut panel = Panel::in_pull_request_mode();
+    let (id, _) = panel.propose("file");
+    let files = [(".gitattributes", "")];
+    let present = panel
+        .sandbox
+        .commit_text(&panel.home, &[panel.start], &files);
+    set(&panel.home, MAIN, present);
+    assert_eq!(commit_with_rules(&panel.sync(), id).unwrap(), Some(present));
 }
