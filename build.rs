@@ -50,6 +50,7 @@ fn survey() -> Vec<(&'static str, bool)> {
         ("has_fish", program("fish")),
         ("has_gitea", has_gitea()),
         ("has_landlock", landlock >= 3),
+        ("has_landlock_scopes", landlock >= 6),
         ("has_landlock_sockets", landlock >= 9),
         ("has_make", program("make")),
         ("has_man", program("man")),

@@ -14,6 +14,15 @@ export GIT_QUORUM_PYTHON=$cache/python/bin/python
 # With the same options in every step, cargo compiles each crate once.
 everything=(--locked --workspace --features mcp)
 
+# Prints the tests that this kernel cannot run, because its Landlock does not block socket files.
+# No script can install a kernel, so CI names these tests and skips them.
+tests_for_newer_kernel() {
+    local version='import ctypes; print(ctypes.CDLL(None).syscall(444, None, ctypes.c_size_t(0), 1))'
+    if [ "$(python3 -c "$version")" -lt 9 ]; then
+        grep -rhA1 'ignore = .*Linux 7\.1' tests --include='*.rs' | sed -n 's/^fn \(.*\)() {$/\1/p'
+    fi
+}
+
 # step TITLE: prints how long the last step took, and begins the next one.
 step() {
     if [ -n "${step_title:-}" ]; then

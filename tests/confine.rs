@@ -177,7 +177,7 @@ fn a_job_of_root_has_no_capabilities() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock of Linux 7.1")]
+#[cfg_attr(not(has_landlock_scopes), ignore = "needs Landlock of Linux 6.12")]
 fn a_job_reaches_no_socket_and_no_process_but_its_own() {
     let site = Site::new();
     let connect =
@@ -186,7 +186,13 @@ fn a_job_reaches_no_socket_and_no_process_but_its_own() {
     let directory = TestDir::on_disk();
     let path = directory.path().join("socket");
     let _by_path = UnixListener::bind(&path).unwrap();
-    site.blocks(&connect(&format!("{path:?}")));
+    let by_path = connect(&format!("{path:?}"));
+    if cfg!(has_landlock_sockets) {
+        site.blocks(&by_path);
+    } else {
+        // The manual states this limit for kernels before 7.1.
+        site.allows(&by_path);
+    }
     let name = directory.path().file_name().unwrap().to_str().unwrap();
     let _by_name = UnixListener::bind_addr(&SocketAddr::from_abstract_name(name).unwrap()).unwrap();
     site.blocks(&connect(&format!(r#""\0{name}""#)));

@@ -22,7 +22,7 @@ fn finding(seat: &Seat) -> Value {
 }
 
 #[test]
-#[ignore = "takes long, and needs Landlock of Linux 7.1"]
+#[ignore = "takes long, and needs Landlock of Linux 6.12"]
 fn the_doctor_reports_what_the_decoys_show() {
     let team = Team::new(&["alice"]);
     team.seats[0].ok(&["install"]);
@@ -42,7 +42,11 @@ fn the_doctor_reports_what_the_decoys_show() {
         (
             "9",
             "proven",
-            "connect to socket files or signal other programs",
+            if cfg!(has_landlock_sockets) {
+                "connect to socket files or signal other programs"
+            } else {
+                "can connect to socket files"
+            },
         ),
     ] {
         let found = finding(&with_landlock(&team.seats[0], version));
@@ -150,14 +154,19 @@ fn a_confined_trial_gets_no_token_but_the_toolchains_in_the_home() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock of Linux 7.1")]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
 fn unapproved_code_runs_only_where_sockets_are_blocked() {
     let team = team(&["alice", "bob"], "true");
     team.seats[0].propose("a");
     let bob = &team.seats[1];
     assert!(!watch(&with_landlock(bob, "6"), &[]).contains("checking"));
     assert!(!watch(bob, &["--env", "TOKEN=1"]).contains("checking"));
-    assert!(watch(bob, &[]).contains("tests passed"));
+    let output = watch(bob, &[]);
+    if cfg!(has_landlock_sockets) {
+        assert!(output.contains("tests passed"), "{output}");
+    } else {
+        assert!(!output.contains("checking"), "{output}");
+    }
 }
 
 #[test]
