@@ -65,8 +65,14 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_what_its_workflows_say() {
     let page = hosted.project.address().web_url();
     let shown = run.out.replace(&page, "FORGE/ann/app");
     let (shown, _) = shown.split_once("Dashboard: ").unwrap();
+    let (tried, shown) = shown.split_at(shown.find("Pull requests for").unwrap());
+    let claim = tried.strip_prefix("Tried: both reviewers answer, and neither can ");
+    if cfg!(has_landlock_sockets) {
+        assert_eq!(claim, Some("read a key.\n"));
+    } else {
+        assert!(claim.unwrap().starts_with("open a key file.\n"), "{tried}");
+    }
     insta::assert_snapshot!(shown, @r#"
-    Tried: both reviewers answer, and neither can read a key.
     Pull requests for main are now reviewed by a and b. Expected CI: depending on the changed paths, code.yml; the outside statuses that appear.
     Findings are posted on the forge. To enforce them, require the status "git-quorum": FORGE/ann/app/settings/branches
     Not expected, and ignored even after a failure: coverage.
