@@ -234,19 +234,10 @@ impl Client {
             Some(tokens) if *origin == self.origin => tokens,
             _ => return call(None),
         };
-        let mut token = tokens.token()?;
-        let mut retries = 0;
-        loop {
-            let open = call(Some(&token))?;
-            if open.status() != 401 {
-                return Ok(open);
-            }
-            match tokens.token_for_retry(&token, retries)? {
-                Some(next) => token = next,
-                None => return Ok(open),
-            }
-            retries += 1;
-        }
+        tokens.with_token(
+            |token| call(Some(token)),
+            |outcome| matches!(outcome, Ok(open) if open.status() == 401),
+        )?
     }
 
     /// Sends one HTTP request.

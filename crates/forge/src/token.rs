@@ -42,6 +42,29 @@ pub(crate) trait TokenSource: Send + Sync {
     }
 }
 
+impl dyn TokenSource {
+    /// Makes a call with a token, and repeats it while it is refused and a retry may help.
+    pub(crate) fn with_token<T>(
+        &self,
+        call: impl Fn(&Token) -> T,
+        is_refused: impl Fn(&T) -> bool,
+    ) -> Result<T> {
+        let mut token = self.token()?;
+        let mut retries = 0;
+        loop {
+            let outcome = call(&token);
+            if !is_refused(&outcome) {
+                return Ok(outcome);
+            }
+            match self.token_for_retry(&token, retries)? {
+                Some(next) => token = next,
+                None => return Ok(outcome),
+            }
+            retries += 1;
+        }
+    }
+}
+
 impl TokenSource for Token {
     fn token(&self) -> Result<Token> {
         Ok(self.clone())

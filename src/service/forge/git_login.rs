@@ -65,20 +65,12 @@ impl GitLogin {
         let Some(installation) = self.load_installation().map_err(failed_login)? else {
             return Ok(command(&self.repo));
         };
-        let mut token = installation.token().map_err(failed_login)?;
-        let mut retries = 0;
-        loop {
-            let result = command(&self.repo.with_app_token(&token));
-            if !matches!(result, Err(TransportError::Denied { .. })) {
-                return Ok(result);
-            }
-            let next = installation.token_for_retry(&token, retries);
-            match next.map_err(failed_login)? {
-                Some(next) => token = next,
-                None => return Ok(result),
-            }
-            retries += 1;
-        }
+        installation
+            .with_token(
+                |token| command(&self.repo.with_app_token(token)),
+                |outcome| matches!(outcome, Err(TransportError::Denied { .. })),
+            )
+            .map_err(failed_login)
     }
 
     /// Returns `text` without the token that Git sends. Sends nothing.

@@ -76,27 +76,16 @@ impl Installation {
         })
     }
 
-    /// Returns a token for the API or for Git. Asks for a new one ten minutes before it expires.
-    pub fn token(&self) -> Result<Token> {
-        Ok(self.grant()?.token)
-    }
-
-    /// Returns the token for another try of a call that GitHub has refused, or `None` to give up.
-    /// `retries` counts how often that call has been repeated.
+    /// Makes a call that needs a token, such as a Git command, and returns its last outcome.
     ///
-    /// The first retry gets a new token. Later ones keep it and wait, for four seconds in all,
-    /// because an even newer token would be refused too.
-    pub fn token_for_retry(&self, refused: &Token, retries: usize) -> Result<Option<Token>> {
-        if retries == 0 {
-            // Another thread may have replaced it already.
-            lock(&self.grant).take_if(|grant| grant.token == *refused);
-            return self.token().map(Some);
-        }
-        let Some(pause) = PAUSES.get(retries - 1) else {
-            return Ok(None);
-        };
-        std::thread::sleep(*pause);
-        Ok(Some(refused.clone()))
+    /// A refused call is repeated with a new token, for up to four seconds. The error says that the
+    /// App got no token.
+    pub fn with_token<T>(
+        &self,
+        call: impl Fn(&Token) -> T,
+        is_refused: impl Fn(&T) -> bool,
+    ) -> Result<T> {
+        <dyn TokenSource>::with_token(self, call, is_refused)
     }
 
     /// Returns `text` without the present token. Sends nothing.
@@ -174,10 +163,21 @@ impl Installation {
 
 impl TokenSource for Installation {
     fn token(&self) -> Result<Token> {
-        Installation::token(self)
+        Ok(self.grant()?.token)
     }
 
+    /// The first retry gets a new token. Later ones keep it and wait, because an even newer token
+    /// would be refused too.
     fn token_for_retry(&self, refused: &Token, retries: usize) -> Result<Option<Token>> {
-        Installation::token_for_retry(self, refused, retries)
+        if retries == 0 {
+            // Another thread may have replaced it already.
+            lock(&self.grant).take_if(|grant| grant.token == *refused);
+            return self.token().map(Some);
+        }
+        let Some(pause) = PAUSES.get(retries - 1) else {
+            return Ok(None);
+        };
+        std::thread::sleep(*pause);
+        Ok(Some(refused.clone()))
     }
 }
