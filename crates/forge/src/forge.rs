@@ -178,7 +178,8 @@ pub trait Forge: Send + Sync {
     /// Returns whether anybody has changed the text of a post. If in doubt, the answer is yes.
     ///
     /// On Gitea, an edit within a post's first second shows only in about the first 200 characters
-    /// of a plain comment. Such a comment counts as edited if its author hides her activity.
+    /// of a plain comment. Such a comment counts as edited if its author hides her activity. For a
+    /// new comment, the call can take ten seconds.
     fn is_edited(&self, _number: u64, post: &Post) -> Result<bool> {
         Ok(post.may_be_edited)
     }

@@ -5,16 +5,20 @@
 //! second. The feed has none of these faults, but it omits the accounts that hide their activity.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 
 use super::{Gitea, json, pushed_head};
 use crate::pushes::{Move, since_creation};
-use crate::wire::{commit_id, encode, utc};
+use crate::wire::{commit_id, encode, seconds, utc};
 use crate::{Account, Error, Post, Push, Request, Result};
 
 /// How many entries are searched for the creation of a branch. The feed has no filter for that.
 const MAX_ENTRIES: usize = 1000;
+
+/// How long after a comment its entry may appear. Gitea writes it in a later transaction.
+const ENTRY_LAG: Duration = Duration::from_secs(10);
 
 #[derive(Deserialize)]
 struct Entry {
@@ -132,18 +136,38 @@ impl Gitea {
     }
 
     /// Returns whether the feed confirms that a plain comment has its original text.
+    ///
+    /// Waits for the entry of a new comment, because a panel refuses an edited command for good.
     pub(super) fn is_original(&self, post: &Post) -> Result<bool> {
-        let comment: json::Comment = self.get(&format!("/issues/comments/{}", post.id))?;
+        let path = self.path(&format!("/issues/comments/{}", post.id));
+        let response = self.client.get(&path)?;
+        let comment: json::Comment = response.json()?;
+        let age = match (response.date(), seconds(&comment.created_at)) {
+            (Some(now), Some(created)) => Duration::from_secs(now.saturating_sub(created)),
+            _ => ENTRY_LAG,
+        };
+        let deadline = Instant::now() + ENTRY_LAG.saturating_sub(age);
+        loop {
+            let is_last_try = Instant::now() >= deadline;
+            match self.entry_of_comment(post.id, &comment.created_at)? {
+                Some(entry) => return Ok(confirms(&entry.content, post)),
+                None if is_last_try => return Ok(false),
+                None => std::thread::sleep(Duration::from_secs(1)),
+            }
+        }
+    }
+
+    fn entry_of_comment(&self, id: u64, created_at: &str) -> Result<Option<Entry>> {
         // Both this time and the feed's days are in the server's zone.
-        let day = encode(comment.created_at.split('T').next().unwrap_or_default());
+        let day = encode(created_at.split('T').next().unwrap_or_default());
         let path = self.path(&format!("/activities/feeds?limit=50&date={day}"));
         for page in self.client.pages(&path) {
             let entries: Vec<Entry> = page?.json()?;
-            if let Some(entry) = entries.iter().find(|entry| entry.comment_id == post.id) {
-                return Ok(confirms(&entry.content, post));
+            if let Some(entry) = entries.into_iter().find(|entry| entry.comment_id == id) {
+                return Ok(Some(entry));
             }
         }
-        Ok(false)
+        Ok(None)
     }
 }
 

@@ -299,3 +299,41 @@ fn old_requests_without_commits_lengthen_neither_a_poll_nor_the_search_for_merge
     assert_eq!(forge.merged_requests("main", 30).unwrap(), []);
     assert_eq!(forge.calls(), 6);
 }
+
+/// Serves comment 7 at the age of some seconds. Its entry is missing from the first `misses` reads
+/// of the feed.
+fn late_feed(age: u64, mut misses: usize) -> Mock {
+    let created = "2026-01-01T01:00:00+01:00";
+    Mock::start(move |call| {
+        let date = format!("date: Thu, 01 Jan 2026 00:00:{age:02} GMT");
+        let body = if call.path.ends_with("/issues/comments/7") {
+            json!({
+                "id": 7, "user": null, "body": "Text", "html_url": "",
+                "created_at": created, "updated_at": created,
+            })
+        } else if misses > 0 {
+            misses -= 1;
+            json!([])
+        } else {
+            json!([{
+                "id": 1, "op_type": "comment_pull", "act_user": null, "ref_name": "",
+                "comment_id": 7, "content": "1|Text", "created": created,
+            }])
+        };
+        reply(200, &[&date], body)
+    })
+}
+
+#[test]
+fn a_comment_counts_as_edited_only_if_its_entry_in_the_feed_is_overdue() {
+    let post = Post {
+        id: 7,
+        kind: PostKind::Comment,
+        body: "Text".to_owned(),
+        ..Post::default()
+    };
+    for (age, misses, is_edited) in [(0, 1, false), (9, usize::MAX, true), (30, 1, true)] {
+        let mock = late_feed(age, misses);
+        assert_eq!(adapter(&mock).is_edited(1, &post), Ok(is_edited), "{age}");
+    }
+}
