@@ -6,11 +6,13 @@ use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
-use crate::client::Writer;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::stacking::withdraw_stacked;
+use crate::client::design::Design;
 use crate::client::questions::ask::withdraw_question_because;
 use crate::client::questions::withdraw_design::{decision_to_withdraw, withdraw_or_repeal};
+use crate::client::{Code, Error, NextStep, Result, Session, Writer};
+use crate::id::EntryId;
 
 /// Withdraw a proposal or a question of yours.
 ///
@@ -56,10 +58,7 @@ pub fn run(args: WithdrawArgs) -> CommandResult {
     let id = match writer.session().change(&args.id) {
         Ok(id) => id,
         Err(error) => {
-            // The name of a question is no id of a proposal.
-            let Ok(question) = writer.session().find_question(&args.id) else {
-                return Err(error.into());
-            };
+            let question = question_instead(writer.session(), &args.id, error)?;
             let Some(id) = decision_to_withdraw(writer.session(), question, &reason)? else {
                 let answer = withdraw_question_because(&mut writer, question, &reason)?;
                 let text = |it: &ProposalAnswer| format!("withdrawn: {:#}", it.proposal.subject);
@@ -70,4 +69,23 @@ pub fn run(args: WithdrawArgs) -> CommandResult {
     };
     let answer = withdraw_or_repeal(&mut writer, id, &reason)?;
     reply(answer, text_of, never)
+}
+
+/// Finds the question or topic that `typed` names, given the error of the search for a proposal.
+fn question_instead(session: &Session, typed: &str, no_proposal: Error) -> Result<EntryId> {
+    match session.find_question(typed) {
+        Ok(question) => Ok(question),
+        Err(_) if no_proposal.code != Code::BadId => Err(no_proposal),
+        Err(several) if several.code == Code::Ambiguous => Err(several),
+        Err(_) => {
+            let message =
+                format!("{typed:?} is not an id, and no topic or question has this name.");
+            let next = if Design::of(&session.loaded.tally).all().is_empty() {
+                NextStep::Overview
+            } else {
+                NextStep::Do("see the topics: git quorum decide".to_owned())
+            };
+            Err(Error::new(Code::BadId, message).next(next))
+        }
+    }
 }

@@ -125,6 +125,9 @@ fn agents_learn_what_holds_after_several_replacements_and_cite_the_owners_answer
     assert!(late.contains("holds until it is replaced"), "{late}");
 
     solo.decides(&first, &["cache", "Memcached"], "in-force");
+    let mistyped = first.no(2, "BAD_ID", &["withdraw", "cahce"]).to_string();
+    assert!(mistyped.contains("no topic or question"), "{mistyped}");
+    assert!(mistyped.contains("git quorum decide"), "{mistyped}");
     let withdraw = ["withdraw", "cache", "-m", "Nothing is slow."];
     second.no(6, "WOULD_NOT_COUNT", &withdraw);
     let mistake = second.ok(&["decide", "cache"])["decisions"]["shown"][0].take();
