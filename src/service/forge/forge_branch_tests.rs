@@ -11,23 +11,22 @@ use super::follow::follow_forge;
 use super::intake::Intake;
 use super::publication::{Offer, Publisher, Selection};
 use super::task::Report;
+use super::testing::{MAIN, proposal_of_file};
 use super::{ForgeRemote, MirrorSettings, MirrorState, is_forge_ahead};
 use crate::charter::{Charter, ProposedCharter, RefName};
 use crate::client::session::Session;
 use crate::client::{Code, Context, Result, WriteOptions};
 use crate::consensus::{Tally, agreement_statement, pre_authentication_encoding};
-use crate::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
+use crate::id::{EntryId, LedgerNonce, ObjectFormat, Oid};
 use crate::ledger::testing::charter_protecting;
 use crate::ledger::{
-    CharterProposal, GenesisPayload, LedgerRefs, Payload, Precommit, Prevote, RefProposal, Review,
-    Statement, Unsigned, Verdict, encode, encode_genesis, parse, signed_data,
+    CharterProposal, GenesisPayload, LedgerRefs, Payload, Precommit, Prevote, Review, Statement,
+    Unsigned, Verdict, encode, encode_genesis, parse, signed_data,
 };
 use crate::repo::testing::Sandbox;
 use crate::repo::{RefEdit, Repo};
 use crate::reviewer::rules::commit_with_rules;
 use crate::store::{exchange, lane_of, push_kept};
-
-const MAIN: &str = "refs/heads/main";
 
 /// The home of a ledger of one member, a panel's clone of it, and an empty forge.
 struct Panel {
@@ -180,26 +179,12 @@ impl Panel {
         self.decide(proposal);
     }
 
-    /// Proposes a new file. Nothing here compares the digests with the objects.
     fn propose(&mut self, file: &str) -> (EntryId, Oid) {
         let commit = self
             .sandbox
             .commit_text(&self.home, &[self.start], &[(file, file)]);
-        let id = self.say(Statement::Propose(RefProposal {
-            base: self.tally.charter_in_force(),
-            because: vec![],
-            carries: vec![],
-            change: Digest::of(file.as_bytes()),
-            from: Some(self.start),
-            name: main(),
-            renews: None,
-            rewrite: false,
-            state: Digest::of(file.as_bytes()),
-            text: String::new(),
-            title: file.to_owned(),
-            to: Some(commit),
-            touches: vec![],
-        }));
+        let charter = self.tally.charter_in_force();
+        let id = self.say(proposal_of_file(file, charter, self.start, commit));
         set(&self.home, &self.refs.proposal(id), commit);
         (id, commit)
     }

@@ -33,6 +33,8 @@ mod schedule;
 mod settings;
 mod standby;
 pub(super) mod task;
+#[cfg(test)]
+mod testing;
 mod updates;
 
 pub(crate) use api_error::code_of_api_error;

@@ -9,11 +9,11 @@ use crate::charter::{MemberName, ProposedCharter, PublicKey};
 use crate::client::Context;
 use crate::client::session::Session;
 use crate::consensus::{Tally, agreement_statement, pre_authentication_encoding};
-use crate::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
+use crate::id::{EntryId, LedgerNonce, ObjectFormat, Oid};
 use crate::ledger::testing::charter_protecting;
 use crate::ledger::{
-    CharterProposal, GenesisPayload, LedgerRefs, Payload, Precommit, Prevote, RefProposal, Review,
-    Statement, Unsigned, Verdict, encode, encode_genesis, parse, signed_data,
+    CharterProposal, GenesisPayload, LedgerRefs, Payload, Precommit, Prevote, Review, Statement,
+    Unsigned, Verdict, encode, encode_genesis, parse, signed_data,
 };
 use crate::repo::testing::Sandbox;
 use crate::repo::{RefEdit, RefPush, Repo};
@@ -22,9 +22,8 @@ use crate::service::forge::intake::{Findings, Intake};
 use crate::service::forge::network::Network;
 use crate::service::forge::publication::{Offer, Publisher, Selection};
 use crate::service::forge::remote::{ForgeRemote, LEDGERS};
+use crate::service::forge::testing::{MAIN, proposal_of_file};
 use crate::store::{exchange, push_kept};
-
-pub const MAIN: &str = "refs/heads/main";
 
 /// The voters are `v1` to `v4`, and the witnesses `w1` to `w4`.
 pub struct Machines {
@@ -254,27 +253,12 @@ impl Machines {
         (unsigned.id, oid)
     }
 
-    /// Proposes a new file. Nothing here compares the digests with the objects.
     pub fn propose(&mut self, member: &str, file: &str) -> (EntryId, Oid) {
         let commit = self
             .sandbox
             .commit_text(&self.first.gate, &[self.start], &[(file, file)]);
-        let proposal = RefProposal {
-            base: self.tally.dag().ledger(),
-            because: vec![],
-            carries: vec![],
-            change: Digest::of(file.as_bytes()),
-            from: Some(self.start),
-            name: MAIN.parse().unwrap(),
-            renews: None,
-            rewrite: false,
-            state: Digest::of(file.as_bytes()),
-            text: String::new(),
-            title: file.to_owned(),
-            to: Some(commit),
-            touches: vec![],
-        };
-        let id = self.say(member, vec![Statement::Propose(proposal)]);
+        let proposal = proposal_of_file(file, self.tally.dag().ledger(), self.start, commit);
+        let id = self.say(member, vec![proposal]);
         set(&self.first.gate, &self.refs.proposal(id), Some(commit));
         (id, commit)
     }

@@ -4,8 +4,9 @@
 
 mod fixture;
 
-use self::fixture::{MAIN, Machines, set};
+use self::fixture::{Machines, set};
 use super::condition::MirrorCondition;
+use super::testing::MAIN;
 use crate::ledger::{Statement, Tip, Withdraw};
 
 #[test]

@@ -95,6 +95,19 @@ fn git(directory: &Path, args: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap().trim().to_owned()
 }
 
+/// Returns a review with one comment, at the first line of the file `a`.
+fn review_at_first_line(commit: &str, body: &str) -> NewReview {
+    NewReview {
+        commit: commit.to_owned(),
+        body: body.to_owned(),
+        comments: vec![LineComment {
+            path: "a".to_owned(),
+            line: 1,
+            body: "Here.".to_owned(),
+        }],
+    }
+}
+
 fn numbers(requests: &[Request]) -> Vec<u64> {
     requests.iter().map(|request| request.number).collect()
 }

@@ -107,16 +107,7 @@ fn pushers_and_comments_at_lines_outlive_a_force_push() {
     } = &world;
     let first = project.commit(bot, "a", "a", "one\n");
     let number = project.open(ann, "a", "main", "Somebody else's commit");
-    let comment = LineComment {
-        path: "a".to_owned(),
-        line: 1,
-        body: "Here.".to_owned(),
-    };
-    let review = NewReview {
-        commit: first.clone(),
-        body: String::new(),
-        comments: vec![comment],
-    };
+    let review = review_at_first_line(&first, "");
     forge.post_review(number, &review).unwrap();
     let pushes_up_to = |head: &str| {
         eventually("the record of a push", || {
@@ -197,15 +188,7 @@ fn the_draft_of_a_person_who_shares_the_account_stays_private() {
     let draft = json!({"event": "PENDING", "body": "Draft", "comments": comments});
     let path = world.project.path(&format!("/pulls/{number}/reviews"));
     world.bot.api("POST", &path, draft);
-    let review = NewReview {
-        commit: head,
-        body: String::new(),
-        comments: vec![LineComment {
-            path: "a".to_owned(),
-            line: 1,
-            body: "Here.".to_owned(),
-        }],
-    };
+    let review = review_at_first_line(&head, "");
     world.forge.post_review(number, &review).unwrap();
     let posts = world.forge.posts(number).unwrap();
     let bodies = Vec::from_iter(posts.iter().map(|it| it.body.as_str()));

@@ -196,16 +196,7 @@ fn reviews_and_comments_are_posted_and_read_back() {
     let path = project.path("/pulls/1/requested_reviewers");
     ann.api("POST", &path, json!({"reviewers": ["bot"]}));
     for body in ["one", "two", "three"] {
-        let comment = LineComment {
-            path: "a".to_owned(),
-            line: 1,
-            body: "Here.".to_owned(),
-        };
-        let review = NewReview {
-            commit: head.clone(),
-            body: body.to_owned(),
-            comments: vec![comment],
-        };
+        let review = review_at_first_line(&head, body);
         forge.post_review(number, &review).unwrap();
         forge.post_comment(number, body).unwrap();
     }
