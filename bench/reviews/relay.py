@@ -1,8 +1,8 @@
 """A reviewer that judges nothing. It saves what it gets, or repeats an answer that somebody wrote.
 
-It prints the answer as Claude Code does.
+Usage: relay.py save|repeat DIRECTORY [--as-claude]
 
-Usage: relay.py save|repeat DIRECTORY
+With --as-claude, it wraps the answer as Claude Code does.
 """
 
 import json
@@ -37,4 +37,6 @@ def repeat(prompt: bytes, directory: Path) -> bytes:
 if __name__ == "__main__":
     action = {"save": save, "repeat": repeat}[sys.argv[1]]
     answer = action(sys.stdin.buffer.read(), Path(sys.argv[2]))
-    print(json.dumps({"structured_output": answer.decode(errors="replace")}))
+    if "--as-claude" in sys.argv[3:]:
+        answer = json.dumps({"structured_output": answer.decode(errors="replace")}).encode()
+    sys.stdout.buffer.write(answer)
