@@ -71,7 +71,7 @@ fn notes(scope: Scope) -> Result<Vec<String>, Failure> {
     if !news.arrived.shown.is_empty() {
         let list = Text::lines(texts::design::list(&news.arrived)).plain();
         notes.push(format!(
-            "You have not seen these design decisions. Reviewers hold changes to them.\n{list}"
+            "You have not seen these design decisions. Follow those that concern your work.\n{list}"
         ));
     }
     Ok(notes)

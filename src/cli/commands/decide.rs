@@ -155,7 +155,8 @@ fn wait_and_list(timeout: Duration, options: &WriteOptions) -> CommandResult {
     wait_for_code(&shell::open_repo()?, &shell::context(), options, timeout)?;
     let mut answer = fetch_list(&DesignScope::Latest, options)?;
     if !answer.view.work.has_new_code() {
-        let next = "no new code yet; run the same command again, or write what you need yourself";
+        let next = "no new code yet. If you recorded the design, write its shared code. Otherwise \
+                    run the same command again, and write it yourself only if still nothing comes";
         answer.outcome = Outcome::No(Code::Pending);
         answer.next = Some(NextStep::Do(next.to_owned()));
     }
@@ -171,8 +172,8 @@ fn fetch_list(scope: &DesignScope, options: &WriteOptions) -> Result<Answer<Desi
 
 fn refusal(view: &DesignRecorded) -> String {
     let what = match view.unseen.shown.len() + view.unseen.more {
-        1 => "this",
-        _ => "these",
+        1 => "another decision",
+        _ => "other decisions",
     };
     format!("Not recorded: {what} arrived since you last looked.")
 }
