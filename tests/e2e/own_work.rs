@@ -51,3 +51,17 @@ fn a_withdrawal_has_its_reason_where_the_format_allows() {
     assert_eq!(answer["entries"].as_array().unwrap().len(), 1);
     assert!(notes.contains("reason was not recorded"), "{notes}");
 }
+
+#[test]
+#[ignore = "takes long"]
+fn withdraw_says_why_a_name_leads_to_no_question() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    let unknown = alice.no(2, "BAD_ID", &["withdraw", "storage"]).to_string();
+    assert!(!unknown.contains("git quorum decide"), "{unknown}");
+    for text in ["Which file?", "Which database?"] {
+        alice.ok(&["ask", "storage", "-m", text]);
+        alice.ok(&["withdraw", "storage"]);
+    }
+    alice.no(2, "AMBIGUOUS", &["withdraw", "storage"]);
+}
