@@ -124,6 +124,38 @@ fn main_does_not_move_without_a_decision() {
     site.refused(&[&main], &says);
 }
 
+/// Two honest members precommit. The forger tries to add the third vote in a member's name, and
+/// then in its own name with the signature of one of the two.
+#[test]
+fn a_forged_decision_does_not_move_main() {
+    let (mut site, first) = Site::new();
+    let genesis = site.lab.ledger;
+    let second = site.commit(&[first], "second");
+    let p = site.propose(genesis, first, second);
+    site.lab.support(&FOUR, p);
+    for member in ["a", "b"] {
+        let vote = site.lab.precommit(member, genesis, p, 0);
+        site.lab.say(member, vec![vote]);
+    }
+    site.accepted(&parts(&[site.lanes(), vec![site.proposal_ref(p)]].concat()));
+    let main = format!("{second}:{MAIN}");
+
+    let vote = site.lab.precommit("c", genesis, p, 0);
+    let parents = site.lab.above_all("c");
+    let payload = site.lab.payload("c", genesis, &parents, vec![vote.clone()]);
+    let forged = site.lab.make_by(&payload, "d");
+    let lane = format!("{}:{}", site.store(&forged.raw), site.refs.lane(&name("c")));
+    site.refused(&[&lane, &main], &["BAD_SIGNATURE"]);
+
+    let copied = site.lab.precommit("a", genesis, p, 0);
+    site.lab.say("d", vec![copied]);
+    site.refused(&[&site.lane("d"), &main], &["NOT_DECIDED"]);
+
+    site.lab.say("c", vec![vote]);
+    site.accepted(&[&site.lane("c"), &main]);
+    assert_eq!(site.at(MAIN), Some(second));
+}
+
 #[test]
 fn lanes_and_the_ref_that_they_decide_can_come_in_one_push() {
     let (mut site, first) = Site::new();
