@@ -48,6 +48,7 @@ fn survey() -> Vec<(&'static str, bool)> {
         ("has_exact_names", keeps_names_exact()),
         ("has_fcgiwrap", program("fcgiwrap")),
         ("has_fish", program("fish")),
+        ("has_git_lfs", program("git-lfs")),
         ("has_gitea", has_gitea()),
         ("has_landlock", landlock >= 3),
         ("has_landlock_scopes", landlock >= 6),
@@ -151,14 +152,7 @@ fn git_is_older() -> bool {
 /// Unicode form, and accepts names that are not UTF-8. The usual file systems of macOS and Windows
 /// do not.
 fn keeps_names_exact() -> bool {
-    // The tests make the same choice.
-    let memory = Path::new("/dev/shm");
-    let parent = if memory.is_dir() {
-        memory.to_owned()
-    } else {
-        std::env::temp_dir()
-    };
-    let directory = parent.join(format!("git-quorum-names-{}", std::process::id()));
+    let directory = std::env::temp_dir().join(format!("git-quorum-names-{}", std::process::id()));
     if std::fs::create_dir(&directory).is_err() {
         return false;
     }
@@ -177,19 +171,28 @@ fn keeps_names_exact() -> bool {
     is_exact
 }
 
-/// Returns the version of Linux's Landlock. 0 without it, or without the Python that its tests use.
-fn landlock_version() -> u32 {
+/// Returns the version of Linux's Landlock, or 0 without it.
+fn landlock_version() -> i32 {
+    // This is `landlock_create_ruleset`, with the flag that asks for the version. Calling it from
+    // Rust would need unsafe code.
+    const SOURCE: &str = "long syscall(long, ...);
+        int main(void) {
+            long version = syscall(444, 0L, 0L, 1L);
+            return version < 0 ? 0 : version;
+        }";
+    let probe = format!("{}/landlock", variable("OUT_DIR"));
+    let source = format!("{probe}.c");
     if !cfg!(target_os = "linux") {
         return 0;
     }
-    // This is `landlock_create_ruleset`, with the flag that asks for the version.
-    let code = "import ctypes; print(ctypes.CDLL(None).syscall(444, None, ctypes.c_size_t(0), 1))";
-    let output = Command::new("/usr/bin/python3").args(["-c", code]).output();
-    let printed = output.map(|output| output.stdout).unwrap_or_default();
-    String::from_utf8_lossy(&printed)
-        .trim()
-        .parse()
-        .unwrap_or(0)
+    let is_built =
+        std::fs::write(&source, SOURCE).is_ok() && succeeds("cc", &[&source, "-o", &probe]);
+    if !is_built {
+        return 0;
+    }
+    Command::new(probe)
+        .status()
+        .map_or(0, |status| status.code().unwrap_or(0))
 }
 
 /// Whether this process has the capability that mounting needs, CAP_SYS_ADMIN (bit 21).

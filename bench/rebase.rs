@@ -95,9 +95,8 @@ struct Bench {
 impl Bench {
     /// Creates the repository that the others are copies of.
     fn new(commits: usize) -> Bench {
-        let memory = Some(PathBuf::from("/dev/shm")).filter(|dir| dir.is_dir());
         let asked = std::env::var_os("GIT_QUORUM_BENCH_DIR").map(PathBuf::from);
-        let root = asked.or(memory).unwrap_or_else(std::env::temp_dir);
+        let root = asked.unwrap_or_else(|| git_quorum_forge::testing::temp_root().into());
         let bench = Bench {
             dir: tempfile::tempdir_in(root).unwrap(),
         };

@@ -67,8 +67,7 @@ pub struct Undecided {
 /// system has such a place.
 fn root() -> PathBuf {
     let asked = std::env::var_os("GIT_QUORUM_BENCH_DIR").map(PathBuf::from);
-    let memory = Some(PathBuf::from("/dev/shm")).filter(|dir| dir.is_dir());
-    asked.or(memory).unwrap_or_else(std::env::temp_dir)
+    asked.unwrap_or_else(|| git_quorum_forge::testing::temp_root().into())
 }
 
 impl World {

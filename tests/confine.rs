@@ -46,6 +46,15 @@ impl Site {
         self
     }
 
+    /// Gives scripts the command `syscall`, which `tests/fixtures/syscall.c` describes.
+    fn with_syscalls(self) -> Self {
+        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/syscall.c");
+        let mut compiler = Command::new("cc");
+        compiler.args([source, "-pthread", "-o"]);
+        assert_status(compiler.arg(self.path("readable/syscall")), 0);
+        self
+    }
+
     fn path(&self, name: &str) -> PathBuf {
         self.top.path().join(name)
     }
@@ -71,7 +80,10 @@ impl Site {
             .args(["/bin/sh", "-ec", script])
             .current_dir(self.path("clone/.git/job"))
             .env_clear()
-            .env("PATH", "/usr/bin:/bin")
+            .env(
+                "PATH",
+                format!("/usr/bin:/bin:{}", self.path("readable").display()),
+            )
             .env("TOP", self.top.path())
             .env("HOME", self.path("home"))
             .env("TMPDIR", self.path("tmp"))
@@ -115,12 +127,6 @@ fn assert_status(command: &mut Command, status: i32) -> Output {
     output
 }
 
-fn python(code: &str) -> String {
-    format!("python3 -c 'import os, socket; {code}'")
-}
-
-const POOL: &str = "import multiprocessing as m; assert m.Pool(1).map(abs, [-1]) == [1]";
-
 #[test]
 #[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
 fn a_job_writes_its_own_directories_and_reads_what_it_was_given() {
@@ -139,7 +145,7 @@ fn a_job_writes_its_own_directories_and_reads_what_it_was_given() {
 #[test]
 #[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
 fn a_job_reaches_no_other_file() {
-    let site = Site::new();
+    let site = Site::new().with_syscalls();
     for script in [
         r#"cat "$TOP/other/file""#,
         "cat ../../file",
@@ -149,7 +155,7 @@ fn a_job_reaches_no_other_file() {
         r#"setsid -w sh -c 'cat "$TOP/other/file"'"#,
         r#"echo a >"$TOP/new""#,
         r#"echo a >>"$TOP/readable/file""#,
-        &python(r#"os.truncate(os.environ["TOP"] + "/other/file", 0)"#),
+        r#"syscall truncate "$TOP/other/file""#,
         r#"rm "$TOP/readable/file""#,
     ] {
         site.blocks(script);
@@ -179,14 +185,12 @@ fn a_job_of_root_has_no_capabilities() {
 #[test]
 #[cfg_attr(not(has_landlock_scopes), ignore = "needs Landlock of Linux 6.12")]
 fn a_job_reaches_no_socket_and_no_process_but_its_own() {
-    let site = Site::new();
-    let connect =
-        |address: &str| python(&format!("socket.socket(socket.AF_UNIX).connect({address})"));
+    let site = Site::new().with_syscalls();
     // The path of a socket must be short.
     let directory = TestDir::on_disk();
     let path = directory.path().join("socket");
     let _by_path = UnixListener::bind(&path).unwrap();
-    let by_path = connect(&format!("{path:?}"));
+    let by_path = format!("syscall connect {path:?}");
     if cfg!(has_landlock_sockets) {
         site.blocks(&by_path);
     } else {
@@ -195,11 +199,9 @@ fn a_job_reaches_no_socket_and_no_process_but_its_own() {
     }
     let name = directory.path().file_name().unwrap().to_str().unwrap();
     let _by_name = UnixListener::bind_addr(&SocketAddr::from_abstract_name(name).unwrap()).unwrap();
-    site.blocks(&connect(&format!(r#""\0{name}""#)));
+    site.blocks(&format!("syscall connect @{name}"));
     site.blocks(&format!("kill -0 {}", std::process::id()));
-    site.allows(&python(
-        r#"s = socket.socket(socket.AF_UNIX); s.bind("s"); s.listen(); socket.socket(socket.AF_UNIX).connect("s")"#,
-    ));
+    site.allows("syscall listen-and-connect s");
     site.allows("sleep 60 & kill $!");
 }
 
@@ -208,23 +210,15 @@ fn a_job_reaches_no_socket_and_no_process_but_its_own() {
 fn the_network_stays_open() {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = server.local_addr().unwrap().port();
-    Site::new().allows(&python(&format!(
-        r#"socket.create_connection(("127.0.0.1", {port}))"#
-    )));
+    let site = Site::new().with_syscalls();
+    site.allows(&format!("syscall connect-to-port {port}"));
 }
-
-/// Python code that runs its arguments with a new controlling terminal, whose path is `$TERMINAL`.
-const WITH_TERMINAL: &str = "import os, subprocess, sys
-_, terminal = os.openpty()
-name = os.environ['TERMINAL'] = os.ttyname(terminal)
-sys.exit(subprocess.call(sys.argv[1:], start_new_session=True,
-    preexec_fn=lambda: os.close(os.open(name, os.O_RDWR))))";
 
 #[test]
 #[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
 fn a_job_cannot_reach_the_terminal() {
-    let site = Site::new();
-    let before = ["python3", "-c", WITH_TERMINAL];
+    let site = Site::new().with_syscalls();
+    let before = ["syscall", "with-terminal"];
     site.blocks_after(&before, "echo a >/dev/tty");
     site.blocks_after(&before, r#"echo a >"$TERMINAL""#);
     let as_input = ["sh", "-c", r#"exec "$@" <"$TERMINAL""#, "sh"];
@@ -246,10 +240,11 @@ fn without_namespaces_shared_memory_is_denied() {
 #[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn with_namespaces_shared_memory_and_terminals_are_the_jobs_own() {
-    let site = Site::new().with(&["--namespaces"]);
-    site.allows(&python(POOL));
-    site.allows(&python("os.openpty()"));
-    site.blocks_after(&["python3", "-c", WITH_TERMINAL], r#"echo a >"$TERMINAL""#);
+    let site = Site::new().with_syscalls().with(&["--namespaces"]);
+    // Python's `multiprocessing` needs such a semaphore.
+    site.allows("syscall semaphore /git-quorum");
+    site.allows("syscall with-terminal true");
+    site.blocks_after(&["syscall", "with-terminal"], r#"echo a >"$TERMINAL""#);
     let left = Path::new("/dev/shm").join(site.top.path().file_name().unwrap());
     site.allows(&format!("echo a >{left:?}"));
     assert!(!left.exists());
@@ -286,13 +281,11 @@ fn with_namespaces_an_older_kernel_hides_the_sockets_of_services() {
         listeners.push(UnixListener::bind(path).unwrap());
     }
     let site = site
+        .with_syscalls()
         .with(&["--namespaces", "--landlock", "6"])
         .with(&["--hide", &format!("{other}/run")])
         .with(&["--hide", &format!("{other}/docker.sock")]);
-    let connect = |name: &str| {
-        let code = format!(r#"socket.socket(socket.AF_UNIX).connect("{name}")"#);
-        format!(r#"cd "$TOP/other"; {}"#, python(&code))
-    };
+    let connect = |name: &str| format!(r#"cd "$TOP/other"; syscall connect {name}"#);
     site.blocks(&connect("run/bus"));
     site.blocks(&connect("docker.sock"));
     site.allows(&connect("unknown"));
@@ -361,12 +354,9 @@ fn an_ordinary_user_gets_namespaces_too() {
     let start =
         r#"exec setpriv --reuid 65534 --regid 65534 --clear-groups /proc/self/fd/7 "$@" 7<"$0""#;
     let before = ["sh", "-c", start].map(str::to_owned).to_vec();
-    let script = format!(
-        r#"test $(id -u) = 65534; cat "$TOP/readable/file"; {}"#,
-        python(POOL)
-    );
+    let script = r#"test $(id -u) = 65534; cat "$TOP/readable/file"; mktemp /dev/shm/XXXXXX"#;
     assert_status(
-        &mut site.command(&[before, site.prefix()].concat(), &script),
+        &mut site.command(&[before, site.prefix()].concat(), script),
         0,
     );
 }

@@ -10,7 +10,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use ssh_key::rand_core::OsRng;
+use ssh_key::{LineEnding, PrivateKey};
+
 use crate::test_dir::processes;
+use crate::test_dir::send_signal;
 use crate::world::{Seat, Team};
 
 const SIGNALS: [(&str, i32); 3] = [("HUP", 1), ("INT", 2), ("TERM", 15)];
@@ -42,11 +46,7 @@ fn wait_until(what: &str, condition: impl Fn() -> bool) {
 }
 
 fn signal(name: &str, process: u32) {
-    let mut kill = Command::new("kill");
-    let done = kill
-        .args([format!("-{name}"), process.to_string()])
-        .status();
-    assert!(done.unwrap().success());
+    assert!(send_signal(name, process));
 }
 
 /// All files of a world, without objects: an object that nothing leads to is no trace that matters.
@@ -203,10 +203,11 @@ fn a_command_that_asks_for_a_passphrase_leaves_the_terminal_as_it_was() {
     let key = team.world.path("locked");
     let key = key.to_str().unwrap();
     let plain = team.world.key("alice");
-    std::fs::copy(plain, key).unwrap();
-    let mut lock = team.world.command("ssh-keygen", &alice.dir);
-    let locked = lock.args(["-q", "-p", "-N", "secret", "-P", "", "-f", key]);
-    assert!(locked.stdout(Stdio::null()).status().unwrap().success());
+    let unlocked = PrivateKey::read_openssh_file(&plain).unwrap();
+    let locked = unlocked.encrypt(&mut OsRng, "secret").unwrap();
+    locked
+        .write_openssh_file(key.as_ref(), LineEnding::LF)
+        .unwrap();
     let (id, said) = (team.world.path("id"), team.world.path("said"));
     for (name, _) in SIGNALS {
         let (id_file, said_file) = (id.display(), said.display());

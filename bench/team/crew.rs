@@ -61,9 +61,8 @@ impl Crew {
 
     /// Makes an empty server, and a clone and a key for each member.
     pub fn with_clones(members: &[&'static str]) -> Crew {
-        let memory = Some(PathBuf::from("/dev/shm")).filter(|dir| dir.is_dir());
         let asked = std::env::var_os("GIT_QUORUM_BENCH_DIR").map(PathBuf::from);
-        let root = asked.or(memory).unwrap_or_else(std::env::temp_dir);
+        let root = asked.unwrap_or_else(|| git_quorum_forge::testing::temp_root().into());
         let crew = Crew {
             dir: tempfile::tempdir_in(root).unwrap(),
             members: members.to_vec(),

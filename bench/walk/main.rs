@@ -42,7 +42,9 @@ fn main() {
 /// Returns a directory in memory, unless the environment names another place.
 fn scratch() -> tempfile::TempDir {
     let asked = std::env::var_os("GIT_QUORUM_BENCH_DIR");
-    let directory = tempfile::tempdir_in(asked.unwrap_or("/dev/shm".into()));
+    let directory = tempfile::tempdir_in(
+        asked.unwrap_or_else(|| git_quorum_forge::testing::temp_root().into()),
+    );
     directory.or_else(|_| tempfile::tempdir()).unwrap()
 }
 

@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use git_quorum_forge::testing::temp_root;
 use tempfile::TempDir;
 
 use super::{Environment, Repo};
@@ -20,13 +21,7 @@ pub(crate) struct Sandbox {
 
 impl Sandbox {
     pub fn new() -> Self {
-        let memory = Path::new("/dev/shm");
-        let parent = if memory.is_dir() {
-            memory.to_owned()
-        } else {
-            std::env::temp_dir()
-        };
-        let dir = TempDir::with_prefix_in("git-quorum-", parent).unwrap();
+        let dir = TempDir::with_prefix_in("git-quorum-", temp_root()).unwrap();
         std::fs::write(dir.path().join("gitconfig"), "").unwrap();
         std::fs::create_dir(dir.path().join("home")).unwrap();
         let mut env = Environment::scrubbed(std::env::vars_os());

@@ -5,7 +5,7 @@ use std::fs;
 use std::io::{Read as _, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::net::UnixListener;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
@@ -41,6 +41,14 @@ fn stock_verifies(stock: &Stock, signer: &Signer) {
         .unwrap();
     child.stdin.take().unwrap().write_all(MESSAGE).unwrap();
     assert!(child.wait().unwrap().success());
+}
+
+/// Creates a key pair without OpenSSH, and returns the path of the private key.
+fn own_key(stock: &Stock, name: &str) -> PathBuf {
+    let pair = keygen(&stock.path("made"), "key", None).unwrap();
+    fs::rename(pair.public, stock.path(&format!("{name}.pub"))).unwrap();
+    fs::rename(pair.private, stock.path(name)).unwrap();
+    stock.path(name)
 }
 
 /// What `ssh-keygen -y` says the public key is.
@@ -191,10 +199,9 @@ fn a_key_of_another_type_is_refused_and_the_error_names_the_type() {
 }
 
 #[test]
-#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
 fn a_public_key_is_refused_and_the_remedy_names_the_private_one() {
     let stock = Stock::new();
-    let path = stock.new_key("alice", "ed25519", "");
+    let path = own_key(&stock, "alice");
     let refused = |path: &Path| Signer::from_file(path, &PassphraseSource::none()).unwrap_err();
     let remedy = refused(&stock.path("alice.pub")).remedy().unwrap();
     let expected = format!("name the private key: {}", path.display());
@@ -205,10 +212,9 @@ fn a_public_key_is_refused_and_the_remedy_names_the_private_one() {
 }
 
 #[test]
-#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
 fn a_key_that_others_can_read_is_refused_until_its_mode_is_corrected() {
     let stock = Stock::new();
-    let path = stock.new_key("my key", "ed25519", "");
+    let path = own_key(&stock, "my key");
     for mode in [0o640, 0o604, 0o620, 0o777] {
         fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
         let error = Signer::from_file(&path, &PassphraseSource::none()).unwrap_err();
@@ -221,11 +227,10 @@ fn a_key_that_others_can_read_is_refused_until_its_mode_is_corrected() {
 }
 
 #[test]
-#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
 #[cfg_attr(not(has_root), ignore = "only root can give a file away")]
 fn a_key_of_another_owner_is_used_whatever_its_mode_as_openssh_does() {
     let stock = Stock::new();
-    let path = stock.new_key("mounted", "ed25519", "");
+    let path = own_key(&stock, "mounted");
     fs::set_permissions(&path, fs::Permissions::from_mode(0o440)).unwrap();
     std::os::unix::fs::chown(&path, Some(12345), None).unwrap();
     let signer = Signer::from_file(&path, &PassphraseSource::none()).unwrap();
@@ -280,7 +285,6 @@ fn a_public_key_in_the_ssh2_format_can_be_converted_as_the_remedy_says() {
 }
 
 #[test]
-#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
 fn a_file_that_is_not_a_key_file_is_refused() {
     let stock = Stock::new();
     let path = stock.path("x");

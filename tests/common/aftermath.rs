@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use crate::test_dir::send_signal;
 use crate::world::{Seat, Team, World};
 
 /// Runs the program with a fault, and returns its output.
@@ -174,12 +175,7 @@ pub fn kill_after(seat: &Seat, args: &[&str], pause: Duration) {
         .unwrap();
     std::thread::sleep(pause);
     // The command may have ended by itself.
-    let group = format!("-{}", child.id());
-    let _ = Command::new("kill")
-        .args(["-9", "--", &group])
-        .stderr(Stdio::null())
-        .status()
-        .unwrap();
+    send_signal("KILL", format!("-{}", child.id()));
     child.wait().unwrap();
 }
 

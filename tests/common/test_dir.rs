@@ -4,6 +4,7 @@
 //! directory in which these processes run, and not to each wait.
 #![allow(dead_code, reason = "each test uses a part of it")]
 
+use std::fmt::Display;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -13,6 +14,7 @@ use std::sync::{Arc, Once};
 use std::thread;
 use std::time::Duration;
 
+use git_quorum_forge::testing::temp_root;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 use tempfile::TempDir;
 
@@ -33,15 +35,9 @@ pub struct TestDir {
 }
 
 impl TestDir {
-    /// Creates a directory in memory, if the system has a place for that. Files on a disk are much
-    /// slower.
+    /// Creates a directory in which hooks can run, in memory if possible.
     pub fn new() -> TestDir {
-        let memory = Path::new("/dev/shm");
-        if memory.is_dir() {
-            TestDir::within(memory)
-        } else {
-            TestDir::on_disk()
-        }
+        TestDir::within(temp_root())
     }
 
     /// Creates a directory among the system's temporary files.
@@ -122,7 +118,7 @@ impl Watch {
             for process in processes(&self.directory) {
                 eprintln!("killed after {limit:?}: {}", process.command);
                 // The process may have ended meanwhile.
-                let _ = Command::new("kill").args(["-KILL", &process.id]).output();
+                send_signal("KILL", &process.id);
             }
             if self.ends_within(Duration::from_secs(1)) {
                 return;
@@ -136,6 +132,15 @@ impl Watch {
     fn ends_within(&self, time: Duration) -> bool {
         self.dropped.recv_timeout(time) != Err(RecvTimeoutError::Timeout)
     }
+}
+
+/// Sends a signal to a process, or to a group if the id is negative. Returns whether it exists.
+///
+/// Uses the shell's own `kill`, because a minimal system has no such program.
+pub fn send_signal(name: &str, id: impl Display) -> bool {
+    let line = format!("kill -s {name} -- {id}");
+    let output = Command::new("sh").args(["-c", &line]).output().unwrap();
+    output.status.success()
 }
 
 #[derive(Debug)]

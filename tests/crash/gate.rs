@@ -13,6 +13,7 @@ use crate::crash::harness::{
     Mode, assert_published, assert_sound, crash_by, crash_in, faulty, locks_in, one_line, refs_of,
     signed, text,
 };
+use crate::test_dir::send_signal;
 use crate::world::{Seat, Team};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_git-quorum");
@@ -292,14 +293,7 @@ fn a_killed_ref_transaction_never_moves_main_without_its_lanes() {
     let child = sync_in_a_group(&team);
     let lane = team.ledger_ref("lane/bob");
     wait_until(|| refs_of(&team).get(&lane) != before.get(&lane));
-    let group = format!("-{}", child.id());
-    assert!(
-        std::process::Command::new("kill")
-            .args(["-9", "--", &group])
-            .status()
-            .unwrap()
-            .success()
-    );
+    assert!(send_signal("KILL", format!("-{}", child.id())));
     child.wait_with_output().unwrap();
     std::fs::remove_file(log).unwrap();
     settle(&team);

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use crate::test_dir::send_signal;
 use crate::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
@@ -183,15 +184,7 @@ fn a_watcher_votes_survives_a_failure_of_the_network_and_ends_at_once() {
     assert!(events.any(|event| event == "landed"));
 
     let began = Instant::now();
-    let stop = ["-TERM", &watching.0.id().to_string()].map(str::to_owned);
-    assert!(
-        team.world
-            .command("kill", &carol.dir)
-            .args(stop)
-            .status()
-            .unwrap()
-            .success()
-    );
+    assert!(send_signal("TERM", watching.0.id()));
     assert_eq!(watching.0.wait().unwrap().code(), Some(0));
     assert!(
         began.elapsed() < Duration::from_secs(1),

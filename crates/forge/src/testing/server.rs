@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::user::call;
-use super::{User, eventually};
+use super::{User, eventually, temp_root};
 
 /// The user and the group that Gitea gets if the tests run as root, which Gitea refuses.
 const NOBODY: u32 = 65534;
@@ -60,10 +60,8 @@ impl Gitea {
 
     /// Starts a Gitea with more lines for `app.ini`, such as `"[api]\nMAX_RESPONSE_ITEMS = 2"`.
     pub fn start_with(settings: &str) -> Self {
-        // On a disk, each write of the database waits for a sync.
-        let directory = TempDir::with_prefix_in("gitea-", "/dev/shm")
-            .or_else(|_| TempDir::with_prefix("gitea-"))
-            .expect("a temporary directory");
+        let directory =
+            TempDir::with_prefix_in("gitea-", temp_root()).expect("a temporary directory");
         let is_root = fs::metadata(&directory).expect("its owner").uid() == 0;
         let mut gitea = Self {
             process: None,

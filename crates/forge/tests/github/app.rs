@@ -3,7 +3,7 @@
 use git_quorum_forge::{Address, Answer, App, Error, Installation, Kind, Network};
 use serde_json::json;
 
-use crate::mock::app::{ID, KEY};
+use crate::mock::app::{ID, private_key};
 use crate::mock::{Mock, Reply};
 
 const LOOKUP: &str = "apps/get-repo-installation";
@@ -99,7 +99,7 @@ fn no_error_repeats_an_issued_token() {
 
 #[test]
 fn an_app_needs_a_whole_key_and_github() {
-    let key = &KEY.private;
+    let key = &private_key();
     assert!(App::new(ID, &key.replace('\n', "\r\n")).is_ok());
     for wrong in ["", "token", &key[..900], &key.replace("MII", "AAA")] {
         assert!(App::new(ID, wrong).is_err());

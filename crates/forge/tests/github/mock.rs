@@ -83,7 +83,7 @@ impl Mock {
     pub fn with_app(id: u64) -> Self {
         let mut mock = Self::start();
         app::install(&mut mock.state());
-        let app = App::new(id, &app::KEY.private).unwrap();
+        let app = App::new(id, &app::private_key()).unwrap();
         mock.forge = connect_as_app(mock.forge.address(), app, &Network::default()).unwrap();
         mock
     }

@@ -1,8 +1,6 @@
 //! An installed App: checks its signed claims, and issues tokens that expire.
 
 use std::collections::BTreeMap;
-use std::process::Command;
-use std::sync::LazyLock;
 use std::time::UNIX_EPOCH;
 
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD, Engine as _};
@@ -14,43 +12,31 @@ use crate::openapi::Call;
 
 pub const ID: u64 = 4711;
 
-/// Made for each run, so that the repository holds no private key.
-pub static KEY: LazyLock<KeyPair> = LazyLock::new(KeyPair::generate);
+/// A key that was made for these tests and protects nothing. Both halves follow PKCS #1, as
+/// GitHub's keys do. The files are in DER, so that scanners do not report a leaked key.
+const PRIVATE_KEY: &[u8] = include_bytes!("app-private.der");
+const PUBLIC_KEY: &[u8] = include_bytes!("app-public.der");
 
-/// Both halves follow PKCS #1, as GitHub's keys do.
-pub struct KeyPair {
-    pub private: String,
-    public: Vec<u8>,
+/// Returns the App's key as GitHub offers it for download.
+pub fn private_key() -> String {
+    let lines = Vec::from_iter(PRIVATE_KEY.chunks(48).map(|it| BASE64_STANDARD.encode(it)));
+    let label = "RSA PRIVATE KEY";
+    format!(
+        "-----BEGIN {label}-----\n{}\n-----END {label}-----\n",
+        lines.join("\n")
+    )
 }
 
-impl KeyPair {
-    fn generate() -> Self {
-        let directory = tempfile::tempdir().unwrap();
-        let file = directory.path().join("key");
-        let keygen = |args: &[&str]| {
-            let mut command = Command::new("ssh-keygen");
-            command.args(args).args(["-m", "PEM", "-f"]).arg(&file);
-            String::from_utf8(command.output().unwrap().stdout).unwrap()
-        };
-        keygen(&["-t", "rsa", "-b", "2048", "-N", ""]);
-        let public = String::from_iter(keygen(&["-e"]).lines().filter(|it| !it.starts_with('-')));
-        Self {
-            private: std::fs::read_to_string(&file).unwrap(),
-            public: BASE64_STANDARD.decode(public).unwrap(),
-        }
-    }
-
-    fn has_signed(&self, message: &str, signature: &[u8]) -> bool {
-        #[allow(deprecated, reason = "the crate builds no other provider")]
-        let known = rustls::crypto::ring::default_provider().signature_verification_algorithms;
-        let rs256 = known
-            .mapping
-            .iter()
-            .find(|it| it.0 == SignatureScheme::RSA_PKCS1_SHA256);
-        rs256.unwrap().1[0]
-            .verify_signature(&self.public, message.as_bytes(), signature)
-            .is_ok()
-    }
+fn has_signed(message: &str, signature: &[u8]) -> bool {
+    #[allow(deprecated, reason = "the crate builds no other provider")]
+    let known = rustls::crypto::ring::default_provider().signature_verification_algorithms;
+    let rs256 = known
+        .mapping
+        .iter()
+        .find(|it| it.0 == SignatureScheme::RSA_PKCS1_SHA256);
+    rs256.unwrap().1[0]
+        .verify_signature(PUBLIC_KEY, message.as_bytes(), signature)
+        .is_ok()
 }
 
 pub struct Installed {
@@ -110,7 +96,7 @@ fn is_valid_claim(token: &str) -> bool {
         claims["iat"].as_u64().unwrap() <= time
             && (time..=time + 600).contains(&claims["exp"].as_u64().unwrap())
     };
-    KEY.has_signed(message, &decode(signature))
+    has_signed(message, &decode(signature))
         && header["alg"] == "RS256"
         && claims["iss"] == ID
         && is_valid_at(now - 240)
