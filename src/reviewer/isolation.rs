@@ -233,6 +233,11 @@ impl Isolation {
         confinement.is_some_and(|it| it.holds().sockets)
     }
 
+    /// Whether a reviewer keeps its shell. A confined one has no sandbox of its own to block sockets.
+    pub fn allows_shell(&self) -> bool {
+        !self.is_confined() || self.blocks_sockets()
+    }
+
     /// Whether a directory holds a secret, or lies inside of one.
     pub fn is_near_secret(&self, directory: &Path) -> bool {
         let mut secrets = self.secrets.iter();

@@ -24,6 +24,7 @@ pub(crate) mod network;
 pub(crate) mod no_result;
 mod notebook;
 mod output;
+pub(crate) mod patch_only;
 pub(crate) mod preset;
 pub(crate) mod program;
 pub(crate) mod prompt;

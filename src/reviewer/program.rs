@@ -118,7 +118,7 @@ impl Program {
     ) -> Result<Self> {
         let installation = Installation::find(&settings, base, host, isolation)?;
         isolation.prefix(&installation.readable)?;
-        if isolation.is_confined() && !isolation.blocks_sockets() {
+        if !isolation.allows_shell() {
             settings.remove_shell();
         }
         let mut environment = host.variables(settings.env.as_deref().unwrap_or_default());

@@ -2,6 +2,7 @@
 
 mod forge;
 mod machines;
+mod reviewers;
 
 use serde_json::json;
 
@@ -9,7 +10,7 @@ use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::reply;
 use crate::cli::style::{Role as Colour, Text};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, confining, shell, texts};
+use crate::cli::{CommandResult, confining, environment, shell, texts};
 use crate::client::setup::doctor::doctor;
 use crate::client::{Code, Error, Session, has_service};
 use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
@@ -70,6 +71,8 @@ pub fn run(_: DoctorArgs) -> CommandResult {
         && let Ok(session) = Session::open(repo, &shell::context())
     {
         if panel.is_some() {
+            let home = environment::home()?.panel(session.ledger());
+            answer.view.findings.extend(reviewers::findings(&home));
             answer = forge::add_findings(answer, &session)?;
             answer = answer.notes(session.notes_on_forge()?);
             answer = answer.notes(panel_health::note_on_update());

@@ -260,11 +260,13 @@ impl Keeper<'_> {
         self.check_team_settings(settings, &session)?;
         let commands = json_line(&session.charter()?.1.workflow().steps)?;
         let basis = Some(Digest::of((commands + signed.text()).as_bytes()));
-        if report.basis == basis && report.request == self.request {
-            return Ok(());
-        }
         let host = settings.host(&self.serve.host);
         let (repo, isolation) = open_clone(settings, &self.context, &host, &self.serve.git)?;
+        if report.basis == basis && report.request == self.request {
+            // The machine may have booted another kernel since the trials.
+            report.proof.record_limits(settings, &isolation);
+            return Ok(());
+        }
         if std::mem::take(&mut report.basis) != basis {
             report.proof = Proof::default();
         }

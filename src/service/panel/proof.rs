@@ -17,6 +17,7 @@ use crate::client::session::Session;
 use crate::quote;
 use crate::reviewer::isolation::{Host, Isolation};
 use crate::reviewer::no_result::{Lack, Reaction};
+use crate::reviewer::patch_only::PatchOnly;
 use crate::reviewer::program::Program;
 use crate::reviewer::prompt::Assignment;
 use crate::service::forge::{DryPush, dry_push};
@@ -38,6 +39,9 @@ pub(crate) struct Proof {
     /// has stopped every attempt, and without confinement.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub still_reachable: Option<String>,
+    /// The reviewers that read only the patch, each with the reason. Absent if there are none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub patch_only: BTreeMap<MemberName, PatchOnly>,
     /// The login to the forge. `None` without a mirror.
     pub mirror: Option<DryPush>,
 }
@@ -74,12 +78,23 @@ impl Proof {
         self.holds() && matches!(self.mirror, None | Some(DryPush::Possible { .. }))
     }
 
+    /// Records what jobs can reach on this kernel, and what reviewers cannot read. Runs no job.
+    pub fn record_limits(&mut self, settings: &Settings, isolation: &Isolation) {
+        self.still_reachable = isolation.gaps();
+        self.patch_only.clear();
+        for (name, reviewer) in &settings.reviewers {
+            if let Some(reason) = PatchOnly::of(reviewer, isolation.allows_shell()) {
+                self.patch_only.insert(name.clone(), reason);
+            }
+        }
+    }
+
     /// Tries what has not passed yet. Reviews cost money, so a pass is never repeated.
     pub(crate) fn complete(&mut self, bench: &Bench<'_>) -> Result<()> {
         let Bench {
             settings, session, ..
         } = bench;
-        self.still_reachable = bench.isolation.gaps();
+        self.record_limits(settings, bench.isolation);
         let assignment = Assignment::trial(&session.repo)?;
         let (programs, stand_ins) = open_programs(settings, bench.host, bench.isolation)?;
         std::thread::scope(|scope| {

@@ -118,3 +118,23 @@ fn the_tests_do_not_run_on_a_mount_that_forbids_programs() {
         directory.display()
     ));
 }
+
+#[test]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+fn start_and_doctor_name_a_reviewer_that_an_older_kernel_leaves_only_the_patch() {
+    let solo = Solo::unstarted();
+    solo.start(&PANEL[..1]);
+    let file = solo.panel().join("panel.toml");
+    let older = "[environment]\nGIT_QUORUM_TEST_LANDLOCK = '3'\n";
+    let like_codex = "[reviewers.a]\nconfined_args = ['--sandbox', 'danger-full-access']\n";
+    let settings = fs::read_to_string(&file)
+        .unwrap()
+        .replace("[environment]\n", older)
+        .replace("[reviewers.a]\n", like_codex);
+    fs::write(file, settings).unwrap();
+    for args in [solo.start_args(&[]), vec!["doctor"]] {
+        let run = solo.app.run(&args);
+        let line = "a reads only the patch, because it reads files with a shell";
+        assert!(run.code == 0 && run.out.contains(line), "{run:?}");
+    }
+}

@@ -28,6 +28,9 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
         ));
     }
     lines.push(tried(view));
+    for (reviewer, reason) in &view.tried.patch_only {
+        lines.push(format!("{}.", reason.describe(reviewer)));
+    }
     if let Some(machine) = &view.machine {
         lines.push(machine_state(machine, view));
     }
