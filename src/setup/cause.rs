@@ -53,6 +53,8 @@ struct Row {
 #[serde(rename_all = "kebab-case")]
 enum Subject {
     Nothing,
+    /// Nothing, if some line reports a denied permission.
+    Denial,
     /// A program that is installed in the clone.
     ProgramOfClone,
     /// This interpreter, if the owner's shell finds it in the clone. The tests get another one.
@@ -107,7 +109,11 @@ impl Failure<'_> {
     fn fill(&self, text: &str, subject: &str, options: &str) -> String {
         let unconfined = "As a last resort, `confine = false` under [testers.tests] in {settings} \
                           lets proposed code read your keys and change all your files";
+        let namespaces = "allow user namespaces, and run `git quorum start` again. On Ubuntu, \
+                          `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0` allows them \
+                          for all programs until the next boot";
         text.replace("{unconfined}", unconfined)
+            .replace("{namespaces}", namespaces)
             .replace("{}", &quote::shell_word(subject))
             .replace("{file}", &quote::shell_path(&self.clone.join(subject)))
             .replace("{settings}", &quote::shell_path(self.settings.0))
@@ -138,6 +144,13 @@ impl Failure<'_> {
     fn blame(&self, subject: &Subject, word: &str) -> Option<String> {
         match subject {
             Subject::Nothing => Some(String::new()),
+            Subject::Denial => {
+                let is_denied = self
+                    .lines
+                    .iter()
+                    .any(|it| matches("*permission denied*", it));
+                is_denied.then(String::new)
+            }
             Subject::ProgramOfClone => self.program_of_clone(word),
             Subject::Interpreter(name) => {
                 let paths = self.searched_in_clone(name);
@@ -398,5 +411,21 @@ mod tests {
         ] {
             assert_eq!(explained(&[], &form.replace("{}", name)), "", "{form}");
         }
+    }
+
+    #[test]
+    fn denied_shared_memory_and_terminals_name_user_namespaces() {
+        let call = "    sl = self._semlock = _multiprocessing.SemLock(";
+        for output in [
+            &format!("{call}\nPermissionError: [Errno 13] Permission denied"),
+            "sh: 1: cannot create /dev/shm/a: Permission denied",
+            "OSError: out of pty devices",
+        ] {
+            let text = explained(&[], output);
+            assert!(text.contains("allow user namespaces"), "{output}: {text}");
+            assert_eq!(explained_with("confine = false", &[], output), "");
+        }
+        let full = format!("{call}\nOSError: [Errno 28] No space left on device");
+        assert_eq!(explained(&[], &full), "");
     }
 }
