@@ -2,6 +2,7 @@
 //! repositories and the dashboard on loopback.
 
 mod git_server;
+mod launchd;
 mod login;
 mod manager;
 mod registration;

@@ -8,6 +8,7 @@ use std::process::Child;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::launchd;
 use super::login::{self, user_id};
 use super::manager::{Service, response_time, wait_for};
 use super::units::{self, LABEL, UNIT};
@@ -47,7 +48,7 @@ impl Service<'_> {
         // A manager that does not know the service fails, which is harmless.
         match self.registered() {
             Some((Manager::Launchd, _)) => {
-                self.run("launchctl", &["bootout", &launchd_target()])?
+                self.run("launchctl", &["bootout", &launchd::target()])?
             }
             Some(_) => self.reaches_systemd()? && self.systemctl(&["stop", UNIT])?,
             None => false,
@@ -74,7 +75,7 @@ impl Service<'_> {
             return Manager::Detached;
         };
         let is_supervised = match manager {
-            Manager::Launchd => self.run("launchctl", &["print", &launchd_target()]),
+            Manager::Launchd => self.run("launchctl", &["print", &launchd::target()]),
             _ => self.is_run_by_systemd(),
         };
         match is_supervised {
@@ -111,11 +112,9 @@ impl Service<'_> {
         let user = Path::new(self.host.variable("HOME")?);
         if cfg!(target_os = "macos") {
             // launchd has one agent of this name. The home of a demo or test must not replace it.
-            if user
-                .canonicalize()
-                .ok()?
-                .starts_with(self.host.options.scratch.canonicalize().ok()?)
-            {
+            // If the account is unknown, the service runs detached. GNU's `id` has no such option.
+            let account = self.output("/usr/bin/id", &["-P"]).ok()??;
+            if !launchd::has_home(&account, user) {
                 return None;
             }
             let file = user.join(format!("Library/LaunchAgents/{LABEL}.plist"));
@@ -186,12 +185,8 @@ impl Service<'_> {
         }
         self.forget_process()?;
         // An agent that has ended by itself is still loaded.
-        self.run("launchctl", &["bootout", &launchd_target()])?;
-        let domain = format!("gui/{}", user_id());
-        self.run(
-            "launchctl",
-            &["bootstrap", &domain, &file.display().to_string()],
-        )
+        self.run("launchctl", &["bootout", &launchd::target()])?;
+        launchd::bootstrap(file, response_time(), |args| self.run("launchctl", args))
     }
 
     fn passed_variables(&self) -> Vec<(&'static str, String)> {
@@ -260,8 +255,4 @@ fn ended_in_time(mut child: Child) -> Option<Child> {
     // This fails only if the process has just ended.
     let _ = child.kill();
     None
-}
-
-fn launchd_target() -> String {
-    format!("gui/{}/{LABEL}", user_id())
 }

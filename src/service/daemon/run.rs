@@ -6,6 +6,8 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use rustix::process::{Resource, getrlimit, setrlimit};
+
 use super::git_server;
 use super::supervisor::{Supervised, supervise};
 use crate::client::file::create_private_directory;
@@ -18,6 +20,12 @@ use crate::service::state::lock::acquire;
 /// The ports that are tried if no earlier one is known, or if that is taken.
 const PORTS: std::ops::Range<u16> = 7878..7978;
 
+/// The usual limit on open files on Linux. It stays, because `select` cannot handle more.
+const USUAL_OPEN_FILES: u64 = 1024;
+
+/// What replaces a lower limit. macOS refuses more than 10,240 on some machines.
+const RAISED_OPEN_FILES: u64 = 4096;
+
 /// Serves until `report` breaks, or the process is asked to end.
 ///
 /// `pages` returns the handler of the dashboard. That gets the requests which have shown the token,
@@ -29,6 +37,7 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
     report: impl FnMut(PanelNews) -> ControlFlow<()>,
 ) -> Result<()> {
     let _lock = lock(home)?;
+    raise_file_limit();
     let (server, address) = listen(home)?;
     let (pages, own, git) = (pages(&address), home.clone(), request.git.clone());
     let wakers = Wakers::default();
@@ -79,6 +88,19 @@ fn wanted(home: &Home, address: &Address) -> Option<Vec<Supervised>> {
         }
     }
     Some(wanted)
+}
+
+/// On macOS, launchd and shells allow 256 open files. All panels share those, and jobs inherit the
+/// limit.
+fn raise_file_limit() {
+    let mut limit = getrlimit(Resource::Nofile);
+    if limit.current.is_none_or(|it| it >= USUAL_OPEN_FILES) {
+        return;
+    }
+    limit.current = Some(RAISED_OPEN_FILES.min(limit.maximum.unwrap_or(u64::MAX)));
+    if let Err(error) = setrlimit(Resource::Nofile, limit) {
+        tracing::warn!(%error, "the limit on open files stays low");
+    }
 }
 
 /// Locks the home.

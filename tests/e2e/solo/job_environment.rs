@@ -138,3 +138,11 @@ fn start_and_doctor_name_a_reviewer_that_an_older_kernel_leaves_only_the_patch()
         assert!(run.code == 0 && run.out.contains(line), "{run:?}");
     }
 }
+
+#[test]
+fn the_service_raises_a_low_limit_on_open_files() {
+    let solo = Solo::unstarted();
+    let args = solo.start_args(&[PANEL[0], "--check=test $(ulimit -n) -gt 256"]);
+    let start = shlex::try_join(args).unwrap();
+    solo.works(&format!("ulimit -S -n 256 && git quorum {start}"));
+}
