@@ -144,7 +144,7 @@ pub(crate) fn wait_for_children(limit: Duration) {
     let own = std::process::id();
     while start.elapsed() < limit {
         let running = processes::running();
-        // Without `/proc`, the list has the `ps` that made it.
+        // Without `/proc`, the thread of the signal runs one `ps` after another.
         if running.iter().all(|it| it.parent != own || it.name == "ps") {
             return;
         }

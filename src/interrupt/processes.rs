@@ -3,7 +3,9 @@
 //! Reads `/proc` where it exists, and runs `ps` elsewhere.
 
 use std::fs;
-use std::process::Command;
+use std::io;
+use std::os::unix::process::CommandExt as _;
+use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -42,11 +44,22 @@ pub(crate) fn running() -> Vec<Process> {
     for column in ["pid=", "ppid=", "pgid=", "state=", "time=", "comm="] {
         ps.args(["-o", column]);
     }
-    let Ok(listed) = ps.output() else {
-        return Vec::new();
-    };
+    // Without `/proc` and `ps`, no process can be found.
+    listed_by(&mut ps).unwrap_or_default()
+}
+
+/// Returns the processes that `ps` lists, without `ps` itself.
+fn listed_by(ps: &mut Command) -> io::Result<Vec<Process>> {
+    ps.stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
+    // In a group of its own, neither Ctrl-C nor the thread that ends children cuts the list short.
+    let child = ps.process_group(0).spawn()?;
+    let id = child.id();
+    let listed = child.wait_with_output()?;
     let text = String::from_utf8_lossy(&listed.stdout);
-    text.lines().filter_map(parse_ps_line).collect()
+    let processes = text.lines().filter_map(parse_ps_line);
+    Ok(processes.filter(|process| process.id != id).collect())
 }
 
 /// Reads a process from `/proc`. Returns `None` if the process has ended.
@@ -199,5 +212,12 @@ mod tests {
         let line = "  12  1  7 S+  1:02.25 /my tools/git";
         assert_eq!(parse_ps_line(line), Some(expected));
         assert_eq!(parse_ps_line("12 1 7 Z+ 0:00.00 git"), None);
+    }
+
+    #[test]
+    fn the_list_leaves_out_the_ps_that_made_it() {
+        let script = "echo $$ $PPID 7 R 0:00 ps; echo 1 0 1 S 0:00 init";
+        let listed = listed_by(Command::new("/bin/sh").args(["-c", script])).unwrap();
+        assert_eq!(Vec::from_iter(listed.iter().map(|it| it.id)), [1]);
     }
 }

@@ -356,11 +356,8 @@ mod tests {
             shell("sleep 60 & echo $!; sleep 60", Duration::from_millis(300));
         assert_eq!(ending, Ending::TooLate);
         assert!(start.elapsed() < Duration::from_secs(10));
-        let left: i32 = String::from_utf8(printed).unwrap().trim().parse().unwrap();
-        let is_alive = || {
-            let stat = std::fs::read_to_string(format!("/proc/{left}/stat")).unwrap_or_default();
-            stat.contains("(sleep) S")
-        };
+        let left: u32 = String::from_utf8(printed).unwrap().trim().parse().unwrap();
+        let is_alive = || interrupt::running().iter().any(|it| it.id == left);
         let end = Instant::now() + GRACE;
         while is_alive() && Instant::now() < end {
             std::thread::sleep(LOOK);

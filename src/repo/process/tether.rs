@@ -20,15 +20,26 @@ const MIN_MARK: u64 = 1_000_000_000_000_000_000;
 
 /// SIGTERM comes first, because a runner must pass it on to its container. SIGKILL is repeated,
 /// because a process can start another one meanwhile.
+///
+/// Zombies accept signals, and stay for ever where no init reaps them, so the shell does not wait
+/// for them. They get SIGKILL, because a process also looks like one when its first thread has ended.
 const SCRIPT: &str = r#"
 group=$0 mark=$1 PATH=$PATH:$2
 trap '' TERM
 marked() {
     grep -lsF "$mark" /proc/[0-9]*/environ /proc/[0-9]*/limits | cut -d/ -f3 | sort -u
 }
+has_only_zombies() {
+    kill -s 0 -- "-$group" && [ -e /proc/self/stat ] &&
+        ! grep -qs ") [^Z] [0-9]* $group " /proc/[0-9]*/stat
+}
 send() {
     signal=$1 found=
-    kill -s "$signal" -- "-$group" && found=yes
+    if has_only_zombies; then
+        kill -s KILL -- "-$group"
+    else
+        kill -s "$signal" -- "-$group" && found=yes
+    fi
     for id in $(marked); do
         stat=$(cat "/proc/$id/stat") || continue
         set -- ${stat##*) }
@@ -81,4 +92,31 @@ fn set_unused_limit(process: &Child, value: u64) {
     };
     // The variable is left if the system refuses.
     let _ = prlimit(Some(Pid::from_child(process)), Resource::Locks, limit);
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn the_shell_waits_for_a_running_process_but_not_for_a_zombie() {
+        use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
+
+        use super::*;
+
+        let mut child = Command::new("sleep")
+            .arg("600")
+            .process_group(0)
+            .spawn()
+            .unwrap();
+        let script = format!("sleep() {{ echo waits; }}; {SCRIPT}");
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", &script, &child.id().to_string()]);
+        shell.arg(format!("unused-mark-{}", child.id())).arg("/bin");
+        assert_eq!(shell.output().unwrap().stdout, b"waits\n");
+
+        let unreaped = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        waitid(WaitId::Pid(Pid::from_child(&child)), unreaped).unwrap();
+        assert_eq!(shell.output().unwrap().stdout, b"");
+        child.wait().unwrap();
+    }
 }
