@@ -56,6 +56,14 @@ pub fn host(is_unconfined: bool) -> Result<Host, Error> {
     })
 }
 
+/// Without `HOME`, the standard library looks up the account, which can crash a static glibc.
+fn home_directory() -> Option<std::path::PathBuf> {
+    if cfg!(target_feature = "crt-static") && std::env::var_os("HOME")?.is_empty() {
+        return None;
+    }
+    std::env::home_dir()
+}
+
 /// Returns the variables of a check. Each of `env_args` is `NAME` or `NAME=VALUE`.
 fn environment(env_args: &[OsString]) -> Vec<(OsString, OsString)> {
     let mut variables: Vec<_> = ALWAYS_INHERITED
@@ -63,7 +71,7 @@ fn environment(env_args: &[OsString]) -> Vec<(OsString, OsString)> {
         .filter_map(|name| inherited(OsStr::new(name)))
         .collect();
     // The toolchains of rustup are in the home, which the command does not get.
-    let toolchains = std::env::home_dir().map(|home| home.join(".rustup"));
+    let toolchains = home_directory().map(|home| home.join(".rustup"));
     if let Some(directory) = toolchains.filter(|directory| directory.is_dir())
         && std::env::var_os("RUSTUP_HOME").is_none()
     {

@@ -6,6 +6,7 @@
 mod cache;
 mod pages;
 mod pause;
+mod resolver;
 mod response;
 #[cfg(test)]
 mod tests;
@@ -81,7 +82,7 @@ impl Client {
             .user_agent(concat!("git-quorum/", env!("CARGO_PKG_VERSION")))
             .build();
         Ok(Self {
-            agent: config.into(),
+            agent: resolver::agent(config),
             api: api.trim_end_matches('/').to_owned(),
             origin,
             tokens,
