@@ -18,7 +18,7 @@ pub fn start(program: &Path, directory: &Path) -> io::Result<Child> {
     Command::new(program)
         .args(["demo", "--sweep"])
         .arg(directory)
-        .current_dir(std::env::temp_dir())
+        .current_dir("/")
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
         .stderr(Stdio::null())

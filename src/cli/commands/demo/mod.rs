@@ -4,6 +4,7 @@
 
 mod backstage;
 mod cue;
+mod directory;
 mod first_change;
 mod janitor;
 mod liar;
@@ -20,6 +21,7 @@ use serde_json::{Map, Value, json};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, shell};
 use crate::quote::shell_word;
+use directory::STORY_BYTES;
 use play::Play;
 use stage::{Stage, failed};
 
@@ -65,7 +67,7 @@ pub fn run(args: DemoArgs) -> CommandResult {
         return run_panel(args.keep);
     }
     let start = Instant::now();
-    let (play, played) = on_stage(args.keep, story::play)?;
+    let (play, played) = on_stage(args.keep, STORY_BYTES, story::play)?;
     let explore = if args.keep {
         explore(&play.stage)
     } else {
@@ -93,14 +95,15 @@ pub fn run(args: DemoArgs) -> CommandResult {
 }
 
 /// Performs a story in a new directory, which is removed afterwards unless it is to be kept.
-fn on_stage<T>(keep: bool, story: impl FnOnce(&mut Play) -> T) -> Result<(Play, T), Failure> {
-    let mut directory = tempfile::Builder::new()
-        .prefix(janitor::PREFIX)
-        .tempdir()
-        .map_err(no_directory)?;
+/// `bytes` is the space that the story needs.
+fn on_stage<T>(
+    keep: bool,
+    bytes: u64,
+    story: impl FnOnce(&mut Play) -> T,
+) -> Result<(Play, T), Failure> {
+    let mut directory = directory::create(bytes)?;
     directory.disable_cleanup(keep);
-    // Git and the program show paths without symbolic links in them.
-    let stage = Stage::set(directory.path().canonicalize().map_err(no_directory)?)?;
+    let stage = Stage::set(directory.path().to_owned())?;
     let janitor = (!keep).then(|| janitor::start(&stage.program, &stage.directory));
     let janitor = janitor.transpose().map_err(no_directory)?;
     let mut play = Play {
@@ -118,7 +121,11 @@ fn on_stage<T>(keep: bool, story: impl FnOnce(&mut Play) -> T) -> Result<(Play, 
 }
 
 fn run_panel(keep: bool) -> CommandResult {
-    let (play, played) = on_stage(keep, |play| {
+    // The service runs a copy of this program.
+    let program = std::env::current_exe()
+        .and_then(std::fs::metadata)
+        .map_err(|e| failed(format!("the size of this program is unknown: {e}")))?;
+    let (play, played) = on_stage(keep, STORY_BYTES + program.len(), |play| {
         let url = panel::play(play);
         if !keep {
             if let Ok(url) = &url

@@ -15,7 +15,6 @@ pub const SERVER: &str = "server.git";
 /// The only variables of the caller's environment that are passed on. Programs need them to run.
 const INHERITED_VARIABLES: &[&str] = &[
     "PATH",
-    "TMPDIR",
     "LD_LIBRARY_PATH",
     // The formats of new repositories. The story is the same in all of them.
     "GIT_DEFAULT_HASH",
@@ -96,6 +95,10 @@ impl Stage {
                 .iter()
                 .filter_map(|name| std::env::var_os(name).map(|value| (name, value))),
         );
+        // The caller's own directory for temporary files may be unusable.
+        if let Some(parent) = self.directory.parent() {
+            command.env("TMPDIR", parent);
+        }
         command
             .env("HOME", self.directory.join("home"))
             .env("XDG_CONFIG_HOME", self.directory.join("home"))
