@@ -1,7 +1,7 @@
 //! Colours appear only where the user wants them. What other people wrote never adds any.
 
 use crate::comfort::{PROGRAM, finished};
-use crate::world::{Seat, Team, assert_clean};
+use crate::world::{Seat, Team, assert_clean, script_args};
 
 const ESCAPE: char = '\u{1b}';
 
@@ -23,7 +23,7 @@ fn at_terminal(seat: &Seat, env: &[(&str, &str)], args: &str) -> String {
         .env("GIT_QUORUM_STATE", &seat.state)
         .env("TERM", "xterm")
         .envs(env.iter().copied());
-    finished(command.args(["-qec", &format!("{PROGRAM} {args}"), "/dev/null"]))
+    finished(command.args(script_args(&format!("{PROGRAM} {args}"))))
 }
 
 #[test]

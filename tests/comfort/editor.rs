@@ -1,7 +1,7 @@
 //! `charter edit` at a terminal. The edited file becomes a proposal, or the command keeps the file.
 
 use crate::comfort::{PROGRAM, finished};
-use crate::world::{Seat, Team};
+use crate::world::{Seat, Team, script_args};
 
 /// Edits the charter with a shell script that gets the file. Returns what the terminal shows.
 fn edit(seat: &Seat, script: &str) -> String {
@@ -12,7 +12,7 @@ fn edit(seat: &Seat, script: &str) -> String {
         .env("GIT_EDITOR", seat.world.path("editor"))
         .env("TERM", "xterm");
     let line = format!("{PROGRAM} charter edit -m 'Ask others' || echo status $?");
-    finished(command.args(["-qec", &line, "/dev/null"]))
+    finished(command.args(script_args(&line)))
 }
 
 /// Charter files that the command left in the directory.
@@ -34,7 +34,10 @@ fn an_edited_charter_is_proposed_and_a_broken_one_is_kept() {
     assert!(failed.contains("[NO_EDITOR]"), "{failed}");
     assert_eq!(kept(alice), Vec::<String>::new());
 
-    let broken = edit(alice, "sed -i 's/^# quorum = 2/quorum = 1/' \"$1\"");
+    let broken = edit(
+        alice,
+        "sed -i.old 's/^# quorum = 2/quorum = 1/' \"$1\" && rm \"$1.old\"",
+    );
     assert!(broken.contains("[BAD_CHARTER]"), "{broken}");
     let file = kept(alice).pop().unwrap();
     let go_on = format!("{file} -m TITLE");
@@ -73,7 +76,7 @@ fn an_edited_file_is_kept_if_the_charter_changed_meanwhile() {
          {PROGRAM} review {other} --approve --seen $seen\n\
          for n in 1 2 3; do {PROGRAM} sync\n\
          (cd '{}' && GIT_QUORUM_STATE='{}' {PROGRAM} sync)\ndone\n\
-         sed -i 's/^own_approval_counts = true/own_approval_counts = false/' \"$1\"",
+         sed -i.old 's/^own_approval_counts = true/own_approval_counts = false/' \"$1\" && rm \"$1.old\"",
         bob.dir.display(),
         bob.state.display()
     );

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::comfort::{PROGRAM, finished, install, with_path};
-use crate::world::{Seat, World, write_program};
+use crate::world::{Seat, World, script_args, write_program};
 
 fn seat(world: &std::sync::Arc<World>) -> Seat {
     world.git(&world.path(""), &["init", "-q", "seat"]);
@@ -155,7 +155,7 @@ fn who_has_no_pages_learns_how_to_read_the_help() {
     let shown = |line: &str| {
         let mut terminal = world.command("script", &world.path(""));
         with_path(&mut terminal, &prefix);
-        finished(terminal.args(["-qec", line, "/dev/null"]))
+        finished(terminal.args(script_args(line)))
     };
     let advice = "git quorum man --install";
     assert!(shown("git quorum keygen alice").contains(advice));

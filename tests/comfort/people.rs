@@ -6,7 +6,7 @@ use std::process::Stdio;
 use serde_json::Value;
 
 use crate::comfort::{PROGRAM, finished};
-use crate::world::{Seat, World};
+use crate::world::{Seat, World, script_args};
 
 /// Founds a ledger of alice, bob and a robot at a terminal, where somebody types this. Returns what
 /// the terminal shows.
@@ -27,7 +27,7 @@ fn found(seat: &Seat, typed: &str, flags: &str) -> String {
         .env("GIT_QUORUM_STATE", &seat.state)
         .env("TERM", "xterm")
         .stdin(Stdio::from(File::open(input).unwrap()));
-    finished(command.args(["-qec", &line, "/dev/null"]))
+    finished(command.args(script_args(&line)))
 }
 
 /// The kinds of the members, by name.

@@ -1,7 +1,7 @@
 //! Progress appears only at a terminal and only after a while. It disappears at the end.
 
 use crate::comfort::{PROGRAM, finished};
-use crate::world::{Seat, Team};
+use crate::world::{Seat, Team, script_args};
 
 /// Runs a command at a terminal, and returns its standard error. `delay` is the value of Git's
 /// variable that says how soon progress appears.
@@ -11,11 +11,7 @@ fn at_terminal(seat: &Seat, delay: &str, args: &str) -> String {
         .env("GIT_QUORUM_STATE", &seat.state)
         .env("GIT_PROGRESS_DELAY", delay)
         .env("TERM", "xterm");
-    finished(command.args([
-        "-qec",
-        &format!("{PROGRAM} {args} 2>&1 >/dev/null"),
-        "/dev/null",
-    ]))
+    finished(command.args(script_args(&format!("{PROGRAM} {args} 2>&1 >/dev/null"))))
 }
 
 /// The text that remains on the last line of a terminal.

@@ -54,6 +54,15 @@ pub struct Team {
     pub seats: Vec<Seat>,
 }
 
+/// Returns the arguments with which `script` runs a line at a terminal, and passes on its status.
+pub fn script_args(line: &str) -> Vec<&str> {
+    if cfg!(target_os = "linux") {
+        vec!["-qec", line, "/dev/null"]
+    } else {
+        vec!["-q", "/dev/null", "/bin/sh", "-c", line]
+    }
+}
+
 impl World {
     pub fn new() -> Arc<World> {
         World::in_formats(Formats::chosen())

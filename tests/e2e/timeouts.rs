@@ -7,7 +7,7 @@ use std::io::Write as _;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use crate::world::{Seat, Team};
+use crate::world::{Seat, Team, script_args};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -108,7 +108,7 @@ exec git upload-pack "$@""#;
     let line = format!("'{}' sync", env!("CARGO_BIN_EXE_git-quorum"));
     let mut script = team.world.command("script", &alice.dir);
     script.env("GIT_QUORUM_STATE", &alice.state);
-    script.args(["-qec", &line, "/dev/null"]);
+    script.args(script_args(&line));
     script.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut terminal = script.spawn().unwrap();
     let mut keyboard = terminal.stdin.take().unwrap();

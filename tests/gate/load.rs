@@ -648,6 +648,7 @@ fn a_thousand_open_proposals_cost_commands_no_more_processes_than_one() {
 
 /// A push of a few kilobytes can contain a file of any size.
 #[test]
+#[cfg(target_os = "linux")] // macOS refuses `ulimit -v`.
 #[ignore = "takes long"]
 fn the_gate_never_holds_a_whole_large_file_in_memory() {
     const SIZE: usize = 160 << 20;

@@ -851,7 +851,10 @@ fn the_gate_leaves_ordinary_branches_alone() {
         ],
         &["NO_PROPOSAL"],
     );
-    // A name that is not valid UTF-8.
+    // A name that is not valid UTF-8. The file system of macOS cannot store it.
+    if cfg!(target_os = "macos") {
+        return;
+    }
     use std::os::unix::ffi::OsStrExt as _;
     let spec = [format!("{second}:refs/heads/").as_bytes(), b"\xff"].concat();
     let mut push = std::process::Command::new("git");

@@ -97,7 +97,9 @@ fn links_programs_and_scripts_in_other_languages_run_where_they_are() {
         check(&bench, &["post-commit", "pre-push"]);
 
         std::fs::remove_file(bench.git_dir().join("hooks/pre-push")).unwrap();
-        let binary = std::fs::read("/bin/true").unwrap();
+        let binary = std::fs::read("/usr/bin/true")
+            .or_else(|_| std::fs::read("/bin/true"))
+            .unwrap();
         crate::world::write_program(&bench.git_dir().join("hooks/pre-push"), binary);
         check(&bench, &["post-commit"]);
 

@@ -62,7 +62,9 @@ impl Solo {
 
     /// Edits `code` with `sed`, and proposes that. Returns the change, to which `a` objects.
     fn objected_edit(&self, edit: &str) -> String {
-        self.works(&format!("sed -i '{edit}' code && git commit -qam Edit"));
+        self.works(&format!(
+            "sed -i.old '{edit}' code && rm code.old && git commit -qam Edit"
+        ));
         let objected = self.sh("git quorum propose --wait").out;
         objected.split_once("a objects to ").unwrap().1[..12].to_owned()
     }
@@ -167,7 +169,9 @@ fn a_dismissal_covers_an_earlier_line_a_removed_line_and_an_untouched_file() {
             "before",
             &format!("findings='{}'\n{JUDGE}", findings.join(",")),
         );
-        solo.works(&format!("sed -i {edit} code && git commit -qam Edit"));
+        solo.works(&format!(
+            "sed -i.old {edit} code && rm code.old && git commit -qam Edit"
+        ));
         solo.sh("git quorum propose --wait").out
     };
     object(7, "6,8d");
@@ -197,7 +201,7 @@ fn the_dismissal_of_a_removed_line_lasts_until_that_line_is_back() {
     let dismissal = dismissal_of("blocking: code:8: Lost.");
     solo.as_owner(&["comment", &change, "-m", &dismissal]);
     solo.a_finds(true, 1, "Other.");
-    for (edit, is_named) in [("s/5/five/", true), ("3a 8", false)] {
+    for (edit, is_named) in [("s/5/five/", true), ("3a\\\n8\n", false)] {
         solo.objected_edit(edit);
         assert_eq!(solo.prompt_of("b").contains("Lost."), is_named, "{edit}");
     }
@@ -209,7 +213,7 @@ fn a_dismissal_without_effect_says_so() {
     let solo = Solo::with_one_objector();
     solo.write("code", "fine\n");
     solo.a_finds(true, 1, "Wrong.");
-    let change = solo.objected_edit("1a more");
+    let change = solo.objected_edit("1a\\\nmore\n");
     let right = dismissal_of("blocking: code:1: Wrong.");
     let owner = format!("--as owner --key {}", solo.owner_key);
     for (text, signer, has_effect) in [
@@ -230,12 +234,12 @@ fn a_finding_that_its_reviewer_lowers_to_a_note_is_in_the_prompt_once() {
     let solo = Solo::with_one_objector();
     solo.write("code", "fine\n");
     solo.a_finds(true, 1, "Slow.");
-    solo.objected_edit("1a more");
+    solo.objected_edit("1a\\\nmore\n");
     let both = r#"findings='{"blocking":false,"file":"code","line":2,"what":"Slow."},
         {"blocking":true,"file":"code","line":1,"what":"New."}'"#;
     solo.put("a", "before", &format!("{both}\n{JUDGE}"));
-    solo.objected_edit("1i first");
-    solo.objected_edit("1i second");
+    solo.objected_edit("1i\\\nfirst\n");
+    solo.objected_edit("1i\\\nsecond\n");
     let prompt = solo.prompt_of("a");
     assert_has(&prompt, "note: code:2: Slow.");
     assert!(!prompt.contains("blocking: code:1: Slow."), "{prompt}");
@@ -521,7 +525,7 @@ fn after_three_rejections_the_owner_sees_the_last_finding_and_status_names_who_m
     assert_has(&stopped, r#""next":"git quorum start""#);
 
     solo.app.ok(&["start"]);
-    solo.works("sed -i s/4/four/ code && git commit -qam Edit");
+    solo.works("sed -i.old s/4/four/ code && rm code.old && git commit -qam Edit");
     let unread = solo.sh("git quorum propose --wait").out;
     assert_has(&unread, "a has not reviewed");
     let next = solo.app.run(&["next"]).out;
@@ -537,10 +541,12 @@ fn a_conflict_names_its_cause_and_not_another_change_of_the_file() {
     solo.works("git quorum propose --wait && git branch late");
     for (line, title) in [(1, "Before"), (5, "Cause"), (9, "After")] {
         solo.works(&format!(
-            "sed -i s/{line}/{title}/ code && git commit -qam {title} && git quorum propose --wait"
+            "sed -i.old s/{line}/{title}/ code && rm code.old && git commit -qam {title} && git quorum propose --wait"
         ));
     }
-    solo.works("git switch -q late && sed -i s/5/five/ code && git commit -qam Late");
+    solo.works(
+        "git switch -q late && sed -i.old s/5/five/ code && rm code.old && git commit -qam Late",
+    );
     assert_has(&solo.sh("git quorum propose --wait").err, "with \"Cause\"");
 }
 

@@ -142,7 +142,7 @@ fn a_change_belongs_to_its_worktree_and_main_follows_in_a_clean_one() {
         assert!(!shown.contains(word), "{word}: {shown}");
     }
 
-    let land = "cd ../bob && date +%N >>notes && git add . && git commit -qm Notes && git quorum propose --wait";
+    let land = "cd ../bob && git rev-parse HEAD >>notes && git add . && git commit -qm Notes && git quorum propose --wait";
     solo.works(&format!("({land}) && test -e notes && echo edit >>readme"));
     assert_has(&solo.works(land), "main is behind");
     solo.works("git restore readme && git quorum sync && cmp notes ../bob/notes");
@@ -421,7 +421,7 @@ fn her_hooks_see_a_change_as_a_branch_and_never_the_ledger() {
     solo.world.script("app/.git/hooks/pre-push", of_branches);
     solo.world.script(
         "app/.git/hooks/commit-msg",
-        r#"! grep -q stuff .git/COMMIT_EDITMSG && sed -i '1s/^/ABC-1 /' "$1""#,
+        r#"! grep -q stuff .git/COMMIT_EDITMSG && sed -i.old '1s/^/ABC-1 /' "$1" && rm "$1.old""#,
     );
     solo.start(&PANEL[..1]);
     solo.write("settings", "TOKEN\n");

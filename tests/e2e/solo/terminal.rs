@@ -6,9 +6,17 @@ use std::process::Stdio;
 
 use super::{REVIEWER, Solo};
 use crate::session::{compare, session_of_readme};
+use crate::world::script_args;
 
 /// The offer that every first `start` with a forge makes.
 pub const PUBLISH: &str = "Publish the ledger? [y/N] ";
+
+/// Ends a command that waits at an unexpected prompt. macOS has Perl, but no `timeout`.
+const TIME_LIMIT: &str = if cfg!(target_os = "linux") {
+    "timeout --foreground 120"
+} else {
+    "perl -e 'alarm 120; exec @ARGV'"
+};
 
 /// Runs a line at a terminal. Types each answer when its prompt has appeared, and returns all output.
 /// Declines [`PUBLISH`] unless an answer names it.
@@ -22,11 +30,7 @@ pub fn converse(solo: &Solo, line: &str, answers: &[(&str, &str)]) -> String {
     command
         .env("PATH", path)
         .env("GIT_QUORUM_PASSPHRASE", "ignored");
-    command.args([
-        "-qec",
-        &format!("timeout --foreground 120 {line}"),
-        "/dev/null",
-    ]);
+    command.args(script_args(&format!("{TIME_LIMIT} {line}")));
     let mut child = command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
