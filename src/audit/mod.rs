@@ -11,6 +11,7 @@ pub(crate) mod cherry_picks;
 mod comparison;
 mod decisions;
 pub mod dsse;
+pub(crate) mod evidence_line;
 pub(crate) mod grounds;
 pub(crate) mod judgements;
 mod known_values;

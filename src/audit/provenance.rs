@@ -3,19 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use super::evidence_line::{EvidenceKind, EvidenceLine};
 use crate::charter::MemberName;
 use crate::ledger::{Review, Verdict, limits};
-
-/// How the lines of evidence begin.
-pub(crate) const PROGRAM: &str = "program: ";
-pub(crate) const MODEL: &str = "model: ";
-pub(crate) const NOT_READ: &str = "not read: ";
-pub(crate) const NOT_READ_BY: &str = "not read by: ";
-pub(crate) const STAND_IN: &str = "stand-in for: ";
-pub(crate) const MAINTAINER: &str = "maintainer: ";
-pub(crate) const PROMPT: &str = "prompt: ";
-pub(crate) const ANSWER: &str = "answer: ";
-const PANEL: &str = "panel: ";
 
 /// The program that made a review. Its signer claims this, and nothing checks it.
 pub(crate) struct Provenance {
@@ -34,20 +24,34 @@ pub(crate) struct Provenance {
 impl Provenance {
     /// Reads the evidence of a review. Returns `None` if it names no program.
     pub fn of(evidence: &[String]) -> Option<Self> {
+        let mut program = None;
+        let mut model = None;
+        let mut stands_in_for = None;
+        let mut not_read = Vec::new();
+        let mut not_read_by = Vec::new();
+        for line in EvidenceLine::all_in(evidence) {
+            match line {
+                EvidenceLine::Program(name) => program = program.or(Some(name)),
+                EvidenceLine::Model(name) => model = model.or(Some(name)),
+                EvidenceLine::StandIn(name) => stands_in_for = stands_in_for.or(Some(name)),
+                EvidenceLine::NotRead(file) => not_read.push(file.to_string()),
+                EvidenceLine::NotReadBy(reviewer) => not_read_by.push(reviewer.to_string()),
+                _ => {}
+            }
+        }
         Some(Self {
-            program: values(evidence, PROGRAM).next()?,
-            model: values(evidence, MODEL).next(),
-            not_read: values(evidence, NOT_READ).collect(),
-            not_read_by: values(evidence, NOT_READ_BY).collect(),
-            stands_in_for: values(evidence, STAND_IN).next(),
+            program: program?.to_owned(),
+            model: model.map(str::to_owned),
+            not_read,
+            not_read_by,
+            stands_in_for: stands_in_for.map(str::to_owned),
         })
     }
 }
 
 /// Returns whether a review is an approval that only reports the act of a maintainer.
 pub(crate) fn is_for_maintainer(review: &Review) -> bool {
-    review.verdict == Verdict::Approve
-        && review.evidence.iter().any(|it| it.starts_with(MAINTAINER))
+    review.verdict == Verdict::Approve && EvidenceKind::Maintainer.occurs_in(&review.evidence)
 }
 
 /// Names a panel by the members whose keys it holds (`ledger-spec/records.md`, section 2). If that
@@ -57,8 +61,8 @@ pub(crate) fn name_panel<'a>(
     members: impl Iterator<Item = &'a MemberName>,
 ) {
     let names = Vec::from_iter(members.map(MemberName::as_str));
-    let item = format!("{PANEL}{}", names.join(" "));
-    evidence.retain(|it| !it.starts_with(PANEL));
+    let item = EvidenceLine::Panel(names).text();
+    evidence.retain(|it| EvidenceKind::of(it) != Some(EvidenceKind::Panel));
     if evidence.len() < limits::EVIDENCE && item.len() <= limits::EVIDENCE_BYTES {
         evidence.push(item);
     }
@@ -66,11 +70,8 @@ pub(crate) fn name_panel<'a>(
 
 /// Returns the members of the panel that has signed a review. `None` if the evidence names none.
 pub(crate) fn panel_of(evidence: &[String]) -> Option<BTreeSet<&str>> {
-    let names = evidence.iter().find_map(|it| it.strip_prefix(PANEL))?;
-    Some(names.split(' ').collect())
-}
-
-fn values(evidence: &[String], label: &str) -> impl Iterator<Item = String> {
-    let lines = evidence.iter();
-    lines.filter_map(move |line| Some(line.strip_prefix(label)?.to_owned()))
+    EvidenceLine::all_in(evidence).find_map(|line| match line {
+        EvidenceLine::Panel(names) => Some(BTreeSet::from_iter(names)),
+        _ => None,
+    })
 }

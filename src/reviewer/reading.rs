@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::answer::{finding_lines, one_line};
 use super::rules::GENERATED;
-use crate::audit::provenance::{ANSWER, MODEL, NOT_READ, NOT_READ_BY, PROGRAM, PROMPT, STAND_IN};
+use crate::audit::evidence_line::{EvidenceLine, ListItem};
 use crate::charter::MemberName;
 use crate::client::changes::finding_likeness::is_same_in_unchanged_file;
 use crate::client::changes::finding_state::{Mark, TrackedFinding};
@@ -84,26 +84,31 @@ impl Reading {
 
     /// Returns the review to sign. `absent` names the reviewers that had no result, with the cause.
     pub fn review(&self, proposal: EntryId, absent: &[String]) -> Review {
-        let mut evidence = vec![format!("{PROGRAM}{}", self.program)];
-        evidence.extend(self.model.iter().map(|model| format!("{MODEL}{model}")));
-        evidence.extend(
-            self.stands_in_for
-                .iter()
-                .map(|it| format!("{STAND_IN}{it}")),
+        let mut lines = vec![EvidenceLine::Program(&self.program)];
+        lines.extend(self.model.as_deref().map(EvidenceLine::Model));
+        if let Some(reviewer) = &self.stands_in_for {
+            lines.push(EvidenceLine::StandIn(reviewer.as_str()));
+        }
+        lines.push(EvidenceLine::Prompt(self.prompt));
+        lines.push(EvidenceLine::Answer(self.answer));
+        append_list(
+            &mut lines,
+            EvidenceLine::NotReadBy,
+            absent,
+            limits::EVIDENCE / 2,
         );
-        evidence.push(format!("{PROMPT}sha256:{}", self.prompt));
-        evidence.push(format!("{ANSWER}sha256:{}", self.answer));
-        append_list(&mut evidence, NOT_READ_BY, absent, limits::EVIDENCE / 2);
         // The panel adds its name.
         append_list(
-            &mut evidence,
-            NOT_READ,
+            &mut lines,
+            EvidenceLine::NotRead,
             &self.not_read,
             limits::EVIDENCE - 1,
         );
-        let lines = evidence.iter();
         Review {
-            evidence: lines.map(|it| clipped(one_line(it), LINE_BYTES)).collect(),
+            evidence: lines
+                .iter()
+                .map(|it| clipped(one_line(&it.text()), LINE_BYTES))
+                .collect(),
             proposal,
             text: self.text.clone(),
             verdict: self.verdict,
@@ -112,14 +117,19 @@ impl Reading {
 }
 
 /// Appends a line for each item until there are `most` lines. The last one counts the rest.
-fn append_list(lines: &mut Vec<String>, label: &str, items: &[String], most: usize) {
+fn append_list<'a>(
+    lines: &mut Vec<EvidenceLine<'a>>,
+    line_for: fn(ListItem<'a>) -> EvidenceLine<'a>,
+    items: &'a [String],
+    most: usize,
+) {
     for (index, item) in items.iter().enumerate() {
         let left = items.len() - index;
         if lines.len() + 1 == most && left > 1 {
-            lines.push(format!("{label}{left} more"));
+            lines.push(line_for(ListItem::More(left)));
             return;
         }
-        lines.push(format!("{label}{item}"));
+        lines.push(line_for(ListItem::Named(item)));
     }
 }
 

@@ -1,10 +1,9 @@
 //! Who judged and decided a proposal, for people.
 
+use crate::audit::evidence_line::{MaintainerAct, NoCi};
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::client::Bounded;
-use crate::client::changes::forge::maintainer::MaintainerAct;
-use crate::client::changes::forge::no_ci::NoCi;
 use crate::client::changes::forge::repeated::Repeated;
 use crate::client::changes::merged::MergeFact;
 use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};

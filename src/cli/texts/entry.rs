@@ -1,10 +1,9 @@
 //! Entries and their statements for people.
 
+use crate::audit::evidence_line::{MaintainerAct, NoCi};
 use crate::charter::MemberName;
-use crate::client::changes::forge::maintainer::MaintainerAct;
-use crate::client::changes::forge::no_ci::NoCi;
 use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::notices::Notice;
+use crate::client::changes::notice_format::NoticeKind;
 use crate::client::entry::EntryView;
 use crate::client::excerpt::start_of;
 use crate::client::session::witnesses::is_witness_name;
@@ -101,8 +100,8 @@ pub fn statement_text(member: &MemberName, statement: &Statement) -> String {
                 evidence(&s.evidence)
             )
         }
-        Statement::Comment(s) => match Notice::parse(&s.text) {
-            Some(notice) if notice.is_about_attendance() && is_witness_name(member) => {
+        Statement::Comment(s) => match NoticeKind::of(&s.text) {
+            Some(kind) if kind.is_about_attendance() && is_witness_name(member) => {
                 format!("notes on {}: {}", s.proposal.short(), quote::line(&s.text))
             }
             _ => format!("comments on {}{}", s.proposal.short(), indented(&s.text)),

@@ -3,15 +3,12 @@
 
 use std::ffi::OsString;
 
-use super::forge::maintainer::MaintainerAct;
+use crate::audit::evidence_line::{EvidenceLine, MaintainerAct};
 use crate::charter::{Charter, MemberName};
 use crate::client::session::service::CI_CHECK;
 use crate::consensus::Tally;
 use crate::ledger::{CheckReport, limits};
 use crate::quote;
-
-/// The line with which a tool marks such a pass.
-const MARK: &str = "by hand: the command of the charter did not run";
 
 /// Returns the line of the shell that the charter names for a check.
 pub(crate) fn command_of<'a>(charter: &'a Charter, check: &MemberName) -> Option<&'a str> {
@@ -27,10 +24,11 @@ pub(crate) fn mark_if_by_hand(charter: &Charter, report: &mut CheckReport, ran: 
     if !report.passed || is_same_command(line, ran) {
         return;
     }
+    let mark = EvidenceLine::ByHand.text();
     if report.evidence.len() < limits::EVIDENCE {
-        report.evidence.push(MARK.to_owned());
+        report.evidence.push(mark);
     } else {
-        report.text.push_str(&format!("\n{MARK}"));
+        report.text.push_str(&format!("\n{mark}"));
     }
 }
 
@@ -52,7 +50,8 @@ fn is_same_command(line: &str, words: &[OsString]) -> bool {
 /// Returns whether a report is a pass for which the command of the charter did not run. Older tools
 /// set no mark, but each of their runs has a log.
 pub(crate) fn is_by_hand(charter: &Charter, report: &CheckReport) -> bool {
-    let is_marked = report.evidence.iter().any(|line| line == MARK) || report.text.ends_with(MARK);
+    let mark = EvidenceLine::ByHand.text();
+    let is_marked = report.evidence.contains(&mark) || report.text.ends_with(&mark);
     report.passed
         && command_of(charter, &report.name).is_some()
         && (is_marked || report.log.is_none())

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::notices::{Notice, standing_comments};
+use super::notice_format::NoticeKind;
+use super::notices::standing_comments;
 use super::proposal::ProposalView;
 use super::status::is_pending;
 use crate::charter::{Charter, MemberName};
@@ -62,8 +63,8 @@ impl Session {
         let mut comments = self.comments_on(proposal.id);
         comments.retain(|it| {
             !matches!(
-                Notice::parse(&it.start),
-                Some(Notice::HoldsApproval(_) | Notice::SawMerge(_))
+                NoticeKind::of(&it.start),
+                Some(NoticeKind::HoldsApproval | NoticeKind::SawMerge)
             )
         });
         comments.sort_by_key(|comment| (comment.entry.seq, comment.entry.id));

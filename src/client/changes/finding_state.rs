@@ -8,9 +8,8 @@ use serde::Serialize;
 
 use super::comments::statements_of_owners;
 use super::findings::{Finding, SignedFinding};
-use super::forge::overruling::OverrulingReason;
 use super::forge::relayed::RelayedAct;
-use super::notices::Notice;
+use super::notice_format::{Notice, OverrulingReason};
 use super::request_versions::{
     SignedReview, equal_proposals, last_equal_proposal, reviews_of, standing_reviews,
 };

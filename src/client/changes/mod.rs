@@ -25,6 +25,7 @@ pub mod lost;
 pub mod merged;
 pub mod next;
 pub(crate) mod no_result;
+pub(crate) mod notice_format;
 pub(crate) mod notices;
 pub mod objection;
 pub mod open_steps;

@@ -1,7 +1,7 @@
 //! Tells authors that a check had no result (`ledger-spec/steps.md`, "Running checks"). The
 //! notice is a comment, which no rule reads.
 
-use super::notices::Notice;
+use super::notice_format::Notice;
 use crate::charter::MemberName;
 use crate::client::Code;
 use crate::client::error::{Error, Result};
@@ -10,11 +10,6 @@ use crate::client::session::writer::Writer;
 use crate::consensus::{ProposalReport, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Comment, Statement};
-
-/// How a notice about this version or batch ends.
-fn end(tested: EntryId) -> String {
-    format!("\nTested: {tested}")
-}
 
 /// Tells the author of a proposal, or those of all parts of a batch, that the member's run of a
 /// check had no result. Says the same only once. `error` is why there is no result.
@@ -56,7 +51,12 @@ pub(crate) fn no_result_notices(
         ),
         code => code.meaning().to_owned(),
     };
-    let text = Notice::CouldNotCheck(&format!("{check}: {cause}{}", end(tested))).text();
+    let notice = Notice::CouldNotCheck {
+        check: Some(check.clone()),
+        cause: &cause,
+        tested,
+    };
+    let text = notice.text();
     let mut notices = Vec::new();
     for proposal in tally.parts_or_itself(tested) {
         let mut earlier = tally.comments(proposal).into_iter();
@@ -77,8 +77,8 @@ pub(super) fn could_not_check(
 ) -> Option<String> {
     let mut comments = tally.versions(id).flat_map(|it| tally.comments(it));
     let (entry, notice) = comments.find(|(entry, comment)| {
-        matches!(Notice::parse(&comment.text), Some(Notice::CouldNotCheck(_)))
-            && comment.text.ends_with(&end(tested.id))
+        matches!(Notice::parse(&comment.text),
+            Some(Notice::CouldNotCheck { tested: named, .. }) if named == tested.id)
             && tally
                 .due_checks(tested)
                 .iter()

@@ -1,110 +1,14 @@
 //! What a panel says about a change beside its verdicts (`ledger-spec/steps.md`, "Panels").
 //! A notice is a comment, which no rule reads.
 
+use super::notice_format::{Notice, NoticeKind};
 use super::request_versions::{carried_rejections, comments_of_version, equal_proposals};
 use crate::charter::MemberName;
 use crate::client::excerpt::start_of;
 use crate::client::session::witnesses::Witnesses;
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::ledger::{Comment, Entry, Statement};
-
-/// A comment that tools read. A ledger holds it as a line of English.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Notice<'a> {
-    /// No program takes the change further, for this reason.
-    NeedsPerson(&'a str),
-    /// A reviewer program had no result, for this reason.
-    CouldNotReview(&'a str),
-    /// A check had no result. The text has its name, the reason, and what was tested.
-    CouldNotCheck(&'a str),
-    /// A reviewer program approves with this text, but another one rejects.
-    HoldsApproval(&'a str),
-    /// The program of this reviewer does not run.
-    Pause(&'a str),
-    /// It runs again.
-    Resume(&'a str),
-    /// The author asks for one more run of the failed checks.
-    Retry(&'a str),
-    /// The request is merged. The text is the panel's observation, as JSON.
-    SawMerge(&'a str),
-    /// A panel has waited in vain for the machine with this name.
-    Misses(&'a str),
-    /// A machine runs, although it has had nothing else to sign.
-    IsPresent(&'a str),
-    /// A machine wants the speaker of the term with this number.
-    AsksForTerm(&'a str),
-    /// A panel no longer waits for the verdicts of these machines, whose names spaces separate.
-    GoesOnWithout(&'a str),
-    /// A voter overrules another machine for maintainers. The text is the reason, as JSON.
-    Overrules(&'a str),
-    /// An owner sets what all machines share. The text is a version, a line break, and TOML.
-    TeamSettings(&'a str),
-}
-
-impl<'a> Notice<'a> {
-    /// Returns the words with which the comment begins, and the rest.
-    fn parts(self) -> (&'static str, &'a str) {
-        match self {
-            Self::NeedsPerson(rest) => ("needs the person: ", rest),
-            Self::CouldNotReview(rest) => ("could not review: ", rest),
-            Self::CouldNotCheck(rest) => ("could not check ", rest),
-            Self::HoldsApproval(rest) => ("holds its approval: ", rest),
-            Self::Pause(rest) => ("pause reviewer: ", rest),
-            Self::Resume(rest) => ("resume reviewer: ", rest),
-            Self::Retry(rest) => ("asks for one more run ", rest),
-            Self::SawMerge(rest) => ("saw the merge: ", rest),
-            Self::Misses(rest) => ("misses machine: ", rest),
-            Self::IsPresent(rest) => ("machine is present", rest),
-            Self::AsksForTerm(rest) => ("asks for term: ", rest),
-            Self::GoesOnWithout(rest) => ("goes on without: ", rest),
-            Self::Overrules(rest) => ("overrules: ", rest),
-            Self::TeamSettings(rest) => ("team settings: ", rest),
-        }
-    }
-
-    /// Reads the text of a comment. Returns `None` if it is no notice.
-    pub fn parse(text: &'a str) -> Option<Self> {
-        let kinds = [
-            Self::NeedsPerson,
-            Self::CouldNotReview,
-            Self::CouldNotCheck,
-            Self::HoldsApproval,
-            Self::Pause,
-            Self::Resume,
-            Self::Retry,
-            Self::SawMerge,
-            Self::Misses,
-            Self::IsPresent,
-            Self::AsksForTerm,
-            Self::GoesOnWithout,
-            Self::Overrules,
-            Self::TeamSettings,
-        ];
-        kinds
-            .into_iter()
-            .find_map(|kind| text.strip_prefix(kind("").parts().0).map(kind))
-    }
-
-    /// Returns whether the notice is about who takes part. Its text is then one short line.
-    pub fn is_about_attendance(self) -> bool {
-        matches!(
-            self,
-            Self::Misses(_) | Self::IsPresent(_) | Self::AsksForTerm(_) | Self::GoesOnWithout(_)
-        )
-    }
-
-    pub fn text(self) -> String {
-        let (start, rest) = self.parts();
-        format!("{start}{rest}")
-    }
-
-    /// Returns the notice as a comment on a proposal.
-    pub fn on(self, proposal: EntryId) -> Statement {
-        let text = self.text();
-        Statement::Comment(Comment { proposal, text })
-    }
-}
+use crate::ledger::{Comment, Entry};
 
 /// How many characters of a notice a status shows.
 const SHOWN_CHARS: usize = 200;
@@ -135,8 +39,8 @@ pub(crate) fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec
         .map(|(_, comment)| comment.text.as_str())
         .filter(|text| {
             !matches!(
-                Notice::parse(text),
-                Some(Notice::Retry(_) | Notice::SawMerge(_) | Notice::GoesOnWithout(_))
+                NoticeKind::of(text),
+                Some(NoticeKind::Retry | NoticeKind::SawMerge | NoticeKind::GoesOnWithout)
             )
         })
         .collect()
@@ -184,13 +88,13 @@ pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
 /// Returns whether one of several machines has signed a comment only for tools. The same words by
 /// another member are an ordinary comment.
 pub(crate) fn is_bookkeeping(tally: &Tally, entry: &Entry, comment: &Comment) -> bool {
-    let Some(notice) = Notice::parse(&comment.text) else {
+    let Some(kind) = NoticeKind::of(&comment.text) else {
         return false;
     };
     let machines = Witnesses::under(tally, entry.charter).machines;
     machines.iter().any(|it| it.has_member(&entry.member))
-        && (notice.is_about_attendance()
-            || matches!(notice, Notice::Overrules(_) | Notice::SawMerge(_)))
+        && (kind.is_about_attendance()
+            || matches!(kind, NoticeKind::Overrules | NoticeKind::SawMerge))
 }
 
 /// Returns the comments on a change, with those on equal proposals that still apply.
@@ -199,10 +103,10 @@ pub(crate) fn is_bookkeeping(tally: &Tally, entry: &Entry, comment: &Comment) ->
 /// may have ended with its proposal.
 pub(crate) fn standing_comments(tally: &Tally, id: EntryId) -> Vec<(&Entry, &Comment)> {
     let mut comments = comments_of_version(tally, id);
-    comments.retain(|(entry, comment)| match Notice::parse(&comment.text) {
+    comments.retain(|(entry, comment)| match NoticeKind::of(&comment.text) {
         _ if is_bookkeeping(tally, entry, comment) => false,
         _ if tally.first_version(comment.proposal) == tally.first_version(id) => true,
-        Some(Notice::NeedsPerson(_)) => carried_rejections(tally, id)
+        Some(NoticeKind::NeedsPerson) => carried_rejections(tally, id)
             .iter()
             .any(|it| it.entry.member == entry.member && it.entry.seq < entry.seq),
         Some(_) => false,
@@ -216,12 +120,7 @@ pub(super) fn could_not_review(tally: &Tally, id: EntryId) -> Option<String> {
     let (entry, notice) = tally
         .versions(id)
         .flat_map(|it| tally.comments(it))
-        .filter(|(_, comment)| {
-            matches!(
-                Notice::parse(&comment.text),
-                Some(Notice::CouldNotReview(_))
-            )
-        })
+        .filter(|(_, comment)| NoticeKind::of(&comment.text) == Some(NoticeKind::CouldNotReview))
         .filter(|(entry, _)| tally.opinion(&entry.member, id).is_none())
         .max_by_key(|(entry, _)| (&entry.member, entry.seq))?;
     let text = start_of(&notice.text, SHOWN_CHARS);

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::notices::Notice;
+use super::notice_format::{Notice, NoticeKind};
 use super::overruling::check_may_override;
 use crate::charter::MemberName;
 use crate::client::session::Session;
@@ -39,9 +39,9 @@ pub(crate) fn set_paused(
     }
     if session.paused_reviewers().contains(reviewer) != is_paused {
         let notice = if is_paused {
-            Notice::Pause(reviewer.as_str())
+            Notice::Pause(reviewer.clone())
         } else {
-            Notice::Resume(reviewer.as_str())
+            Notice::Resume(reviewer.clone())
         };
         match proposal_to_comment_on(session) {
             Some(proposal) => {
@@ -67,7 +67,7 @@ fn proposal_to_comment_on(session: &Session) -> Option<EntryId> {
 /// Returns whether a statement pauses or resumes a reviewer, if a holder of `override` makes it.
 pub(crate) fn is_pause(statement: &Statement) -> bool {
     matches!(statement, Statement::Comment(Comment { text, .. })
-        if matches!(Notice::parse(text), Some(Notice::Pause(_) | Notice::Resume(_))))
+        if matches!(NoticeKind::of(text), Some(NoticeKind::Pause | NoticeKind::Resume)))
 }
 
 impl Session {
@@ -100,8 +100,12 @@ pub(crate) fn paused_reviewers(tally: &Tally) -> BTreeSet<MemberName> {
             continue;
         };
         match Notice::parse(text) {
-            Some(Notice::Pause(name)) => paused.extend(name.parse::<MemberName>()),
-            Some(Notice::Resume(name)) => paused.retain(|it| it.as_str() != name),
+            Some(Notice::Pause(name)) => {
+                paused.insert(name);
+            }
+            Some(Notice::Resume(name)) => {
+                paused.remove(&name);
+            }
             _ => {}
         }
     }

@@ -1,8 +1,9 @@
 //! One more run after a failed check (`ledger-spec/steps.md`, "Retries"). No rule reads a request.
 
-use super::notices::Notice;
+use super::notice_format::Notice;
 use super::objection::{failures, signed_report};
 use super::successor::replaced_changes;
+use crate::audit::evidence_line::EvidenceLine;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
@@ -10,16 +11,9 @@ use crate::client::{Code, Error, NextStep, Result, has_service};
 use crate::consensus::{CheckResult, Tally};
 use crate::id::EntryId;
 use crate::ledger::Statement;
-use crate::wording::with_commas;
 
 /// How the text of a pass begins if the same files have failed just before.
 pub(crate) const SECOND_RUN: &str = "The second run succeeded.";
-
-/// How the evidence of a report begins if it repeats an earlier one, and nothing ran.
-pub(crate) const REMEMBERED: &str = "remembered from: ";
-
-/// How the evidence of a report begins if an author has tried a failed change again.
-const RETRIED: &str = "retried by the author: ";
 
 /// How often a panel tests the same files for an author: once, and once more.
 const ATTEMPTS: usize = 2;
@@ -48,7 +42,7 @@ pub(crate) fn ask_for_retry(writer: &mut Writer, change: EntryId) -> Result<()> 
         return Err(Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned())));
     }
     if session.may_retry(change) {
-        let request = Notice::Retry("of the failed checks").on(tally.first_version(change));
+        let request = Notice::Retry.on(tally.first_version(change));
         writer.append(vec![request], None)?;
         writer.finish(&[])?;
     }
@@ -137,8 +131,8 @@ pub(crate) fn evidence_of_retry(tally: &Tally, tested: EntryId) -> Option<String
     if changes.is_empty() {
         return None;
     }
-    let ids = with_commas(changes.iter().map(|id| id.short()));
-    Some(format!("{RETRIED}{ids}"))
+    let ids = Vec::from_iter(changes.iter().map(|id| id.short()));
+    Some(EvidenceLine::Retried(ids.iter().map(String::as_str).collect()).text())
 }
 
 /// Returns the failed version whose result stands for a change, because the same files have had
@@ -157,7 +151,7 @@ fn request(tally: &Tally, change: EntryId) -> Option<EntryId> {
     let author = &tally.proposal(change)?.author;
     let mut requests = tally.comments(tally.first_version(change));
     requests.retain(|(entry, comment)| {
-        entry.member == *author && matches!(Notice::parse(&comment.text), Some(Notice::Retry(_)))
+        entry.member == *author && Notice::parse(&comment.text) == Some(Notice::Retry)
     });
     let (entry, _) = requests.iter().min_by_key(|(entry, _)| entry.seq)?;
     Some(entry.id)

@@ -10,9 +10,9 @@ use serde::Serialize;
 
 use super::by_hand::{is_by_hand, waives_ci};
 use super::forge::clearance::present_report;
-use super::forge::no_ci::NoCi;
 use super::objection::{failed_version, failures, signed_report};
-use super::retry::{REMEMBERED, SECOND_RUN, is_check_retried};
+use super::retry::{SECOND_RUN, is_check_retried};
+use crate::audit::evidence_line::{EvidenceKind, NoCi};
 use crate::charter::MemberName;
 use crate::consensus::{CheckResult, Tally, head_of_report};
 use crate::id::{EntryId, Oid};
@@ -176,7 +176,7 @@ impl TestResult {
             branch: proposed.name.short().to_owned(),
             base: if head.is_some() { None } else { proposed.from },
             together_with,
-            remembered: report.evidence.iter().any(|it| it.starts_with(REMEMBERED)),
+            remembered: EvidenceKind::Remembered.occurs_in(&report.evidence),
             by_hand: is_by_hand(charter, report)
                 || waives_ci(tally, charter, &result.member, report),
             retry,

@@ -7,11 +7,11 @@ use serde::Serialize;
 
 use super::amendments::{AmendmentFact, Amendments, ObjectionFact};
 use crate::audit::cherry_picks::cherry_picks;
+use crate::audit::evidence_line::MaintainerAct;
 use crate::audit::grounds::{Grounds, grounds};
 use crate::audit::judgements::judging;
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::by_hand::{is_by_hand, waives_ci};
-use crate::client::changes::forge::maintainer::MaintainerAct;
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct};
 use crate::client::changes::forge::repeated::{Repeatable, Repeated};
 use crate::client::changes::merged::{MergeFact, merges};

@@ -11,7 +11,8 @@ use crate::audit::walk::WalkCache;
 use crate::charter::MemberName;
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::request::Requests;
-use crate::client::changes::notices::{Notice, may_ask_for_person};
+use crate::client::changes::notice_format::{Notice, NoticeKind};
+use crate::client::changes::notices::may_ask_for_person;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::client::design::is_topic;
@@ -285,14 +286,16 @@ fn remarks(session: &Session, entries: &BTreeMap<EntryId, &Entry>) -> BTreeMap<E
             if !entries.contains_key(&comment.entry.id) {
                 continue;
             }
+            // The merge has an event of its own.
+            if NoticeKind::of(&comment.start) == Some(NoticeKind::SawMerge) {
+                continue;
+            }
             let event = match Notice::parse(&comment.start) {
                 Some(Notice::NeedsPerson(why))
                     if may_ask_for_person(tally, proposal.id, &comment.entry.member) =>
                 {
                     Event::of_proposal(session, latest, EventKind::NeedsPerson, why.to_owned())
                 }
-                // The merge has an event of its own.
-                Some(Notice::SawMerge(_)) => continue,
                 _ => Event::of_proposal(session, latest, EventKind::Commented, comment.start),
             };
             events.insert(comment.entry.id, event.by(Some(&comment.entry.member)));

@@ -3,12 +3,10 @@
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use crate::charter::MemberName;
-use crate::client::changes::notices::Notice;
+use crate::client::changes::notice_format::TeamSettings;
 use crate::client::session::machines::is_witness;
 use crate::client::{Code, Error, Result, Session};
 use crate::consensus::Tally;
-use crate::id::EntryId;
-use crate::ledger::Statement;
 use crate::quote;
 use crate::service::state::{PanelHome, own_witness};
 use crate::store::charter_in_force;
@@ -31,66 +29,6 @@ const OF_REQUESTS: [&str; 10] = [
     "outside_ci",
     "writers",
 ];
-
-/// One version of the team's settings.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct TeamSettings {
-    pub version: u32,
-    /// A part of a panel's settings, in TOML.
-    pub text: String,
-}
-
-impl TeamSettings {
-    pub fn in_force(tally: &Tally) -> Option<Self> {
-        Self::under(tally, tally.charter_in_force())
-    }
-
-    /// Returns the settings that apply while this charter is in force.
-    pub fn under(tally: &Tally, charter: EntryId) -> Option<Self> {
-        let dag = tally.dag();
-        let present = &dag.charter(charter)?.charter;
-        let mut successor = None;
-        for (id, node) in dag.lineage(charter) {
-            let mut versions = Vec::new();
-            for (entry, comment) in tally.comments(id) {
-                let is_inherited = || {
-                    let both = dag.find(entry.id).zip(successor);
-                    both.is_some_and(|(comment, successor)| dag.reaches(comment, successor))
-                };
-                if node.charter.is_owner(&entry.member)
-                    && (present.is_owner(&entry.member) || is_inherited())
-                {
-                    versions.extend(Self::parse(&comment.text).map(|it| (it, entry.id)));
-                }
-            }
-            let latest = versions
-                .into_iter()
-                .max_by_key(|(it, id)| (it.version, *id));
-            if let Some((settings, _)) = latest {
-                return Some(settings);
-            }
-            successor = dag.find(id);
-        }
-        None
-    }
-
-    fn parse(comment: &str) -> Option<Self> {
-        let Notice::TeamSettings(rest) = Notice::parse(comment)? else {
-            return None;
-        };
-        let (version, text) = rest.split_once('\n')?;
-        parse_toml(text).ok()?;
-        Some(Self {
-            version: version.parse().ok()?,
-            text: text.to_owned(),
-        })
-    }
-
-    /// Returns the comment for the proposal of a charter.
-    pub fn on(&self, charter: EntryId) -> Statement {
-        Notice::TeamSettings(&format!("{}\n{}", self.version, self.text)).on(charter)
-    }
-}
 
 /// What the ledger prescribes for the panel of one machine.
 #[derive(Debug, PartialEq, Eq)]
@@ -190,7 +128,10 @@ mod tests {
                     [pull_requests]\nexpect = ['build']\ntoken_file = 'evil'\n";
         let assignment = TeamDuties {
             voters: vec!["a".parse().unwrap()],
-            team: TeamSettings::parse(&format!("team settings: 1\n{team}")),
+            team: Some(TeamSettings {
+                version: 1,
+                text: team.to_owned(),
+            }),
         };
         let expected = "wait_for_reviewer = 20\n[reviewers.a]\n\
                         [pull_requests]\nexpect = ['build']\ntoken_file = 't'";

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::{models, rules};
 use crate::charter::{Charter, MemberName};
+use crate::client::changes::notice_format::{Notice, TeamSettings};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::charter::propose::{ProposeCharter, propose_charter_with};
@@ -17,7 +18,6 @@ use crate::client::{
 };
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::service::panel::team_settings::TeamSettings;
 use crate::setup::amend::{edited, override_charter};
 use crate::setup::document::{Document, difference};
 use crate::setup::owner::Owner;
@@ -174,7 +174,7 @@ fn sign_settings(writer: &mut Writer, charter: EntryId, settings: &Document) -> 
         text: settings.text(),
     };
     if next.text != last.text {
-        writer.append(vec![next.on(charter)], None)?;
+        writer.append(vec![Notice::TeamSettings(next).on(charter)], None)?;
     }
     Ok(())
 }

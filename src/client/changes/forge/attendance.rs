@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::charter::{Charter, MemberName};
-use crate::client::changes::notices::Notice;
+use crate::client::changes::notice_format::Notice;
 use crate::client::session::machines::Machine;
 use crate::consensus::Tally;
 use crate::ledger::Entry;
@@ -45,12 +45,12 @@ impl<'a> Attendance<'a> {
     fn add_comment(&mut self, tally: &Tally, entry: &'a Entry, text: &str) {
         let dag = tally.dag();
         match Notice::parse(text) {
-            Some(Notice::AsksForTerm(number)) => {
+            Some(Notice::AsksForTerm(term)) => {
                 let highest = self.asked.entry(&entry.member).or_default();
-                *highest = number.parse().unwrap_or(0).max(*highest);
+                *highest = term.max(*highest);
             }
             Some(Notice::Misses(name)) => {
-                if let Some(machine) = self.machines.iter().find(|it| it.name.as_str() == name)
+                if let Some(machine) = self.machines.iter().find(|it| *it.name == name)
                     && let Some(notice) = dag.find(entry.id)
                     && machine
                         .last_entries(tally)

@@ -2,30 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
-use super::relayed::{Relayed, RelayedAct};
-use crate::client::changes::notices::Notice;
+use super::relayed::RelayedAct;
+use crate::client::changes::notice_format::{Notice, OverrulingReason};
 use crate::client::session::machines::Machine;
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::ledger::{Entry, Statement};
-
-/// A maintainers' command that an objector has not passed on itself.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct OverrulingReason {
-    /// Its `member` is the objector.
-    #[serde(flatten)]
-    pub ruling: Relayed,
-    /// Untrusted.
-    pub reason: String,
-}
+use crate::ledger::Entry;
 
 impl OverrulingReason {
-    pub fn on(&self, proposal: EntryId) -> Statement {
-        Notice::Overrules(&serde_json::json!(self).to_string()).on(proposal)
-    }
-
     /// Returns the reasons that more than f voters give on a proposal, at most one for an objector.
     pub fn believed_on(tally: &Tally, id: EntryId) -> Vec<Self> {
         Self::believed_among(tally, id, |_| true)
@@ -57,7 +41,7 @@ impl OverrulingReason {
         let mut last_words = BTreeMap::new();
         for (entry, comment) in comments {
             if machines.iter().any(|it| *it.voter == entry.member)
-                && let Some(reason) = Self::parse(&comment.text)
+                && let Some(Notice::Overrules(reason)) = Notice::parse(&comment.text)
                 && reason.ruling.act != RelayedAct::Approved
                 && counts(entry)
             {
@@ -69,12 +53,5 @@ impl OverrulingReason {
         believed.retain(|reason| last_words.values().filter(|it| *it == reason).count() > f);
         believed.dedup_by(|a, b| a.ruling.member == b.ruling.member);
         believed
-    }
-
-    fn parse(text: &str) -> Option<Self> {
-        match Notice::parse(text)? {
-            Notice::Overrules(json) => serde_json::from_str(json).ok(),
-            _ => None,
-        }
     }
 }

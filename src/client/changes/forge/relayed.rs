@@ -6,11 +6,13 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::maintainer::REASON;
 use super::repeated::{Repeatable, Repeated};
 use crate::charter::MemberName;
 use crate::quote;
 use crate::wording::with_and;
+
+/// How the line of a review begins that has a maintainer's reason.
+pub(crate) const REASON: &str = "reason: ";
 
 /// An approval that a member has signed for maintainers. It is not that member's opinion.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]

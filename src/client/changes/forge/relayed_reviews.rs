@@ -1,12 +1,12 @@
 //! Tells the approvals that were signed for maintainers from the opinions of members.
 
-use super::maintainer::MaintainerAct;
-use super::overruling::OverrulingReason;
 use super::relayed::{Relayed, RelayedAct};
+use crate::audit::evidence_line::MaintainerAct;
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::client::changes::finding_state::Mark;
 use crate::client::changes::findings::latest_reviews;
+use crate::client::changes::notice_format::OverrulingReason;
 use crate::client::changes::request_versions::standing_verdict;
 use crate::client::session::witnesses::is_witness_name;
 use crate::consensus::Tally;

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::audit::provenance::Provenance;
 use crate::charter::{MemberKind, MemberName};
-use crate::client::changes::forge::observation::Observation;
+use crate::client::changes::notice_format::Observation;
 use crate::client::evidence::decision_record::{Dossier, ReviewFact};
 use crate::consensus::Tally;
 use crate::ledger::Verdict;

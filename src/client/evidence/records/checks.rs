@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::audit::evidence_line::{MaintainerAct, NoCi};
 use crate::charter::MemberName;
-use crate::client::changes::forge::maintainer::MaintainerAct;
-use crate::client::changes::forge::no_ci::NoCi;
 use crate::client::evidence::decision_record::{CheckFact, Dossier};
 use crate::client::session::witnesses::Witnesses;
 use crate::consensus::{ConditionKind, Tally, head_of_report};

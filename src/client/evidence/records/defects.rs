@@ -12,8 +12,8 @@ use crate::client::changes::finding_state::{
     FindingState, TrackedFinding, apply_overrulings, findings_of, findings_without_maintainers,
 };
 use crate::client::changes::findings::{Finding, latest_reviews};
-use crate::client::changes::forge::overruling::OverrulingReason;
 use crate::client::changes::forge::relayed::{Relayed, reason_in};
+use crate::client::changes::notice_format::OverrulingReason;
 use crate::client::changes::request_versions::rejections_of_version;
 use crate::client::changes::successor::replaced_changes;
 use crate::client::evidence::decision_record::Dossier;

@@ -9,10 +9,8 @@ use super::record::{ExceptionKind as Kind, MergeException, MergeRecord, Route};
 use crate::audit::grounds::DecidingVotes;
 use crate::audit::provenance::Provenance;
 use crate::client::changes::finding_state::{Mark, TrackedFinding};
-use crate::client::changes::forge::observation::Observation;
-use crate::client::changes::forge::overruling::OverrulingReason;
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct, reason_in};
-use crate::client::changes::notices::Notice;
+use crate::client::changes::notice_format::{Notice, Observation, OverrulingReason};
 use crate::client::evidence::decision_record::{Dossier, ReviewFact};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::session::witnesses::Witnesses;
@@ -283,7 +281,7 @@ fn absent_machines(tally: &Tally, dossier: &Dossier) -> Vec<MergeException> {
         let mut signers = Vec::new();
         for (entry, comment) in tally.comments(dossier.proposal) {
             if let Some(Notice::GoesOnWithout(names)) = Notice::parse(&comment.text)
-                && names.split(' ').any(|it| it == machine.name.as_str())
+                && names.contains(machine.name)
                 && witnesses.include(&entry.member)
             {
                 signers.push(&entry.member);

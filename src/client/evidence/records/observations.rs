@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use crate::client::changes::forge::observation::Observation;
+use crate::client::changes::notice_format::Observation;
 use crate::client::session::witnesses::Witnesses;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::command::{RunOptions, runner};
+use crate::audit::evidence_line::{EvidenceLine, TrialOutcome};
 use crate::client::answer::Answer;
 use crate::client::changes::check::{outcome_of, proposed_commit, refuse_lacking};
 use crate::client::changes::diff::{check_fetched, step_after_look};
@@ -58,27 +59,14 @@ pub struct Tried {
 impl Tried {
     /// Returns the lines of evidence for a review. `command` is the command as it was typed.
     pub fn evidence(&self, command: &str) -> Vec<String> {
-        let mut place = if self.reused {
-            "reused folder"
-        } else {
-            "clean folder"
-        }
-        .to_owned();
-        if let Some(value) = self.merged_with {
-            place.push_str(&format!(", merged with {value}"));
-        }
-        if !self.lacking.is_empty() {
-            place.push_str(", with files missing");
-        }
-        let ending = if self.passed {
-            "Exit status 0."
-        } else {
-            &self.text
+        let outcome = TrialOutcome {
+            failure: if self.passed { None } else { Some(&self.text) },
+            log: self.log,
+            reused: self.reused,
+            merged_with: self.merged_with,
+            lacks_files: !self.lacking.is_empty(),
         };
-        vec![
-            format!("$ {command}"),
-            format!("{ending} Output sha256:{} ({place})", self.log),
-        ]
+        vec![EvidenceLine::Command(command).text(), outcome.to_string()]
     }
 }
 

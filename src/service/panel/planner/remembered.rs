@@ -2,8 +2,9 @@
 //! (`ledger-spec/steps.md`, "Retries").
 
 use super::plan::Planning;
+use crate::audit::evidence_line::EvidenceLine;
 use crate::client::changes::objection::signed_report;
-use crate::client::changes::retry::{REMEMBERED, exhausted_copy};
+use crate::client::changes::retry::exhausted_copy;
 use crate::id::EntryId;
 use crate::ledger::{CheckReport, Statement};
 
@@ -29,7 +30,7 @@ pub(super) fn repeat_failures(planning: &mut Planning<'_>, change: EntryId) -> b
         {
             let repeated = CheckReport {
                 proposal: change,
-                evidence: vec![format!("{REMEMBERED}{copy}")],
+                evidence: vec![EvidenceLine::Remembered(copy).text()],
                 ..failure.clone()
             };
             planning.sign(&result.member, Statement::Check(repeated));

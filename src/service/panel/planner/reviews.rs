@@ -12,7 +12,7 @@ use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::Referral;
 use super::situation::{Guard, OpenChange, budget_holder};
 use crate::charter::{MemberKind, MemberName};
-use crate::client::changes::notices::Notice;
+use crate::client::changes::notice_format::Notice;
 use crate::client::changes::request_versions::{
     VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
 };

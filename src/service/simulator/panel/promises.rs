@@ -6,7 +6,6 @@ use super::ledger::name;
 use super::process::{Ending, Machine, Run};
 use super::programs::Quality;
 use super::world::{Fate, OWNER, World};
-use crate::audit::provenance::NOT_READ_BY;
 use crate::charter::MemberName;
 use crate::client::changes::objection::signed_report;
 use crate::client::changes::request_versions::standing_verdict;
@@ -73,7 +72,7 @@ pub fn check_statements(
             let mut running = machine.runs.iter().filter(|run| run.end.is_none());
             assert!(running.all(|it| it.work.id() != job), "{other} still reads");
             let signed = standing_verdict(tally, review.proposal, other);
-            let start = format!("{NOT_READ_BY}{other} ");
+            let start = format!("not read by: {other} ");
             match signed.or(verdicts.get(&job).map(|it| it.verdict)) {
                 Some(Verdict::Approve) => {}
                 Some(_) => assert!(signed.is_some(), "the rejection of {other} is lost"),

@@ -8,7 +8,7 @@ use super::process::{CONTESTED, Disk};
 use super::programs::{Dice, Habit, Quality, Suite};
 use super::promises::{check_repetitions, check_safety};
 use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes, review};
-use crate::client::changes::notices::Notice;
+use crate::client::changes::notice_format::Notice;
 use crate::client::changes::retry::due_retries;
 use crate::consensus::State;
 use crate::ledger::{Statement, Verdict, Withdraw};
@@ -184,10 +184,14 @@ impl Schedule {
                 format!("the authors wait: {}", world.authors_wait)
             }
             18 => {
-                let notice = dice.pick(&[Notice::Pause(""), Notice::Resume("")]).text();
-                world.comment(OWNER, id, &format!("{notice}{reviewer}"));
+                let notices = [
+                    Notice::Pause(reviewer.clone()),
+                    Notice::Resume(reviewer.clone()),
+                ];
+                let notice = dice.pick(&notices).text();
+                world.comment(OWNER, id, &notice);
                 world.restarts.push(world.machine.now);
-                format!("{notice}{reviewer}")
+                notice
             }
             24 => {
                 let change = world.draft(&format!("after {id}"), CONTESTED, quality);

@@ -11,7 +11,8 @@ use crate::charter::{
     Version, Workflow,
 };
 use crate::client::changes::draft::append_proposal;
-use crate::client::changes::notices::{Notice, needs_person};
+use crate::client::changes::notice_format::Notice;
+use crate::client::changes::notices::needs_person;
 use crate::client::changes::renew::vote_and_renew;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble_in};
@@ -372,7 +373,7 @@ impl World {
     }
 
     pub fn ask_for_retry(&mut self, member: &str, change: EntryId) {
-        self.say(member, vec![Notice::Retry("").on(change)]);
+        self.say(member, vec![Notice::Retry.on(change)]);
     }
 
     /// Returns a new change of the file `path`.
@@ -506,7 +507,7 @@ impl World {
         {
             Fate::Rejected
         } else if comments
-            .any(|(_, it)| matches!(Notice::parse(&it.text), Some(Notice::CouldNotCheck(_))))
+            .any(|(_, it)| matches!(Notice::parse(&it.text), Some(Notice::CouldNotCheck { .. })))
         {
             Fate::Unchecked
         } else {

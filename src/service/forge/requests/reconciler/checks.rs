@@ -8,9 +8,9 @@ use super::ci_state::{self, Wait, is_waiver};
 use super::input::Input;
 use super::plan::Planning;
 use super::untrusted;
+use crate::audit::evidence_line::{EvidenceLine, NoCi};
 use crate::backoff::time_between;
 use crate::client::Result;
-use crate::client::changes::forge::no_ci::NoCi;
 use crate::client::changes::objection::signed_report;
 use crate::consensus::{ConditionKind, ConditionReport, ProposalReport, head_evidence};
 use crate::id::Oid;
@@ -71,7 +71,7 @@ fn advance_checks(
         Ci::Passed { links } => ("The forge's CI has passed.".to_owned(), web_links(links)),
         Ci::NothingRan(why) => (
             format!("No CI ran, because {}.", why.reason()),
-            vec![why.evidence()],
+            vec![EvidenceLine::NoCi(*why).text()],
         ),
         Ci::Failed {
             name,

@@ -6,10 +6,9 @@ use git_quorum_forge::ci::{self, Policy, Verdict};
 use git_quorum_forge::{CheckState, JobLog};
 
 use super::input::Input;
+use crate::audit::evidence_line::{MaintainerAct, NoCi};
 use crate::backoff::time_between;
 use crate::charter::MemberName;
-use crate::client::changes::forge::maintainer::MaintainerAct;
-use crate::client::changes::forge::no_ci::NoCi;
 use crate::consensus::head_of_report;
 use crate::ledger::{CheckReport, Entry, Statement};
 use crate::project::ci::workflows::{Basis, Demand, Expectation};

@@ -7,11 +7,11 @@ use super::input::Input;
 use super::maintainers::{Maintainers, Ruling};
 use super::plan::Planning;
 use super::{checks, revoking, untrusted};
-use crate::audit::provenance::{ANSWER, PROMPT};
+use crate::audit::evidence_line::{EvidenceKind, EvidenceLine, MaintainerAct};
 use crate::charter::MemberName;
 use crate::client::changes::finding_state::{Mark, findings_without_maintainers};
 use crate::client::changes::findings::latest_reviews;
-use crate::client::changes::forge::maintainer::{MaintainerAct, REASON};
+use crate::client::changes::forge::relayed::REASON;
 use crate::client::changes::request_versions::{SignedReview, is_answered_by_maintainer};
 use crate::client::excerpt::clipped;
 use crate::consensus::{ConditionKind, ProposalReport, head_evidence};
@@ -174,7 +174,12 @@ fn approval_over(
     }
     let mut evidence = [evidence_of(&ruling.acts), rejection.review.evidence.clone()].concat();
     // The rejection keeps its hashes. Here they would crowd out what was not read.
-    evidence.retain(|it| !it.starts_with(PROMPT) && !it.starts_with(ANSWER));
+    evidence.retain(|it| {
+        !matches!(
+            EvidenceKind::of(it),
+            Some(EvidenceKind::Prompt | EvidenceKind::Answer)
+        )
+    });
     evidence.truncate(limits::EVIDENCE);
     Review {
         evidence,
@@ -185,7 +190,9 @@ fn approval_over(
 }
 
 fn evidence_of(acts: &[MaintainerAct]) -> Vec<String> {
-    acts.iter().map(MaintainerAct::evidence).collect()
+    acts.iter()
+        .map(|act| EvidenceLine::Maintainer(act.clone()).text())
+        .collect()
 }
 
 /// Returns whether a member has taken two approvals of a proposal back, so that no third one counts.

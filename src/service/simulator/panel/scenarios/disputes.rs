@@ -138,7 +138,7 @@ fn a_reviewer_without_quota_or_on_pause_leaves_the_dispute_to_the_owner_and_not_
     assert_eq!(hearings(&world), 3);
 
     let (mut world, id) = rejected(Habit::Mistaken, Quality::Good);
-    world.comment(OWNER, id, &Notice::Pause("r2").text());
+    world.comment(OWNER, id, &Notice::Pause(name("r2")).text());
     assert_eq!(
         dispute(&mut world, id),
         owner(&format!("{DISPUTED}, and r2 is paused"))
@@ -149,7 +149,7 @@ fn a_reviewer_without_quota_or_on_pause_leaves_the_dispute_to_the_owner_and_not_
 fn the_owner_is_told_of_an_upheld_finding_rather_than_of_a_paused_reviewer() {
     for (paused, upholder) in [("r2", "r3"), ("r3", "r2")] {
         let (mut world, id) = rejected(Habit::GivesIn, Quality::Buggy);
-        world.comment(OWNER, id, &Notice::Pause(paused).text());
+        world.comment(OWNER, id, &Notice::Pause(name(paused)).text());
         let why = format!("{DISPUTED}, and {upholder} upholds it");
         assert_eq!(dispute(&mut world, id), owner(&why));
     }

@@ -156,7 +156,7 @@ fn a_verdict_that_a_full_disk_loses_is_still_signed_also_after_a_pause() {
     world.set_habit("r2", Habit::Slow);
     let id = world.propose("ann", Quality::Good);
     world.run_for(JOB);
-    world.comment(OWNER, id, &Notice::Pause("r1").text());
+    world.comment(OWNER, id, &Notice::Pause(name("r1")).text());
     world.run_for(minutes(11));
     assert_eq!((world.fate(id), world.reviews(id).len()), (Fate::Landed, 2));
 }

@@ -41,9 +41,7 @@ fn a_reviewer_without_a_result_is_retried_ever_later_and_left_out_after_the_wait
         [Priority::Review, Priority::Early]
     );
     let entries = world.tally().dag().entries();
-    assert!(
-        format!("{:?}", Vec::from_iter(entries)).contains(&format!("{NOT_READ_BY}r3 (it crashed)"))
-    );
+    assert!(format!("{:?}", Vec::from_iter(entries)).contains("not read by: r3 (it crashed)"));
 }
 
 #[test]
@@ -154,18 +152,18 @@ fn a_pause_ends_the_run_of_its_reviewer_and_a_resumed_one_starts_afresh() {
     world.set_habit("r3", Habit::Hangs);
     let first = world.propose("ann", Quality::Good);
     world.run_for(MOMENT);
-    world.comment(OWNER, first, &Notice::Pause("r3").text());
+    world.comment(OWNER, first, &Notice::Pause(name("r3")).text());
     assert_eq!(world.settle(first), Fate::Landed);
     assert_eq!(endings(&world.reviews_by("r3")), [Ending::Ended]);
     assert_eq!(world.state_of("r3"), ReviewerState::Paused);
 
-    world.comment(OWNER, first, &Notice::Resume("r3").text());
+    world.comment(OWNER, first, &Notice::Resume(name("r3")).text());
     world.set_habit("r3", Habit::NoQuota);
     world.set_habit("r1", Habit::Slow);
     let second = world.propose("ann", Quality::Good);
     world.run_for(JOB);
     world.set_habit("r3", Habit::Honest);
-    for notice in [Notice::Pause("r3"), Notice::Resume("r3")] {
+    for notice in [Notice::Pause(name("r3")), Notice::Resume(name("r3"))] {
         world.comment(OWNER, second, &notice.text());
         world.run_for(MOMENT);
     }

@@ -151,7 +151,7 @@ fn the_owner_is_asked_when_only_her_approval_is_missing_whatever_else_is_not_don
     });
     world.machine.programs.suite = Suite::CannotStart;
     let id = world.propose("ann", Quality::ForOwner);
-    world.comment(OWNER, id, &Notice::Pause("r3").text());
+    world.comment(OWNER, id, &Notice::Pause(name("r3")).text());
     assert_eq!(world.settle(id), owner("r3: owner must approve it"));
 }
 

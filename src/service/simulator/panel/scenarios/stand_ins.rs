@@ -37,7 +37,7 @@ fn it_reads_only_while_its_reviewer_cannot_run_or_is_paused() {
         world.set_habit("r1", habit);
         let id = world.propose("ann", Quality::Good);
         if is_paused {
-            world.comment(OWNER, id, &Notice::Pause("r1").text());
+            world.comment(OWNER, id, &Notice::Pause(name("r1")).text());
         }
         let has_landed = world.settle(id) == Fate::Landed;
         assert_eq!(stand_in_runs(&world), runs, "{habit:?}");
@@ -54,7 +54,7 @@ fn one_that_fails_runs_once_and_then_the_owner_is_told() {
     let mut world = with_stand_in();
     world.machine.programs.stand_in = Habit::Crashes;
     let id = world.propose("ann", Quality::Good);
-    world.comment(OWNER, id, &Notice::Pause("r1").text());
+    world.comment(OWNER, id, &Notice::Pause(name("r1")).text());
     assert_eq!(
         world.settle(id),
         owner("r1: no quorum without r1 (paused by the owner)")

@@ -2,16 +2,15 @@
 
 use super::*;
 use crate::charter::Holders;
-use crate::service::panel::team_settings::TeamSettings;
+use crate::client::changes::notice_format::TeamSettings;
 
 const HEIR: &str = "ann";
 
 /// Signs a version, and returns the version that is in force afterwards.
 fn sign(world: &mut World, member: &str, charter: EntryId, version: u32) -> Option<u32> {
     let text = "wait_for_reviewer = 5\n".to_owned();
-    world
-        .say(member, vec![TeamSettings { version, text }.on(charter)])
-        .unwrap();
+    let notice = Notice::TeamSettings(TeamSettings { version, text });
+    world.say(member, vec![notice.on(charter)]).unwrap();
     Some(TeamSettings::in_force(world.tally())?.version)
 }
 

@@ -5,7 +5,7 @@ use git_quorum_forge::Status;
 
 use super::super::world::{Setup, World};
 use super::{world, world_with};
-use crate::client::changes::forge::no_ci::NoCi;
+use crate::audit::evidence_line::NoCi;
 use crate::client::changes::test_result::test_results;
 use crate::ledger::Verdict;
 use crate::service::forge::requests::{CiRule, OutsideCi, RequestSettings};

@@ -9,7 +9,6 @@ use git_quorum_forge::{Kind, PostKind};
 use super::super::panel::BUG;
 use super::super::world::{MAINTAINERS, PROPOSER, World};
 use super::team;
-use crate::audit::provenance::{ANSWER, PROMPT};
 use crate::client::changes::finding_state::{FindingState, findings_of};
 use crate::client::changes::findings::latest_reviews;
 use crate::ledger::Verdict;
@@ -104,7 +103,7 @@ fn an_acceptance_does_not_repeat_the_hashes_of_the_rejection() {
     let hashes = |world: &World| {
         let reviews = latest_reviews(world.tally(), world.only_proposal(number));
         let (_, review) = reviews.iter().find(|it| it.0 == name("r1")).unwrap();
-        let is_hash = |it: &&String| it.starts_with(PROMPT) || it.starts_with(ANSWER);
+        let is_hash = |it: &&String| it.starts_with("prompt: ") || it.starts_with("answer: ");
         review.evidence.iter().filter(is_hash).count()
     };
     assert_eq!(hashes(&world), 2);

@@ -5,10 +5,10 @@ use git_quorum_forge::CheckState::Failure;
 use super::super::panel::BUG;
 use super::super::world::{PROPOSER, Setup, World};
 use super::world_with;
+use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, Source};
 use crate::client::changes::finding_state::{
     FindingState, Mark, TrackedFinding, findings_of, findings_without_maintainers,
 };
-use crate::client::changes::forge::maintainer::{MaintainerAct, Source};
 use crate::client::changes::notices::needs_person;
 use crate::client::changes::request_versions::{equal_proposals, rejected_versions};
 use crate::id::EntryId;
@@ -83,7 +83,7 @@ fn sign_acceptance(world: &mut World, member: &str) {
         source: Source::Comment(345),
     };
     let review = Review {
-        evidence: vec![act.evidence()],
+        evidence: vec![EvidenceLine::Maintainer(act).text()],
         proposal,
         text: Mark::Accepted.line(&finding(world, proposal).id, &format!("by {act}")),
         verdict: Verdict::Approve,

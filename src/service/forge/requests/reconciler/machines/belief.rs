@@ -1,8 +1,8 @@
 //! Which members are other machines, and what a panel believes of them (section 2).
 
 use crate::charter::MemberName;
-use crate::client::changes::forge::overruling::OverrulingReason;
 use crate::client::changes::forge::relayed::Relayed;
+use crate::client::changes::notice_format::OverrulingReason;
 use crate::client::changes::request_versions::{
     equal_proposals, rejections_of_version, standing_verdict,
 };

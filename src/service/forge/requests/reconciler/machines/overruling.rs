@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::waiting::{self, Verdicts};
 use crate::charter::MemberName;
 use crate::client::changes::findings::latest_reviews;
-use crate::client::changes::forge::overruling::OverrulingReason;
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct};
+use crate::client::changes::notice_format::{Notice, OverrulingReason};
 use crate::client::changes::request_versions::{carried_rejections, rejections_of_version};
 use crate::id::EntryId;
 use crate::ledger::{Overrule, Review, Statement, Verdict};
@@ -141,7 +141,7 @@ fn due_entry(
         .find(|(signer, it)| signer == voter && it.verdict == Verdict::Approve)?;
     let mut earlier = tally.overrulings(proposal);
     earlier.retain(|it| it.by == *voter && it.member == member);
-    let notice = reason.on(proposal);
+    let notice = Notice::Overrules(reason.clone()).on(proposal);
     let rejections = rejections_of_version(tally, proposal);
     let rejection = rejections.iter().find(|it| it.entry.member == member);
     let dag = tally.dag();

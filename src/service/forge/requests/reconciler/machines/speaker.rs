@@ -3,7 +3,7 @@
 use git_quorum_forge::Status;
 
 use super::waiting;
-use crate::client::changes::notices::Notice;
+use crate::client::changes::notice_format::Notice;
 use crate::id::Oid;
 use crate::service::forge::requests::reconciler::input::Input;
 use crate::service::forge::requests::reconciler::plan::{Action, PageWrite, Planning};
@@ -154,7 +154,7 @@ pub fn ask_for_term(planning: &mut Planning<'_>) {
         .take(input.machines().len())
         .find(is_present)
     {
-        let notice = Notice::AsksForTerm(&next.to_string()).on(input.tally.charter_in_force());
+        let notice = Notice::AsksForTerm(next).on(input.tally.charter_in_force());
         planning.sign(input.proposer, notice);
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::charter::MemberName;
-use crate::client::changes::notices::Notice;
+use crate::client::changes::notice_format::Notice;
 use crate::client::changes::pause::paused_reviewers;
 use crate::client::changes::request_versions::standing_verdict;
 use crate::client::session::machines::Machine;
@@ -73,11 +73,8 @@ pub fn go_on(planning: &mut Planning<'_>, id: EntryId, verdicts: &Verdicts<'_>) 
         && !input.tally.is_decided(id)
         && !has_gone_on(input, id)
     {
-        let names = Vec::from_iter(without.iter().map(|it| it.name.as_str()));
-        planning.sign(
-            input.proposer,
-            Notice::GoesOnWithout(&names.join(" ")).on(id),
-        );
+        let names = Vec::from_iter(without.iter().map(|it| it.name.clone()));
+        planning.sign(input.proposer, Notice::GoesOnWithout(names).on(id));
     }
 }
 
@@ -164,12 +161,12 @@ pub fn sign_notices(planning: &mut Planning<'_>) {
         let silence = input.waits.spent_on(&awaited);
         if machine.witness == input.proposer {
             if silence >= wait / 2 || input.attendance.is_missed(machine) {
-                planning.sign(input.proposer, Notice::IsPresent("").on(charter));
+                planning.sign(input.proposer, Notice::IsPresent.on(charter));
             }
         } else if silence >= wait && input.waits.is_running(&awaited) {
             planning.sign(
                 input.proposer,
-                Notice::Misses(machine.name.as_str()).on(charter),
+                Notice::Misses(machine.name.clone()).on(charter),
             );
         }
     }

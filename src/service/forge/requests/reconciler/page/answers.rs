@@ -6,8 +6,8 @@ use git_quorum_forge::Answer;
 
 use super::context::Page;
 use super::markdown;
+use crate::audit::evidence_line::{MaintainerAct, Source};
 use crate::client::changes::findings::latest_reviews;
-use crate::client::changes::forge::maintainer::{MaintainerAct, Source};
 use crate::client::changes::objection::signed_report;
 use crate::client::changes::request_versions::rejections_of_version;
 use crate::id::EntryId;

@@ -9,8 +9,8 @@ use super::super::super::liar::request_statement;
 use super::super::super::panel::BUG;
 use super::super::super::world::World;
 use super::{MACHINES, WAIT, WITNESSES, four_machines, with_one_critic};
-use crate::client::changes::forge::maintainer::{MaintainerAct, Source};
-use crate::client::changes::notices::Notice;
+use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, Source};
+use crate::client::changes::notice_format::Notice;
 use crate::consensus::head_evidence;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{CheckReport, Review, Statement, Verdict};
@@ -112,7 +112,7 @@ fn invented_approval(proposal: EntryId) -> Statement {
         source: Source::Review(1),
     };
     Statement::Review(Review {
-        evidence: vec![act.evidence()],
+        evidence: vec![EvidenceLine::Maintainer(act).text()],
         proposal,
         text: String::new(),
         verdict: Verdict::Approve,
@@ -216,7 +216,7 @@ fn one_machine_can_neither_take_the_office_nor_make_another_one_absent() {
     let mut world = with_one_critic(1);
     world.panels[1].stop();
     let charter = world.tally().charter_in_force();
-    let notices = [Notice::AsksForTerm("3"), Notice::Misses("m2")].map(|it| it.on(charter));
+    let notices = [Notice::AsksForTerm(3), Notice::Misses(name("m2"))].map(|it| it.on(charter));
     world.say_on(3, WITNESSES[3], notices.to_vec()).unwrap();
     let number = world.site.open("a:1", BUG);
     world.run_for(minutes(3));

@@ -1,0 +1,287 @@
+//! Parses and writes notices, the comments that tools read (`ledger-spec/steps.md`, "Panels").
+//!
+//! Any member can sign any text. This module does not know whose notices count.
+
+use git_quorum_forge::Account;
+use serde::{Deserialize, Serialize};
+use toml_edit::DocumentMut;
+
+use super::forge::relayed::Relayed;
+use crate::charter::{CheckName, MemberName};
+use crate::id::{EntryId, Oid};
+use crate::ledger::{Comment, Statement};
+
+/// How the last line of a notice about a check begins.
+const TESTED: &str = "\nTested: ";
+
+/// A well-formed notice. Its texts are untrusted.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Notice<'a> {
+    /// No program takes the change further, for this reason.
+    NeedsPerson(&'a str),
+    /// A reviewer program had no result, for this reason.
+    CouldNotReview(&'a str),
+    /// A check had no result.
+    CouldNotCheck {
+        /// `None` if the signer has named no valid check.
+        check: Option<CheckName>,
+        cause: &'a str,
+        /// The version or the batch.
+        tested: EntryId,
+    },
+    /// A reviewer program approves with this text, but another one rejects.
+    HoldsApproval(&'a str),
+    /// The program of this reviewer does not run.
+    Pause(MemberName),
+    /// The program of this reviewer runs again.
+    Resume(MemberName),
+    /// The author asks for one more run of the failed checks.
+    Retry,
+    /// The request is merged.
+    SawMerge(Box<Observation>),
+    /// A panel has waited in vain for this machine.
+    Misses(MemberName),
+    /// A machine runs, although it has had nothing else to sign.
+    IsPresent,
+    /// A machine wants the speaker of this term.
+    AsksForTerm(u32),
+    /// A panel no longer waits for the verdicts of these machines.
+    GoesOnWithout(Vec<MemberName>),
+    /// A voter overrules another machine for maintainers.
+    Overrules(OverrulingReason),
+    /// An owner sets what all machines share.
+    TeamSettings(TeamSettings),
+}
+
+/// A merged request. Its texts are untrusted, and ledgers hold the names of its fields.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Observation {
+    pub number: u64,
+    pub url: String,
+    pub author: Account,
+    pub head: Oid,
+    /// The commit that the merge left on the branch.
+    pub commit: Oid,
+    /// `None` if the forge did not tell.
+    pub merged_by: Option<Account>,
+    /// `None` if they could not be read.
+    pub reviews: Option<Vec<ObservedReview>>,
+    /// How many reviews did not fit into the comment.
+    pub omitted: usize,
+}
+
+/// A person's last verdict on a request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ObservedReview {
+    pub by: Account,
+    /// If not, it requests changes.
+    pub approves: bool,
+    /// Whether it is about the merged head.
+    pub is_on_head: bool,
+}
+
+/// A maintainers' command that an objector has not passed on itself.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct OverrulingReason {
+    /// Its `member` is the objector.
+    #[serde(flatten)]
+    pub ruling: Relayed,
+    /// Untrusted.
+    pub reason: String,
+}
+
+/// One version of the team's settings.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct TeamSettings {
+    pub version: u32,
+    /// A part of a panel's settings, in TOML.
+    pub text: String,
+}
+
+/// The notice that a comment claims to be. Use it to tell notices from conversation, because a
+/// malformed or shortened notice keeps its kind.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NoticeKind {
+    NeedsPerson,
+    CouldNotReview,
+    CouldNotCheck,
+    HoldsApproval,
+    Pause,
+    Resume,
+    Retry,
+    SawMerge,
+    Misses,
+    IsPresent,
+    AsksForTerm,
+    GoesOnWithout,
+    Overrules,
+    TeamSettings,
+}
+
+impl NoticeKind {
+    const ALL: [Self; 14] = [
+        Self::NeedsPerson,
+        Self::CouldNotReview,
+        Self::CouldNotCheck,
+        Self::HoldsApproval,
+        Self::Pause,
+        Self::Resume,
+        Self::Retry,
+        Self::SawMerge,
+        Self::Misses,
+        Self::IsPresent,
+        Self::AsksForTerm,
+        Self::GoesOnWithout,
+        Self::Overrules,
+        Self::TeamSettings,
+    ];
+
+    /// Returns the words with which the comment begins. Ledgers hold them, so they cannot change.
+    fn label(self) -> &'static str {
+        match self {
+            Self::NeedsPerson => "needs the person: ",
+            Self::CouldNotReview => "could not review: ",
+            Self::CouldNotCheck => "could not check ",
+            Self::HoldsApproval => "holds its approval: ",
+            Self::Pause => "pause reviewer: ",
+            Self::Resume => "resume reviewer: ",
+            Self::Retry => "asks for one more run ",
+            Self::SawMerge => "saw the merge: ",
+            Self::Misses => "misses machine: ",
+            Self::IsPresent => "machine is present",
+            Self::AsksForTerm => "asks for term: ",
+            Self::GoesOnWithout => "goes on without: ",
+            Self::Overrules => "overrules: ",
+            Self::TeamSettings => "team settings: ",
+        }
+    }
+
+    /// Returns the kind whose label begins a comment, even if the rest is malformed.
+    pub fn of(text: &str) -> Option<Self> {
+        Self::ALL
+            .into_iter()
+            .find(|kind| text.starts_with(kind.label()))
+    }
+
+    /// Returns whether the notice is about who takes part. Its text is then one short line.
+    pub fn is_about_attendance(self) -> bool {
+        matches!(
+            self,
+            Self::Misses | Self::IsPresent | Self::AsksForTerm | Self::GoesOnWithout
+        )
+    }
+}
+
+impl<'a> Notice<'a> {
+    /// Parses the text of a comment. Returns `None` for an ordinary comment or a malformed notice.
+    pub fn parse(text: &'a str) -> Option<Self> {
+        let kind = NoticeKind::of(text)?;
+        let rest = text.strip_prefix(kind.label())?;
+        Some(match kind {
+            NoticeKind::NeedsPerson => Self::NeedsPerson(rest),
+            NoticeKind::CouldNotReview => Self::CouldNotReview(rest),
+            NoticeKind::CouldNotCheck => Self::parse_could_not_check(rest)?,
+            NoticeKind::HoldsApproval => Self::HoldsApproval(rest),
+            NoticeKind::Pause => Self::Pause(rest.parse().ok()?),
+            NoticeKind::Resume => Self::Resume(rest.parse().ok()?),
+            NoticeKind::Retry => Self::Retry,
+            NoticeKind::SawMerge => Self::SawMerge(serde_json::from_str(rest).ok()?),
+            NoticeKind::Misses => Self::Misses(rest.parse().ok()?),
+            NoticeKind::IsPresent => Self::IsPresent,
+            NoticeKind::AsksForTerm => Self::AsksForTerm(rest.parse().ok()?),
+            // An invalid name must not hide the other absent machines from an audit.
+            NoticeKind::GoesOnWithout => {
+                Self::GoesOnWithout(rest.split(' ').filter_map(|it| it.parse().ok()).collect())
+            }
+            NoticeKind::Overrules => Self::Overrules(serde_json::from_str(rest).ok()?),
+            NoticeKind::TeamSettings => {
+                let (version, toml) = rest.split_once('\n')?;
+                toml.parse::<DocumentMut>().ok()?;
+                Self::TeamSettings(TeamSettings {
+                    version: version.parse().ok()?,
+                    text: toml.to_owned(),
+                })
+            }
+        })
+    }
+
+    fn parse_could_not_check(rest: &'a str) -> Option<Self> {
+        let (words, id) = rest.rsplit_once(TESTED)?;
+        let tested = id.parse().ok()?;
+        if let Some((name, cause)) = words.split_once(": ")
+            && let Ok(check) = name.parse()
+        {
+            return Some(Self::CouldNotCheck {
+                check: Some(check),
+                cause,
+                tested,
+            });
+        }
+        Some(Self::CouldNotCheck {
+            check: None,
+            cause: words,
+            tested,
+        })
+    }
+
+    /// Returns the text of the comment.
+    pub fn text(&self) -> String {
+        let rest = match self {
+            Self::NeedsPerson(text) | Self::CouldNotReview(text) | Self::HoldsApproval(text) => {
+                (*text).to_owned()
+            }
+            Self::CouldNotCheck {
+                check,
+                cause,
+                tested,
+            } => match check {
+                Some(check) => format!("{check}: {cause}{TESTED}{tested}"),
+                None => format!("{cause}{TESTED}{tested}"),
+            },
+            Self::Pause(name) | Self::Resume(name) | Self::Misses(name) => name.to_string(),
+            Self::Retry => "of the failed checks".to_owned(),
+            Self::SawMerge(observation) => json_of(observation),
+            Self::IsPresent => String::new(),
+            Self::AsksForTerm(term) => term.to_string(),
+            Self::GoesOnWithout(names) => {
+                Vec::from_iter(names.iter().map(MemberName::as_str)).join(" ")
+            }
+            Self::Overrules(reason) => json_of(reason),
+            Self::TeamSettings(TeamSettings { version, text }) => format!("{version}\n{text}"),
+        };
+        format!("{}{rest}", self.kind().label())
+    }
+
+    /// Returns the notice as a comment on a proposal.
+    pub fn on(&self, proposal: EntryId) -> Statement {
+        let text = self.text();
+        Statement::Comment(Comment { proposal, text })
+    }
+
+    fn kind(&self) -> NoticeKind {
+        match self {
+            Self::NeedsPerson(_) => NoticeKind::NeedsPerson,
+            Self::CouldNotReview(_) => NoticeKind::CouldNotReview,
+            Self::CouldNotCheck { .. } => NoticeKind::CouldNotCheck,
+            Self::HoldsApproval(_) => NoticeKind::HoldsApproval,
+            Self::Pause(_) => NoticeKind::Pause,
+            Self::Resume(_) => NoticeKind::Resume,
+            Self::Retry => NoticeKind::Retry,
+            Self::SawMerge(_) => NoticeKind::SawMerge,
+            Self::Misses(_) => NoticeKind::Misses,
+            Self::IsPresent => NoticeKind::IsPresent,
+            Self::AsksForTerm(_) => NoticeKind::AsksForTerm,
+            Self::GoesOnWithout(_) => NoticeKind::GoesOnWithout,
+            Self::Overrules(_) => NoticeKind::Overrules,
+            Self::TeamSettings(_) => NoticeKind::TeamSettings,
+        }
+    }
+}
+
+/// Returns the JSON that a notice holds for a value: one line, with sorted keys.
+pub(super) fn json_of(value: &impl Serialize) -> String {
+    serde_json::json!(value).to_string()
+}
+
+#[cfg(test)]
+mod tests;
