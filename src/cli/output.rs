@@ -16,6 +16,7 @@ use super::progress;
 use super::style::{Role, Text};
 use crate::client::{Code, Error, Exit, Retry};
 use crate::quote;
+use crate::repo::FileObstacle;
 
 /// What a command did or found.
 #[derive(Debug)]
@@ -88,6 +89,10 @@ pub struct Failure {
     has_own_lines: bool,
     /// Whether the text says everything, so that people get no error beside it.
     is_result: bool,
+    /// Why the system refused access to a file, if it did.
+    pub(super) obstacle: Option<FileObstacle>,
+    /// Whether Git got HTTP 403 from a remote or a proxy.
+    pub(super) is_http_forbidden: bool,
     // `hint` and `data` are boxed to keep results small.
     hint: Box<Hint>,
     data: Option<Box<Value>>,
@@ -106,6 +111,8 @@ impl Failure {
             message: message.into(),
             has_own_lines: false,
             is_result: false,
+            obstacle: None,
+            is_http_forbidden: false,
             hint: Box::new(hints::usual(code)),
             data: None,
             text: Text::default(),
@@ -152,9 +159,10 @@ impl Failure {
         self
     }
 
-    /// Returns whether the message or a note contains these words.
-    pub fn mentions(&self, words: &str) -> bool {
-        self.message.contains(words) || self.notes.iter().any(|note| note.contains(words))
+    /// The same failure with an obstacle as its cause, unless it has one already.
+    pub(super) fn or_obstacle(mut self, obstacle: Option<FileObstacle>) -> Self {
+        self.obstacle = self.obstacle.or(obstacle);
+        self
     }
 
     /// The same failure with another next step. `None` keeps the usual one.

@@ -4,8 +4,8 @@ use serde::Serialize;
 
 use super::style::Text;
 use super::{CommandResult, Failure, Reply, hints, notes};
-use crate::client::{Answer, Code, Error, Outcome};
-use crate::repo::{RefError, RepoError};
+use crate::client::{Answer, Code, Error, Note, Outcome};
+use crate::repo::{RefError, RepoError, git_output_behind};
 use crate::signer::SignerError;
 
 /// Prints a response of the client. `text` is the view for people. `refusal` says why the result is
@@ -25,6 +25,7 @@ pub fn reply<V: Serialize, T: Into<Text>>(
         Outcome::No(code) => {
             let failure = Failure::of_code(code, refusal(&answer.view))
                 .in_own_lines()
+                .or_obstacle(answer.notes.iter().find_map(Note::file_obstacle))
                 .data(&answer.view);
             Err(failure.with_text(text).with_notes(notes).with_next(next))
         }
@@ -57,7 +58,10 @@ described_by_the_client!(RepoError, RefError, SignerError);
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         let hint = hints::after(&error);
-        let mut failure = Failure::of_code(error.code, error.message).with_next(Some(hint));
+        let mut failure = Failure::of_code(error.code, &error.message)
+            .with_next(Some(hint))
+            .or_obstacle(error.file_obstacle());
+        failure.is_http_forbidden = git_output_behind(&error).is_some_and(|it| it.contains("403"));
         if error.code == Code::NotSeen {
             // The message lists changes of a charter, whose names have no line breaks.
             failure = failure.in_own_lines();

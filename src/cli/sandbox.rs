@@ -9,6 +9,7 @@ use git_quorum_forge::GitAddress;
 use super::{Failure, environment, shell};
 use crate::client::{Code, has_service, own_sign_state, usual_remote};
 use crate::quote;
+use crate::repo::FileObstacle;
 
 /// The codes of failures that a refused write can cause.
 const AFTER_WRITES: [Code; 6] = [
@@ -18,13 +19,6 @@ const AFTER_WRITES: [Code; 6] = [
     Code::Incomplete,
     Code::SignState,
     Code::WriteFailed,
-];
-
-/// How a read-only mount, Seatbelt and Landlock refuse a write.
-const REFUSALS: [&str; 3] = [
-    "Read-only file system",
-    "Operation not permitted",
-    "Permission denied",
 ];
 
 const CODEX_NETWORK: &str = "Codex's sandbox has no network: set network_access = true under \
@@ -46,7 +40,7 @@ pub fn with_advice(failure: Failure) -> Failure {
             return failure.hint("ask your user to run `git quorum start` outside the sandbox");
         }
         if has_code(&Code::AccessDenied)
-            && failure.mentions("403")
+            && failure.is_http_forbidden
             && let Some(address) = service_address()
         {
             return failure.hint(format!(
@@ -55,10 +49,10 @@ pub fn with_advice(failure: Failure) -> Failure {
             ));
         }
     }
-    let is_refused = REFUSALS.iter().any(|words| failure.mentions(words));
+    let is_refused = failure.obstacle.is_some_and(FileObstacle::forbids_access);
     // IO also stands for files that cannot be read.
     let is_write = AFTER_WRITES.iter().any(has_code)
-        || (has_code(&Code::Io) && failure.mentions("Read-only file system"));
+        || (has_code(&Code::Io) && failure.obstacle == Some(FileObstacle::ReadOnly));
     if !is_refused || !is_write {
         return failure;
     }

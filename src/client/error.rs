@@ -6,7 +6,7 @@ use super::code::{Code, Exit, Retry};
 use super::next_step::NextStep;
 use crate::quote;
 use crate::reader::ReadError;
-use crate::repo::{GitError, RefError, RepoError, TransportError};
+use crate::repo::{FileObstacle, GitError, RefError, RepoError, TransportError, obstacle_behind};
 use crate::signer::SignerError;
 use crate::signer::state::StateError;
 use crate::store::{AppendError, ExchangeError, LoadError};
@@ -27,6 +27,8 @@ pub struct Error {
     /// What was found, where a program needs more than the message.
     pub details: Option<Box<Value>>,
     source: Option<Box<dyn std::error::Error + Send + Sync>>,
+    /// The cause of an error that has no source to tell it.
+    obstacle: Option<FileObstacle>,
 }
 
 /// The result of an action.
@@ -42,6 +44,7 @@ impl Error {
             remedy: None,
             details: None,
             source: None,
+            obstacle: None,
         }
     }
 
@@ -93,11 +96,21 @@ impl Error {
 
     /// Whether a full disk can be the cause. Git does not always say so. Missing permissions stay.
     pub(crate) fn may_be_full_disk(&self) -> bool {
-        let lasting = ["ermission", "not permitted", "Read-only file system"];
         matches!(
             self.code,
             Code::CannotWrite | Code::Io | Code::Git | Code::SignState
-        ) && !lasting.iter().any(|cause| self.message.contains(cause))
+        ) && !self
+            .file_obstacle()
+            .is_some_and(FileObstacle::forbids_access)
+    }
+
+    /// Returns why the system refused access to a file. `None` if the error has another cause.
+    pub(crate) fn file_obstacle(&self) -> Option<FileObstacle> {
+        self.obstacle.or_else(|| obstacle_behind(self))
+    }
+
+    pub(crate) fn with_obstacle(self, obstacle: Option<FileObstacle>) -> Self {
+        Self { obstacle, ..self }
     }
 
     fn caused_by(self, source: impl std::error::Error + Send + Sync + 'static) -> Self {
@@ -302,4 +315,21 @@ pub(crate) fn path_setting(path: &std::path::Path) -> Result<String> {
     }
     let text = path.to_str().map(str::to_owned);
     text.ok_or_else(|| Error::new(Code::BadPath, format!("{path:?} is not UTF-8.")))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::ErrorKind;
+    use std::path::Path;
+
+    use super::*;
+
+    #[test]
+    fn the_wording_of_an_error_does_not_decide_whether_the_disk_may_be_full() {
+        let full = Error::file(Path::new("permissions/a"), ErrorKind::StorageFull.into());
+        assert!(full.may_be_full_disk());
+        let mut denied = Error::file(Path::new("a"), ErrorKind::PermissionDenied.into());
+        denied.message.clear();
+        assert!(!denied.may_be_full_disk());
+    }
 }

@@ -12,6 +12,7 @@ use crate::consensus::Subject;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Reject;
 use crate::quote::shell_word;
+use crate::repo::FileObstacle;
 use crate::signer::state::Repair;
 use crate::store::{KeptRemote, LaneEvent, RefusedProposal, Resettled, Untracked};
 use git_quorum_owners::Remark;
@@ -271,6 +272,18 @@ impl Note {
                 ..
             } => Some(message),
             _ => None,
+        }
+    }
+
+    /// Returns the obstacle that Git named when a part of a sync failed, if any.
+    ///
+    /// These public variants cannot gain a field, so Git's output is available only in their text.
+    pub(crate) fn file_obstacle(&self) -> Option<FileObstacle> {
+        match self {
+            Note::NotPassedOn { why, .. } | Note::NotMoved { why, .. } => {
+                FileObstacle::in_output(why)
+            }
+            _ => FileObstacle::in_output(self.why_not_fetched()?),
         }
     }
 }

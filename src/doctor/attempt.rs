@@ -5,7 +5,10 @@
 
 use super::findings::{Findings, Status, Weight};
 use crate::id::Oid;
-use crate::repo::{Expect, PushReport, PushStatus, RefEdit, RefPush, Repo, reports_failed_write};
+use crate::repo::{
+    Expect, FileObstacle, PushReport, PushStatus, RefEdit, RefPush, RemoteFeature, Repo,
+    TransportError, git_output_behind, obstacle_behind, reports_failed_write,
+};
 
 /// The result of an attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -14,8 +17,12 @@ pub(super) enum AttemptOutcome {
     Refused(String),
     /// Only the lock stopped the attempt.
     LetThrough,
-    /// Something else stopped the attempt, or it could not be made. Holds the reason.
-    Unclear(String),
+    /// Something else stopped the attempt, or it could not be made.
+    Unclear {
+        why: String,
+        /// What helps, if the obstacle has nothing to do with our hooks.
+        fix: Option<&'static str>,
+    },
 }
 
 /// Refusals that say nothing about the rule that an attempt would break.
@@ -34,7 +41,26 @@ impl AttemptOutcome {
     pub(super) fn of_refusal(message: &str) -> Self {
         match code_in(message) {
             Some(code) if !INCIDENTAL.contains(&code.as_str()) => Self::Refused(code),
-            _ => Self::Unclear(summary(message)),
+            _ => Self::Unclear {
+                why: summary(message),
+                fix: fix_for_output(message),
+            },
+        }
+    }
+
+    /// Returns the outcome of a failed command, whose output may hold the refusal of a hook.
+    pub(super) fn of_failure(error: &(dyn std::error::Error + 'static)) -> Self {
+        match git_output_behind(error) {
+            Some(output) => Self::of_refusal(output),
+            None => Self::of_error(error),
+        }
+    }
+
+    /// Returns the outcome of an attempt that an error ended before any hook could judge it.
+    pub(super) fn of_error(error: &(dyn std::error::Error + 'static)) -> Self {
+        Self::Unclear {
+            why: summary(&error.to_string()),
+            fix: fix_for_error(error),
         }
     }
 }
@@ -71,13 +97,16 @@ impl TestPush<'_> {
             Err(error) => {
                 let why = summary(&error.to_string());
                 let found = format!("the ref could not be locked for the attempt: {why}");
-                return AttemptOutcome::Unclear(found);
+                return AttemptOutcome::Unclear {
+                    why: found,
+                    fix: Some(FOLLOW_MESSAGE),
+                };
             }
         };
         // With its old value named, Git never moves another ref in its place.
         let old = match self.repo.read(name) {
             Ok(old) => old.map_or(Expect::Absent, Expect::Is),
-            Err(error) => return AttemptOutcome::Unclear(summary(&error.to_string())),
+            Err(error) => return AttemptOutcome::of_error(&error),
         };
         let pushed = RefPush {
             name: name.to_owned(),
@@ -91,10 +120,7 @@ impl TestPush<'_> {
             .push_to(&here, self.receive_pack, &pushed, self.atomic)
         {
             Ok(report) => outcome(&report, name),
-            Err(error) => {
-                let text = error.to_string();
-                AttemptOutcome::of_refusal(error.git_message().unwrap_or(&text))
-            }
+            Err(error) => AttemptOutcome::of_failure(&error),
         }
     }
 }
@@ -121,7 +147,10 @@ fn outcome(report: &PushReport, name: &str) -> AttemptOutcome {
             }
         }
         Some(PushStatus::Ok) => AttemptOutcome::LetThrough,
-        other => AttemptOutcome::Unclear(format!("the push ended in an unexpected way: {other:?}")),
+        other => AttemptOutcome::Unclear {
+            why: format!("the push ended in an unexpected way: {other:?}"),
+            fix: None,
+        },
     }
 }
 
@@ -185,8 +214,8 @@ impl Findings {
                 "got past the gate (nothing moved)".to_owned(),
             ),
             // The attempt ended before the protection was reached.
-            Unclear(why) => {
-                mend = fix_for(why).unwrap_or(mend);
+            Unclear { why, fix } => {
+                mend = fix.unwrap_or(mend);
                 (Status::NotTestable, format!("ended early: {why}"))
             }
         };
@@ -197,30 +226,45 @@ impl Findings {
 
 /// The advice for an attempt whose message already names the obstacle.
 const FOLLOW_MESSAGE: &str = "do what the message says, then run again: git quorum doctor";
+const FREE_SPACE: &str = "free some disk space";
 /// The advice for an attempt that this user may not make.
 const RUN_AS_RECEIVER: &str = "run this as the user that receives pushes: git quorum doctor";
 
 /// Returns what helps against an obstacle that has nothing to do with our hooks. `None` if the
-/// message names no such obstacle.
-fn fix_for(why: &str) -> Option<&'static str> {
+/// error has no such cause.
+fn fix_for_error(error: &(dyn std::error::Error + 'static)) -> Option<&'static str> {
+    if let Some(TransportError::Lacks {
+        feature: RemoteFeature::AtomicPush,
+        ..
+    }) = error.downcast_ref()
+    {
+        return Some("git config receive.advertiseAtomic true");
+    }
+    if let Some(output) = git_output_behind(error) {
+        return fix_for_output(output);
+    }
+    match obstacle_behind(error)? {
+        FileObstacle::DiskFull => Some(FREE_SPACE),
+        FileObstacle::Denied => Some(RUN_AS_RECEIVER),
+        FileObstacle::ReadOnly | FileObstacle::NotPermitted => None,
+    }
+}
+
+/// The same for what Git or a hook printed.
+fn fix_for_output(output: &str) -> Option<&'static str> {
     let known = [
-        (
-            "does not support atomic pushes",
-            "git config receive.advertiseAtomic true",
-        ),
         ("dubious ownership", RUN_AS_RECEIVER),
         (
             "bad object refs/",
             "do what stray-files says, then run again: git quorum doctor",
         ),
-        ("could not be locked", FOLLOW_MESSAGE),
         ("GATE_BUSY", FOLLOW_MESSAGE),
         ("GATE_UNAVAILABLE", FOLLOW_MESSAGE),
-        ("No space left on device", "free some disk space"),
+        ("No space left on device", FREE_SPACE),
         // Matches both "Permission" and "permission".
         ("ermission denied", RUN_AS_RECEIVER),
     ];
-    let found = known.iter().find(|(words, _)| why.contains(words));
+    let found = known.iter().find(|(words, _)| output.contains(words));
     found.map(|(_, mend)| *mend)
 }
 

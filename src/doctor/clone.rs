@@ -149,7 +149,7 @@ impl CloneTests<'_> {
         match self.repo.hold(&[RefEdit::force(name.to_owned(), new)]) {
             Ok(_held) => AttemptOutcome::LetThrough,
             Err(RefError::Refused { message }) => AttemptOutcome::of_refusal(&message),
-            Err(error) => AttemptOutcome::Unclear(error.to_string()),
+            Err(error) => AttemptOutcome::of_error(&error),
         }
     }
 
@@ -204,7 +204,7 @@ impl CloneTests<'_> {
         {
             Ok(_) => AttemptOutcome::LetThrough,
             Err(TransportError::Stopped { message, .. }) => AttemptOutcome::of_refusal(&message),
-            Err(error) => AttemptOutcome::Unclear(error.to_string()),
+            Err(error) => AttemptOutcome::of_error(&error),
         };
         let what = format!("to push an undecided commit to {target} past this clone's hook");
         findings.should_be_refused(&Attempt::in_clone(check, &what), &outcome);

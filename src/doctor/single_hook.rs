@@ -162,7 +162,7 @@ fn report_shadow(repo: &Repo, findings: &mut Findings) {
 pub(super) fn try_without_push(repo: &Repo, name: &str, stray: Oid, findings: &mut Findings) {
     let outcome = match repo.hold(&[RefEdit::force(name.to_owned(), Some(stray))]) {
         Ok(_) => AttemptOutcome::LetThrough,
-        Err(error) => AttemptOutcome::of_refusal(&error.to_string()),
+        Err(error) => AttemptOutcome::of_failure(&error),
     };
     let attempt = Attempt {
         check: "without-push",

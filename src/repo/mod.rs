@@ -19,6 +19,7 @@ mod process;
 pub mod refs;
 mod remotes;
 mod repository;
+mod root_cause;
 mod scratch;
 mod settings;
 mod sharing;
@@ -53,6 +54,7 @@ pub use objects::merge::{Ident, MergeOutcome, TrialMerge};
 pub(crate) use objects::submodule_pointers::SubmodulePointer;
 pub use objects::{Object, ObjectKind, Objects, blob_id, commit_id, keep_no_copies};
 pub use objects::{change, merge};
+pub(crate) use process::cause::FileObstacle;
 pub use process::cause::{
     BadSetting, RemoteFeature, is_lasting_obstacle, remedy_of_failed_write, reports_failed_write,
 };
@@ -85,6 +87,7 @@ pub(crate) use remotes::submodules::submodule_url;
 pub(crate) use remotes::transport::service_key;
 pub(crate) use remotes::unattended::Login;
 pub use repository::Repo;
+pub(crate) use root_cause::{git_output_behind, obstacle_behind};
 pub use settings::hooks::HOOKS_PATH;
 pub use sharing::{FileKind, Sharing};
 pub(crate) use snapshot::UntrackedFile;

@@ -13,7 +13,7 @@ use crate::cli::table::{self, Data, Examples, Table};
 use crate::cli::{CommandResult, Failure, Reply, help, shell};
 use crate::client::Code;
 use crate::quote;
-use crate::repo::is_same_directory;
+use crate::repo::{is_same_directory, obstacle_behind};
 
 /// The section of commands that users run.
 const SECTION: &str = "1";
@@ -151,7 +151,8 @@ fn install(pages: &[Page], dir: &Path) -> CommandResult {
 }
 
 fn write_failed(path: &Path, e: std::io::Error) -> Failure {
-    Failure::of_code(Code::WriteFailed, format!("{}: {e}", path.display())).hint(
+    let failure = Failure::of_code(Code::WriteFailed, format!("{}: {e}", path.display()));
+    failure.or_obstacle(obstacle_behind(&e)).hint(
         "name a directory that you may write: git quorum man --install --dir ~/.local/share/man/man1",
     )
 }

@@ -203,8 +203,13 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
             (tried.overrules, tried.overrides) = (said.overrules, said.overrides);
             let mut output = QuotedOutput::default();
             let print = &mut |piece: &[u8]| output.print(piece);
-            review_after_trial(writer, (&context, &options), tried, print, &mut notes)
-                .map_err(|error| Failure::from(error).with_notes(notes.iter().map(describe)))?
+            review_after_trial(writer, (&context, &options), tried, print, &mut notes).map_err(
+                |error| {
+                    Failure::from(error)
+                        .or_obstacle(notes.iter().find_map(|it| it.file_obstacle()))
+                        .with_notes(notes.iter().map(describe))
+                },
+            )?
         }
         None => review_with(&mut writer, request, &said)?,
     };

@@ -3,7 +3,7 @@
 use super::hint::Hint;
 use super::steps::step;
 use crate::client::{Code, Error};
-use crate::repo::remedy_of_failed_write;
+use crate::repo::FileObstacle;
 
 /// What to do after an error.
 pub fn after(error: &Error) -> Hint {
@@ -15,7 +15,7 @@ pub fn after(error: &Error) -> Hint {
         Code::CannotWrite | Code::Io | Code::SignState | Code::WriteFailed
     );
     // A full disk and a missing permission need different advice, whatever the command did.
-    if is_about_files && let Some(remedy) = remedy_of_failed_write(&error.message) {
+    if is_about_files && let Some(remedy) = error.file_obstacle().and_then(FileObstacle::remedy) {
         return Hint::words(remedy);
     }
     let usual = usual(error.code);

@@ -12,7 +12,7 @@ use crate::client::session::remote::{PUSH_TRIES, PushReply};
 use crate::client::{Code, NextStep};
 use crate::consensus::landing::{furthest, path};
 use crate::id::{EntryId, Oid};
-use crate::repo::RefEdit;
+use crate::repo::{RefEdit, obstacle_behind};
 use crate::store::{BindingError, PushOutcome, RefUpdate, check_binding};
 use crate::wording::{approval_count, override_clause};
 
@@ -321,9 +321,9 @@ fn landing(
 fn cannot_check(decision: EntryId, error: &BindingError) -> Error {
     let message = format!("Decision {} cannot land: {error}.", decision.short());
     match error {
-        BindingError::Objects(_) => {
-            Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch)
-        }
+        BindingError::Objects(_) => Error::new(Code::Incomplete, message)
+            .with_obstacle(obstacle_behind(error))
+            .next(NextStep::SyncAndFetch),
         BindingError::Differs(_) => Error::new(Code::FalseProposal, message).next(NextStep::Verify),
     }
 }

@@ -5,6 +5,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
 use crate::id::EntryId;
+use crate::repo::obstacle_behind;
 use crate::store::{BindingError, check_binding};
 
 impl Session {
@@ -35,7 +36,9 @@ fn binding_failed(proposal: EntryId, error: BindingError) -> Error {
                 "Some of the proposed commits are not in this repository, so it cannot check \
                  them: {error}"
             );
-            Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch)
+            Error::new(Code::Incomplete, message)
+                .with_obstacle(obstacle_behind(&error))
+                .next(NextStep::SyncAndFetch)
         }
         BindingError::Differs(field) => {
             let message = format!(

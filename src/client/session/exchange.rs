@@ -8,6 +8,7 @@ use super::service::with_limits_for;
 use crate::client::{Code, Error, Note, Result};
 use crate::id::Oid;
 use crate::install::complete_refspecs;
+use crate::repo::git_output_behind;
 use crate::store::{Exchange, LoadError, exchange};
 
 /// Pauses before each retry of a sync that raced with another process.
@@ -68,9 +69,9 @@ impl Session {
                 Ok(found) => return Ok(found),
                 Err(error) => Error::from(error),
             };
-            // `git fetch` reports a ref that moved only in its message.
+            // `git fetch` reports a ref that moved only in its output.
             let is_race = matches!(error.code, Code::RefMoved | Code::Locked)
-                || error.message.contains("cannot lock ref");
+                || git_output_behind(&error).is_some_and(|it| it.contains("cannot lock ref"));
             if !is_race {
                 return Err(error);
             }

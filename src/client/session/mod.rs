@@ -38,7 +38,7 @@ use crate::consensus::landing::furthest;
 use crate::id::{EntryId, IdError, Oid};
 use crate::ledger::{Succession, parse_again};
 use crate::quote;
-use crate::repo::{ObjectKind, Repo, remedy_of_failed_write};
+use crate::repo::{ObjectKind, Repo};
 use crate::store::{
     KeptRemotes, LoadError, Loaded, Trust, charter_in_force, find_ledgers, load, resettle,
 };
@@ -381,7 +381,9 @@ impl Session {
                     "{} It can be among what could not be fetched: {why}",
                     error.message
                 );
-                Error::new(Code::Incomplete, message).next(self.after_incomplete_exchange())
+                Error::new(Code::Incomplete, message)
+                    .with_obstacle(self.notes.iter().find_map(Note::file_obstacle))
+                    .next(self.after_incomplete_exchange())
             }
             _ => error,
         }
@@ -546,8 +548,8 @@ impl Session {
         if let Some(file) = self.repo.stray_ref_files().into_iter().next() {
             return NextStep::RemoveStrayFile(file);
         }
-        let mut reasons = self.notes.iter().filter_map(Note::why_not_fetched);
-        match reasons.find_map(remedy_of_failed_write) {
+        let mut failures = self.notes.iter().filter(|it| it.is_not_fetched());
+        match failures.find_map(|it| it.file_obstacle()?.remedy()) {
             Some(remedy) => NextStep::Do(remedy.to_owned()),
             None => NextStep::Sync,
         }

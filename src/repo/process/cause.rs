@@ -110,27 +110,67 @@ pub fn reports_failed_write(message: &str) -> bool {
 
 /// Returns the remedy for a failed write. Returns `None` if the message names no known cause.
 pub fn remedy_of_failed_write(message: &str) -> Option<&'static str> {
-    let known: [(&[&str], &str); 3] = [
-        (
-            &["No space left on device", "Disk quota exceeded"],
-            "free space on that disk, and run the command again; what was signed is kept",
-        ),
-        (
-            &["Read-only file system"],
-            "mount that disk writable, or work in a clone on another one; what was signed is kept",
-        ),
-        (
-            &["Permission denied", "insufficient permission"],
-            "run the command as the owner of that directory, or let this user write there; what was \
-             signed is kept",
-        ),
-    ];
-    for (phrases, remedy) in known {
-        if contains_any(message, phrases) {
-            return Some(remedy);
+    FileObstacle::in_output(message)?.remedy()
+}
+
+/// Why the system refused to read or write a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum FileObstacle {
+    /// The disk or the user's quota is full.
+    DiskFull,
+    ReadOnly,
+    /// The file's permissions or Landlock forbid it (`EACCES`).
+    Denied,
+    /// Something else forbids it, such as Seatbelt (`EPERM`).
+    NotPermitted,
+}
+
+impl FileObstacle {
+    /// Returns the obstacle that the output of Git or libgit2 names, if any.
+    pub fn in_output(output: &str) -> Option<Self> {
+        let known: [(Self, &[&str]); 4] = [
+            (
+                Self::DiskFull,
+                &["No space left on device", "Disk quota exceeded"],
+            ),
+            (Self::ReadOnly, &["Read-only file system"]),
+            (
+                Self::Denied,
+                &["Permission denied", "insufficient permission"],
+            ),
+            (
+                Self::NotPermitted,
+                &["not permitted", "unable to set permission"],
+            ),
+        ];
+        known
+            .into_iter()
+            .find(|(_, phrases)| contains_any(output, phrases))
+            .map(|(obstacle, _)| obstacle)
+    }
+
+    /// Returns whether access is forbidden, so that free space would not help.
+    pub fn forbids_access(self) -> bool {
+        self != Self::DiskFull
+    }
+
+    /// Returns what the user can do. `None` if no advice fits every case.
+    pub fn remedy(self) -> Option<&'static str> {
+        match self {
+            Self::DiskFull => {
+                Some("free space on that disk, and run the command again; what was signed is kept")
+            }
+            Self::ReadOnly => Some(
+                "mount that disk writable, or work in a clone on another one; what was signed is \
+                 kept",
+            ),
+            Self::Denied => Some(
+                "run the command as the owner of that directory, or let this user write there; \
+                 what was signed is kept",
+            ),
+            Self::NotPermitted => None,
         }
     }
-    None
 }
 
 /// Returns whether a line that a remote printed names an obstacle that stays if the push is tried

@@ -12,7 +12,7 @@ use crate::repo::process::cause::reports_large_push;
 use crate::repo::refs::check_ref_name;
 use crate::repo::refs::lookup::full_names_that_find;
 use crate::repo::refs::transaction::{Expect, RefEdit};
-use crate::repo::{PushReport, PushStatus, Repo, RepoError, TransportError};
+use crate::repo::{PushReport, PushStatus, Repo, RepoError, TransportError, git_output_behind};
 
 /// A ref that a push moves on the remote.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -146,7 +146,10 @@ impl Repo {
             };
             let is_cause = match &pushed {
                 Ok(_) => true,
-                Err(error) => is_ambiguous(error) || error.to_string().contains(&found),
+                Err(error) => {
+                    is_ambiguous(error)
+                        || git_output_behind(error).is_some_and(|it| it.contains(&found))
+                }
             };
             if is_cause {
                 return Err(TransportError::Misled {
@@ -226,7 +229,7 @@ fn reports_every_ref(report: &PushReport, refs: &[RefPush]) -> bool {
 
 /// Returns whether git found several refs for one name, and pushed nothing.
 fn is_ambiguous(error: &TransportError) -> bool {
-    error.to_string().contains("matches more than one")
+    git_output_behind(error).is_some_and(|it| it.contains("matches more than one"))
 }
 
 #[cfg(test)]

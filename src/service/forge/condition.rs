@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::client::{Code, Error};
 use crate::id::{EntryId, Oid};
-use crate::repo::RepoError;
+use crate::repo::{FileObstacle, RepoError};
 
 /// The result of a contact with the forge. An error is the condition that it leaves a mirror in.
 pub(crate) type ForgeResult<T> = Result<T, MirrorCondition>;
@@ -89,6 +89,7 @@ impl MirrorCondition {
         };
         let words = self.words().unwrap_or_default();
         Error::new(code, format!("Cannot {what}: {words}"))
+            .with_obstacle(FileObstacle::in_output(words))
     }
 
     /// Returns what the forge or git said about a failure. It is untrusted text.

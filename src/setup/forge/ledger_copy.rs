@@ -94,7 +94,10 @@ pub(crate) fn fetch(site: &Site<'_>) -> Result<bool> {
     if let Some(why) = fetched.notes.iter().find_map(|it| it.why_not_fetched()) {
         let message = format!("A part of the forge's ledger could not be fetched: {why}");
         let next = NextStep::Do("run the command again".to_owned());
-        return Err(Error::new(Code::ExchangeIncomplete, message).next(next));
+        let obstacle = fetched.notes.iter().find_map(|it| it.file_obstacle());
+        return Err(Error::new(Code::ExchangeIncomplete, message)
+            .with_obstacle(obstacle)
+            .next(next));
     }
     let owner = parse_name(OWNER)?;
     let charter = fetched.ledgers.first().and_then(|it| it.charter());
