@@ -23,7 +23,7 @@ pub fn if_asked(is_asked: bool, repo: &Repo, key: Option<&Path>) -> Result<Optio
         return Ok(None);
     }
     refuse_runner(repo)?;
-    let why = match probe(secrets(repo, key)?) {
+    let why = match probe(secrets(repo, key)?, &std::env::temp_dir()) {
         Ok(confinement) if confinement.holds().protects_files() => return Ok(Some(confinement)),
         Ok(confinement) => confinement.holds().describe(),
         Err(error) => untried(&error),
@@ -35,7 +35,7 @@ pub fn if_asked(is_asked: bool, repo: &Repo, key: Option<&Path>) -> Result<Optio
 
 /// Returns the finding of `doctor`. It is advice, because the gate holds without confinement.
 pub fn finding(repo: &Repo) -> Result<Finding> {
-    let (status, found) = match probe(secrets(repo, None)?) {
+    let (status, found) = match probe(secrets(repo, None)?, &std::env::temp_dir()) {
         Ok(it) if it.holds().protects_files() => (Status::Proven, it.holds().describe()),
         Ok(it) => (Status::Missing, it.holds().describe()),
         Err(error) => (Status::NotTestable, untried(&error)),
@@ -54,19 +54,18 @@ pub fn finding(repo: &Repo) -> Result<Finding> {
     })
 }
 
-/// Returns whether this machine can keep a command from reading files.
-pub fn protects_files() -> bool {
-    probe(Vec::new()).is_ok_and(|confinement| confinement.holds().protects_files())
+/// Returns whether this machine can keep a command from reading files. Tries that in `scratch`.
+pub fn protects_files(scratch: &Path) -> bool {
+    probe(Vec::new(), scratch).is_ok_and(|confinement| confinement.holds().protects_files())
 }
 
 fn untried(error: &io::Error) -> String {
     format!("the confinement of commands could not be tried: {error}")
 }
 
-fn probe(secrets: Vec<PathBuf>) -> io::Result<Confinement> {
+fn probe(secrets: Vec<PathBuf>, scratch: &Path) -> io::Result<Confinement> {
     let variables: Vec<_> = std::env::vars_os().collect();
-    let scratch = std::env::temp_dir();
-    Confinement::probe(std::env::current_exe()?, &variables, secrets, &scratch)
+    Confinement::probe(std::env::current_exe()?, &variables, secrets, scratch)
 }
 
 /// Returns the paths of the clone, its keys and the sign state. `key` is the value of `--key`.

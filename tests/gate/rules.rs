@@ -852,29 +852,28 @@ fn the_gate_leaves_ordinary_branches_alone() {
         &["NO_PROPOSAL"],
     );
     // A name that is not valid UTF-8. The file system of macOS cannot store it.
-    if cfg!(target_os = "macos") {
-        return;
-    }
-    use std::os::unix::ffi::OsStrExt as _;
-    let spec = [format!("{second}:refs/heads/").as_bytes(), b"\xff"].concat();
-    let mut push = std::process::Command::new("git");
-    push.current_dir(site.desk())
-        .arg("push")
-        .arg(site.server())
-        .arg(std::ffi::OsStr::from_bytes(&spec));
-    assert!(push.output().unwrap().status.success());
-    let deletion = std::ffi::OsStr::from_bytes(b":refs/heads/\xff");
-    let mut push = std::process::Command::new("git");
-    assert!(
+    if !cfg!(target_os = "macos") {
+        use std::os::unix::ffi::OsStrExt as _;
+        let spec = [format!("{second}:refs/heads/").as_bytes(), b"\xff"].concat();
+        let mut push = std::process::Command::new("git");
         push.current_dir(site.desk())
             .arg("push")
             .arg(site.server())
-            .arg(deletion)
-            .output()
-            .unwrap()
-            .status
-            .success()
-    );
+            .arg(std::ffi::OsStr::from_bytes(&spec));
+        assert!(push.output().unwrap().status.success());
+        let deletion = std::ffi::OsStr::from_bytes(b":refs/heads/\xff");
+        let mut push = std::process::Command::new("git");
+        assert!(
+            push.current_dir(site.desk())
+                .arg("push")
+                .arg(site.server())
+                .arg(deletion)
+                .output()
+                .unwrap()
+                .status
+                .success()
+        );
+    }
 
     site.set("receive.denyNonFastForwards", "true");
     site.refused(&[&format!("{first}:refs/heads/z")], &["non-fast-forward"]);

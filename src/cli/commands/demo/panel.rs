@@ -75,7 +75,7 @@ fn start(play: &mut Play) -> Result<(), Failure> {
     args.extend(["--reviewer", "script-a=sh ../review.sh"]);
     args.extend(["--reviewer", "script-b=sh ../review.sh"]);
     args.extend(["--owner-key", "../keys/owner", "--port", "0"]);
-    if !confining::protects_files() {
+    if !confining::protects_files(&play.stage.directory) {
         args.push("--unconfined");
     }
     let lines = ["Tried: the tests pass on main", "A change lands when"];
