@@ -232,6 +232,13 @@ fn an_old_team_of_format_4_with_sha256_objects_decides_its_open_proposal() {
 
 #[test]
 #[ignore = "takes long"]
+fn the_teams_of_0_5_0_go_on() {
+    run_check_and_land(&unpack("68018691", "team"), "later");
+    decide_open_proposal(&unpack("68018691", "sha256"));
+}
+
+#[test]
+#[ignore = "takes long"]
 fn every_older_ledger_goes_on_in_format_3() {
     for release in ["64ee9b3", "0efa4c36"] {
         let text = std::fs::read_to_string(released(release, "decisions.json")).unwrap();

@@ -7,7 +7,9 @@
 mod commands;
 mod deprecated;
 mod export;
+mod gitea;
 mod ledgers;
+mod machines;
 mod orchestrator;
 mod panel;
 mod requests;
@@ -17,7 +19,9 @@ mod verifiers;
 use std::path::PathBuf;
 
 /// The commits that were released, the oldest first.
-const RELEASES: [&str; 5] = ["64ee9b3", "0efa4c36", "50304846", "2ced8cca", "5059ef47"];
+const RELEASES: [&str; 6] = [
+    "64ee9b3", "0efa4c36", "50304846", "2ced8cca", "5059ef47", "68018691",
+];
 
 /// Returns the path of a file that a release left.
 fn released(release: &str, name: &str) -> PathBuf {

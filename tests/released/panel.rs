@@ -58,19 +58,28 @@ pub(super) fn extract(release: &str, archive: &str) -> Arc<World> {
     world
 }
 
-/// Unpacks a panel with its owner's clone. The service does not run.
-pub(super) fn unpack(release: &str, archive: &str) -> Solo {
-    let world = extract(release, archive);
+/// Returns a clone of an unpacked archive, and makes the hooks of its service call today's program.
+pub(super) fn unpacked_clone(world: &Arc<World>, clone: &str, home: &str) -> Seat {
+    let home = world.path(home);
     // The archive leaves the service's copy of the old program out.
     let program = env!("CARGO_BIN_EXE_git-quorum");
     let stand_in = format!("exec '{program}' \"$@\"");
-    world.script("home/.local/share/git-quorum/bin/git-quorum", &stand_in);
-    let app = Seat {
+    world.script(
+        home.join(".local/share/git-quorum/bin/git-quorum"),
+        &stand_in,
+    );
+    Seat {
         world: world.clone(),
-        dir: world.path("app"),
-        state: world.path("home/.local/state/git-quorum"),
-        env: vec![],
-    };
+        dir: world.path(clone),
+        state: home.join(".local/state/git-quorum"),
+        env: vec![("HOME".to_owned(), home.display().to_string())],
+    }
+}
+
+/// Unpacks a panel with its owner's clone. The service does not run.
+pub(super) fn unpack(release: &str, archive: &str) -> Solo {
+    let world = extract(release, archive);
+    let app = unpacked_clone(&world, "app", "home");
     Solo {
         forge: world.path("app.git"),
         owner_key: app.git(&["config", "quorum.ownerKey"]),
@@ -154,6 +163,20 @@ fn an_old_panel_goes_on_with_its_open_change_without_the_owners_passphrase() {
         revise_rejected_change(&solo);
         change_settings_as_owner(&solo);
         solo.assert_sound();
+    });
+}
+
+#[test]
+#[ignore = "takes long, and needs Landlock and namespaces"]
+fn a_panel_of_0_5_0_goes_on_in_direct_mode() {
+    in_namespaces(|| {
+        let solo = unpack("68018691", "panel.tgz");
+        start_and_land(&solo, "68018691");
+        revise_rejected_change(&solo);
+        change_settings_as_owner(&solo);
+        solo.assert_sound();
+        let events = fs::read_to_string(solo.panel().join("events.jsonl")).unwrap();
+        assert!(!events.contains("damaged"), "{events}");
     });
 }
 

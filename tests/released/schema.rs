@@ -129,7 +129,11 @@ fn schemas(release: &str) -> BTreeMap<String, Value> {
 fn every_answer_still_has_its_old_fields() {
     let world = World::new();
     let mut lost = vec![];
+    let mut history: BTreeMap<String, Vec<Value>> = BTreeMap::new();
     for (command, old) in RELEASES.into_iter().flat_map(schemas) {
+        history.entry(command).or_default().push(old);
+    }
+    for (command, mut versions) in history {
         let output = world
             .command(env!("CARGO_BIN_EXE_git-quorum"), &world.path(""))
             .arg("schema")
@@ -138,7 +142,8 @@ fn every_answer_still_has_its_old_fields() {
             .unwrap();
         assert!(output.status.success(), "{command} has no schema");
         let new: Value = serde_json::from_slice(&output.stdout).unwrap();
-        lost.extend(losses(&command, &old, &new));
+        versions.dedup();
+        lost.extend(versions.iter().flat_map(|old| losses(&command, old, &new)));
     }
     assert!(lost.is_empty(), "\n{}\n", lost.join("\n"));
 }
