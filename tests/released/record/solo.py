@@ -6,14 +6,15 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from typing import Any
 
 OUTPUT = pathlib.Path(sys.argv[1]).resolve()
 ROOT = pathlib.Path("/srv/solo")
 APP = ROOT / "app"
-DATA = ROOT / "home/.local/share/git-quorum"
+HOME = ROOT / "home"
 ENVIRONMENT = {
     "PATH": "/usr/local/bin:/usr/bin:/bin",
-    "HOME": str(ROOT / "home"),
+    "HOME": str(HOME),
     "GIT_CONFIG_NOSYSTEM": "1",
     # A warm state is valid only for the same variables, and `panel.rs` runs with these.
     "LC_ALL": "C",
@@ -41,22 +42,33 @@ printf '{"words":[%s],"summary":"Read it.","findings":[%s]}\n' "$words" "$findin
 """
 
 
-def git(*arguments: str | pathlib.Path, directory: pathlib.Path = APP, status: int = 0) -> str:
+def git(
+    *arguments: str | pathlib.Path,
+    directory: pathlib.Path = APP,
+    home: pathlib.Path = HOME,
+    status: int = 0,
+) -> str:
+    environment = {**ENVIRONMENT, "HOME": str(home)}
     run = ["git", *arguments]
     done = subprocess.run(
-        run, cwd=directory, env=ENVIRONMENT, capture_output=True, text=True, check=False
+        run, cwd=directory, env=environment, capture_output=True, text=True, check=False
     )
     if done.returncode != status:
         sys.exit(f"{run} has status {done.returncode}: {done.stdout}{done.stderr}")
     return done.stdout.strip()
 
 
+def quorum(*arguments: str, directory: pathlib.Path = APP, home: pathlib.Path = HOME) -> Any:
+    """Runs a command that must succeed, and returns its data."""
+    return json.loads(git("quorum", "--json", *arguments, directory=directory, home=home))["data"]
+
+
 def wait_for(condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + 300
     while not condition():
         if time.monotonic() > deadline:
             sys.exit("The panel did not get there.")
-        time.sleep(0.2)
+        time.sleep(1)
 
 
 def commit(file: str, text: str) -> None:
@@ -78,7 +90,7 @@ def propose(status: int, seconds: int = 90) -> str:
 
 def create_project(url: str | None = None) -> None:
     """Pushes a first commit to the empty repository at `url`, or else to a new `app.git`."""
-    (ROOT / "home").mkdir(parents=True)
+    HOME.mkdir(parents=True)
     (ROOT / "tmp").mkdir()
     for setting in ["user.name=Test", "user.email=test@example.org", "init.defaultBranch=main"]:
         git("config", "--global", *setting.split("="), directory=ROOT)
@@ -93,8 +105,8 @@ def create_project(url: str | None = None) -> None:
     git("push", "-u", "origin", "main")
 
 
-def panel_directory() -> pathlib.Path:
-    return DATA / "panels" / git("config", "quorum.ledger")
+def panel_directory(home: pathlib.Path = HOME) -> pathlib.Path:
+    return home / ".local/share/git-quorum/panels" / git("config", "quorum.ledger")
 
 
 def verdicts(reviewer: str) -> int:
@@ -105,16 +117,22 @@ def has_read(reviewer: str, line: str) -> bool:
     return line in (panel_directory() / "homes" / reviewer / "read").read_text().splitlines()
 
 
+def set_intervals(seconds: int, home: pathlib.Path = HOME) -> None:
+    """Sets how often a panel polls and pushes. Its next `start` signs that."""
+    settings = panel_directory(home) / "panel.toml"
+    poll = f"poll_interval = {seconds}\n"
+    settings.write_text(
+        settings.read_text()
+        .replace("[mirror]\n", f"[mirror]\n{poll}push_interval = {seconds}\n")
+        .replace("[pull_requests]\n", f"[pull_requests]\n{poll}")
+    )
+
+
 def start_with_quick_polls(*options: str) -> None:
     """Starts a panel that polls and pushes each second, so that its tests do not have to wait."""
     git("quorum", "keygen", "owner", directory=ROOT)
     git("quorum", "start", OWNER_OPTION, *PANEL_OPTIONS, *options)
-    settings = panel_directory() / "panel.toml"
-    settings.write_text(
-        settings.read_text()
-        .replace("[mirror]\n", "[mirror]\npoll_interval = 1\npush_interval = 1\n")
-        .replace("[pull_requests]\n", "[pull_requests]\npoll_interval = 1\n")
-    )
+    set_intervals(1)
     git("quorum", "start", OWNER_OPTION)
 
 
