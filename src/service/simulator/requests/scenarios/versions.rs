@@ -83,7 +83,7 @@ fn sign_acceptance(world: &mut World, member: &str) {
         source: Source::Comment(345),
     };
     let review = Review {
-        evidence: vec![EvidenceLine::Maintainer(act).text()],
+        evidence: vec![EvidenceLine::Maintainer(act.clone()).text()],
         proposal,
         text: Mark::Accepted.line(&finding(world, proposal).id, &format!("by {act}")),
         verdict: Verdict::Approve,
