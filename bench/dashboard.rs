@@ -8,7 +8,7 @@
     missing_docs
 )]
 
-#[path = "../tests/e2e/dashboard/client.rs"]
+#[path = "../tests/fixtures/dashboard/client.rs"]
 mod client;
 #[path = "../tests/common/lab.rs"]
 mod lab;

@@ -254,7 +254,7 @@ fn with_namespaces_shared_memory_and_terminals_are_the_jobs_own() {
 }
 
 #[test]
-#[ignore = "takes long, and needs Landlock and namespaces"]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn with_namespaces_the_temporary_directories_are_the_jobs_own() {
     let site = Site::new().with(&["--namespaces"]);
     for parent in ["/tmp", "/var/tmp"] {
@@ -267,7 +267,7 @@ fn with_namespaces_the_temporary_directories_are_the_jobs_own() {
 }
 
 #[test]
-#[ignore = "takes long, and needs Landlock and namespaces"]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn with_namespaces_an_older_kernel_hides_the_sockets_of_services() {
     // Outside of `/tmp`, whose sockets are hidden anyway.
     let site = Site::within(std::env::var("HOME").unwrap().as_str());
@@ -292,7 +292,7 @@ fn with_namespaces_an_older_kernel_hides_the_sockets_of_services() {
 }
 
 #[test]
-#[ignore = "takes long, and needs Landlock and namespaces"]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn a_directory_of_path_stays_although_the_link_to_it_is_hidden() {
     let site = Site::new();
     let other = site.path("other");
@@ -302,7 +302,7 @@ fn a_directory_of_path_stays_although_the_link_to_it_is_hidden() {
 }
 
 #[test]
-#[ignore = "takes long, and needs Landlock"]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
 fn a_job_has_a_runtime_directory_of_its_own() {
     let site = Site::new();
     let mut command = site.confined(
@@ -313,7 +313,7 @@ fn a_job_has_a_runtime_directory_of_its_own() {
 }
 
 #[test]
-#[ignore = "takes long, and needs Landlock"]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
 fn a_job_lists_the_directories_above_it_unless_they_hold_a_secret() {
     let outside = TestDir::within("/var/tmp");
     fs::create_dir(outside.path().join("job")).unwrap();

@@ -1,56 +1,12 @@
 //! Tests `git quorum demo`. Its story is true, it leaves no files behind, and `--keep` leaves a
 //! directory that the reader can explore.
 
-use std::path::Path;
-use std::process::{Command, Output, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 
+use crate::fixtures::demo::{demo, entries, told};
 use crate::test_dir::TestDir;
-
-/// The command in an environment that must not affect it: settings, variables and keys of the user.
-fn demo(place: &Path, args: &[&str]) -> Command {
-    let home = place.join("home");
-    std::fs::create_dir_all(&home).unwrap();
-    std::fs::create_dir_all(place.join("tmp")).unwrap();
-    let traps = "[commit]\n\tgpgsign = true\n[core]\n\thooksPath = /nowhere\n[url \"file:///nowhere/\"]\n\tinsteadOf = /\n\
-                 [quorum]\n\tmember = mallory\n";
-    std::fs::write(home.join(".gitconfig"), traps).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_git-quorum"));
-    command
-        .arg("demo")
-        .args(args)
-        .current_dir(place)
-        .env("HOME", &home)
-        .env("TMPDIR", place.join("tmp"));
-    command
-        .env("GIT_DIR", "/nowhere")
-        .env("GIT_QUORUM_STATE", "not absolute")
-        .env("GIT_QUORUM_MEMBER", "mallory");
-    command
-        .env("GIT_CONFIG_GLOBAL", home.join(".gitconfig"))
-        .env("SSH_AUTH_SOCK", "/nowhere");
-    command
-}
-
-fn entries(directory: &Path) -> usize {
-    std::fs::read_dir(directory).unwrap().count()
-}
-
-fn told(output: &Output) -> Value {
-    assert!(
-        output.status.success(),
-        "{}",
-        String::from_utf8_lossy(&output.stdout)
-    );
-    let envelope: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!(
-        (&envelope["ok"], &envelope["command"]),
-        (&json!(true), &json!("demo"))
-    );
-    envelope["data"].clone()
-}
 
 fn step<'a>(story: &'a Value, name: &str) -> &'a Value {
     let steps = story["steps"].as_array().unwrap();
@@ -171,69 +127,6 @@ fn the_demo_reports_what_happened_and_leaves_no_files() {
     assert_eq!(entries(&place.path().join("tmp")), 0);
     assert_eq!(entries(&place.path().join("home")), 1);
     assert_eq!(entries(place.path()), 2);
-}
-
-#[test]
-#[ignore = "takes long"]
-fn the_commands_that_a_kept_demo_suggests_work() {
-    let place = TestDir::on_disk();
-    let output = demo(place.path(), &["--keep", "--json"]).output().unwrap();
-    let story = told(&output);
-    let directory = Path::new(story["folder"].as_str().unwrap());
-    assert!(directory.join("server.git").is_dir());
-    assert_eq!(entries(&place.path().join("tmp")), 1);
-    let commands = story["explore"].as_array().unwrap();
-    assert!(commands.len() >= 3);
-    for words in commands {
-        let words: Vec<_> = words
-            .as_array()
-            .unwrap()
-            .iter()
-            .map(|word| word.as_str().unwrap())
-            .collect();
-        // The commands must work from any directory, and with the reader's own settings.
-        let output = Command::new(words[0])
-            .args(&words[1..])
-            .current_dir(place.path())
-            .output()
-            .unwrap();
-        let text = String::from_utf8_lossy(&output.stdout);
-        assert!(
-            output.status.success() && text.contains("dave"),
-            "{words:?}: {text}"
-        );
-    }
-}
-
-#[test]
-#[ignore = "takes long"]
-fn the_demo_fits_a_terminal_and_leaves_no_files_when_it_is_killed() {
-    let place = TestDir::on_disk();
-    let mut child = demo(place.path(), &[])
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap();
-    let mut lines = std::io::BufRead::lines(std::io::BufReader::new(child.stdout.take().unwrap()));
-    let first_refusal = lines.by_ref().map_while(Result::ok).inspect(|line| {
-        assert!(
-            line.chars().count() <= 100 && !line.contains('\u{1b}'),
-            "{line:?}"
-        );
-    });
-    assert!(
-        first_refusal
-            .into_iter()
-            .any(|line| line.contains("[NO_PROPOSAL]"))
-    );
-    assert_eq!(entries(&place.path().join("tmp")), 1);
-    child.kill().unwrap();
-    child.wait().unwrap();
-    let end = Instant::now() + Duration::from_secs(20);
-    while entries(&place.path().join("tmp")) > 0 {
-        assert!(Instant::now() < end, "the folder is still there");
-        std::thread::sleep(Duration::from_millis(50));
-    }
 }
 
 #[test]

@@ -3,121 +3,14 @@
 //! typed.
 #![cfg(target_os = "linux")]
 
-use std::collections::BTreeSet;
 use std::os::unix::net::UnixListener;
-use std::os::unix::process::ExitStatusExt as _;
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use ssh_key::rand_core::OsRng;
 use ssh_key::{LineEnding, PrivateKey};
 
-use crate::test_dir::processes;
-use crate::test_dir::send_signal;
-use crate::world::{Seat, Team};
-
-const SIGNALS: [(&str, i32); 3] = [("HUP", 1), ("INT", 2), ("TERM", 15)];
-
-/// The longest time from the signal to the end. Less than a second is usual. The other tests can
-/// keep the machine busy.
-const LIMIT: Duration = Duration::from_secs(5);
-
-/// Starts a command of a seat, with a directory for temporary files that is its own.
-fn start(seat: &Seat, args: &[&str]) -> Child {
-    let temporary = seat.world.path("tmp");
-    std::fs::create_dir_all(&temporary).unwrap();
-    let program = env!("CARGO_BIN_EXE_git-quorum");
-    let mut command = seat.world.command(program, &seat.dir);
-    command
-        .env("GIT_QUORUM_STATE", &seat.state)
-        .env("TMPDIR", temporary)
-        .envs(seat.env.iter().cloned());
-    let piped = command.args(args).stdout(Stdio::null());
-    piped.stderr(Stdio::piped()).spawn().unwrap()
-}
-
-fn wait_until(what: &str, condition: impl Fn() -> bool) {
-    let start = Instant::now();
-    while !condition() {
-        assert!(start.elapsed() < Duration::from_secs(60), "{what}");
-        std::thread::sleep(Duration::from_millis(10));
-    }
-}
-
-fn signal(name: &str, process: u32) {
-    assert!(send_signal(name, process));
-}
-
-/// All files of a world, without objects: an object that nothing leads to is no trace that matters.
-fn files(directory: &Path) -> BTreeSet<PathBuf> {
-    let mut found = BTreeSet::new();
-    let mut directories = vec![directory.to_owned()];
-    while let Some(directory) = directories.pop() {
-        for entry in std::fs::read_dir(directory).unwrap().flatten() {
-            if !entry.file_type().unwrap().is_dir() {
-                found.insert(entry.path());
-            } else if entry.file_name() != "objects" {
-                directories.push(entry.path());
-            }
-        }
-    }
-    found
-}
-
-/// Runs a command once for each signal. `waits` says when it has come to where it waits.
-fn interrupt(seat: &Seat, args: &[&str], waits: impl Fn(&Child) -> bool) {
-    let world = seat.world.path("");
-    // The first run creates directories and lock files that stay.
-    for (run, (name, number)) in [SIGNALS[0]].into_iter().chain(SIGNALS).enumerate() {
-        let before = files(&world);
-        let mut child = start(seat, args);
-        wait_until("the command waits", || waits(&child));
-        let asked = Instant::now();
-        signal(name, child.id());
-        let status = child.wait().unwrap();
-        assert!(asked.elapsed() < LIMIT, "{name}: {:?}", asked.elapsed());
-        assert_eq!(status.signal(), Some(number), "{args:?}: {status}");
-        wait_until("processes end", || processes(&world).is_empty());
-        assert!(asked.elapsed() < LIMIT, "{name}: {:?}", asked.elapsed());
-        if run > 0 {
-            let new: Vec<_> = files(&world).difference(&before).cloned().collect();
-            assert!(new.is_empty(), "{args:?}, {name}: {new:?}");
-        }
-    }
-}
-
-/// Whether a process has had no processor time for a while.
-fn is_idle(child: &Child) -> bool {
-    let used = || {
-        let stat = std::fs::read_to_string(format!("/proc/{}/stat", child.id())).unwrap();
-        let (_, rest) = stat.rsplit_once(')').unwrap();
-        let fields: Vec<_> = rest.split_whitespace().map(str::to_owned).collect();
-        (fields[11].clone(), fields[12].clone())
-    };
-    let before = used();
-    std::thread::sleep(Duration::from_millis(300));
-    before == used()
-}
-
-fn alice() -> (Team, Seat) {
-    let team = Team::with_seats(&["alice", "bob"], 1);
-    let alice = team.seats[0].clone();
-    alice.sync();
-    (team, alice)
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_signal_ends_a_command_that_waits_for_another_one_of_its_member() {
-    let (_team, alice) = alice();
-    let state = std::fs::read_dir(&alice.state).unwrap().next().unwrap();
-    let lock = std::fs::File::open(state.unwrap().path().join("lock")).unwrap();
-    lock.lock().unwrap();
-    interrupt(&alice, &["sync"], is_idle);
-    drop(lock);
-    alice.sync();
-}
+use crate::fixtures::interrupted::{LIMIT, SIGNALS, alice, interrupt, is_idle, signal, wait_until};
 
 #[test]
 fn a_signal_ends_a_command_that_waits_for_the_ssh_agent() {
@@ -173,27 +66,6 @@ fn a_signal_that_is_to_be_ignored_stays_ignored() {
     assert_eq!(child.try_wait().unwrap(), None);
     drop(lock);
     assert!(child.wait().unwrap().success());
-}
-
-/// A script starts `git quorum watch &` with SIGINT ignored, and must be able to end it.
-#[test]
-#[ignore = "takes long"]
-fn every_signal_ends_a_watch_in_the_background_of_a_script() {
-    let (_team, alice) = alice();
-    let program = env!("CARGO_BIN_EXE_git-quorum");
-    for (name, _) in SIGNALS {
-        let mut shell = alice.world.command("sh", &alice.dir);
-        shell
-            .env("GIT_QUORUM_STATE", &alice.state)
-            .args(["-c", "trap '' INT TERM; exec \"$0\" watch", program])
-            .stdout(Stdio::null());
-        let mut child = shell.spawn().unwrap();
-        wait_until("the command waits", || is_idle(&child));
-        let asked = Instant::now();
-        signal(name, child.id());
-        assert!(child.wait().unwrap().success(), "{name}");
-        assert!(asked.elapsed() < LIMIT, "{name}: {:?}", asked.elapsed());
-    }
 }
 
 #[test]

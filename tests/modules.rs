@@ -489,34 +489,31 @@ fn every_module_in_the_table_exists_and_the_table_has_no_circle() {
     assert_eq!(top_module_circles(&rules), Vec::<String>::new());
 }
 
-/// Returns the modules that a test program declares in files of their own.
-fn test_modules(program: &str) -> BTreeSet<String> {
-    let text = std::fs::read_to_string(
-        Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join("tests")
-            .join(program),
-    )
-    .unwrap();
-    text.lines()
-        .filter_map(|line| line.strip_prefix("mod ")?.strip_suffix(';'))
-        .map(str::to_owned)
-        .collect()
+/// Returns the modules in a directory, at any depth, that no `mod` line of their parent declares.
+fn undeclared_modules(directory: &Path, parents: &[&str]) -> Vec<PathBuf> {
+    let read = |parent| std::fs::read_to_string(directory.join(parent)).unwrap();
+    let declarations: String = parents.iter().map(read).collect();
+    let mut found = Vec::new();
+    for entry in std::fs::read_dir(directory).unwrap() {
+        let path = entry.unwrap().path();
+        let name = path.file_name().unwrap().to_str().unwrap();
+        if path.join("mod.rs").exists() {
+            found.extend(undeclared_modules(&path, &["mod.rs"]));
+        } else if !name.ends_with(".rs") || parents.contains(&name) {
+            continue;
+        }
+        if !declarations.contains(&format!("mod {};", name.trim_end_matches(".rs"))) {
+            found.push(path);
+        }
+    }
+    found
 }
 
 #[test]
 fn every_file_of_tests_belongs_to_a_test_program() {
-    const PROGRAMS: [&str; 3] = ["core.rs", "program.rs", "search.rs"];
-    let declared: BTreeSet<_> = PROGRAMS.into_iter().flat_map(test_modules).collect();
-    let mut forgotten = vec![];
-    for entry in std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests")).unwrap() {
-        let path = entry.unwrap().path();
-        let name = path.file_name().unwrap().to_string_lossy().into_owned();
-        let module = name.trim_end_matches(".rs");
-        let is_module = path.join("mod.rs").exists() || name.ends_with(".rs");
-        if is_module && !PROGRAMS.contains(&name.as_str()) && !declared.contains(module) {
-            forgotten.push(name);
-        }
-    }
+    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
+    let mut forgotten = undeclared_modules(&tests, &["core.rs", "program.rs", "search.rs"]);
+    forgotten.extend(undeclared_modules(&tests.join("long"), &["main.rs"]));
     assert!(forgotten.is_empty(), "no test program runs {forgotten:?}");
 }
 

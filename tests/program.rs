@@ -36,34 +36,26 @@ mod verifier;
 #[path = "common/world.rs"]
 mod world;
 
+#[macro_use]
+mod fixtures;
+
 use world::formats;
 
 mod answers;
-mod browser;
 mod clone;
 mod comfort;
 mod confine;
 mod crash;
 mod demo;
-mod doctor;
 mod e2e;
-mod ecosystems;
-mod every_format;
 mod evidence;
-mod failures;
 mod false_decisions;
 mod gate;
-mod hosts;
 mod install;
 mod interrupted;
-mod library;
 mod manual;
 mod orchestrator;
 mod readme;
 mod released;
 mod requests;
-mod second_verifier;
-mod second_verifier_rules;
-mod start_over;
-mod transports;
 mod whole_ledger;

@@ -2,7 +2,6 @@
 //! answer as shown.
 
 use std::fs;
-use std::path::Path;
 
 use crate::needs::has_time;
 use crate::session::{Step, page, run_steps, steps};
@@ -48,44 +47,4 @@ fn the_tutorial_and_the_pages_after_it_run_as_written_and_answer_as_shown() {
 /// Returns a script that replaces the working directory `here` by a copy that was kept beside it.
 fn go_back_to(kept: &str) -> String {
     format!("cd .. && rm -rf here && cp -a {kept} here && cd here")
-}
-
-/// Runs the story of a charter to copy, in a directory that has its files as this repository does.
-fn run_story(name: &str) {
-    let directory = TestDir::new();
-    let charters = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/charters");
-    let prepare = Step {
-        script: format!(
-            "mkdir -p docs/reference && cp -r '{}' docs/reference && export TMPDIR=$PWD",
-            charters.display()
-        ),
-        answer: Vec::new(),
-    };
-    let mut all = vec![prepare];
-    all.extend(steps(&page(&format!("docs/reference/charters/{name}.md"))));
-    run_steps(directory.path(), &all);
-}
-
-#[test]
-#[ignore = "takes long"]
-fn tests_come_before_reviews() {
-    run_story("tests-first");
-}
-
-#[test]
-#[ignore = "takes long"]
-fn design_comes_before_code_and_a_person_comes_last() {
-    run_story("design-first");
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_release_needs_another_model() {
-    run_story("other-model");
-}
-
-#[test]
-#[ignore = "takes long"]
-fn edits_of_one_file_merge_or_conflict() {
-    run_story("shared-files");
 }

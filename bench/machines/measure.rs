@@ -1,6 +1,6 @@
 //! The time to a clearance with one machine and with four. `README.md` has the method.
 //!
-//! This is a module of `tests/requests/`, because it needs the same Gitea and the same machines.
+//! This is a module of `tests/long/requests/`, because it needs the same Gitea and the same machines.
 
 use std::time::{Duration, Instant};
 

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use insta::assert_snapshot;
 
-use crate::answers::stage::Stage;
-use crate::answers::story::team;
+use crate::fixtures::answers::stage::Stage;
+use crate::fixtures::answers::story::team;
 use crate::world::Seat;
 
 /// A ledger of four members, and a machine that has the files of owners but no repository.
@@ -31,7 +31,6 @@ fn draft(stage: &mut Stage, seat: &Seat, args: &[&str]) -> String {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_file_of_each_dialect_becomes_a_draft() {
     let (mut stage, _, elsewhere) = stage();
     let mut draft = |args: &[&str]| draft(&mut stage, &elsewhere, args);
@@ -73,7 +72,6 @@ fn a_draft_extends_the_charter_in_force_and_can_be_proposed_once_it_is_complete(
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_file_that_cannot_be_imported_is_named_with_its_line() {
     let (mut stage, alice, elsewhere) = stage();
     std::fs::write(

@@ -2,7 +2,7 @@
 //! every command. Other tests compare every JSON answer with the schema that `git quorum schema`
 //! prints, and `docs/reference/json.md` with the list of codes.
 //!
-//! `INSTA_UPDATE=always cargo test --test program answers::` updates the snapshots. Read the
+//! `INSTA_UPDATE=always cargo test --test '*' answers::` updates the snapshots. Read the
 //! difference before you commit it.
 
 mod choreography;
@@ -10,11 +10,9 @@ mod errors;
 mod evidence;
 mod help;
 mod import;
-mod merges;
 mod page;
 mod plugin;
 mod pull_requests;
-mod stage;
 mod story;
 mod team;
 mod trial;

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::answers::stage::Stage;
+use crate::fixtures::answers::stage::Stage;
 use crate::forge_desk::{ForgeDesk, VOTER};
 use crate::world::id;
 

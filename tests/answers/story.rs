@@ -2,25 +2,8 @@
 
 use insta::assert_snapshot;
 
-use crate::answers::stage::{MEMBERS, Stage};
-use crate::world::Seat;
-
-fn words(args: &[String]) -> Vec<&str> {
-    args.iter().map(String::as_str).collect()
-}
-
-/// A ledger of four members, and a clone for each.
-pub fn team(stage: &Stage) -> Vec<Seat> {
-    let alice = stage.seat("alice");
-    alice.ok(&words(&stage.init_args()));
-    let mut seats = vec![alice];
-    for member in &MEMBERS[1..] {
-        let seat = stage.seat(member);
-        seat.ok(&["join", "--as", member, "--key", &stage.key(member)]);
-        seats.push(seat);
-    }
-    seats
-}
+use crate::fixtures::answers::stage::Stage;
+use crate::fixtures::answers::story::{team, words};
 
 #[test]
 fn every_command_of_a_decision_answers_in_text_and_json() {
@@ -104,77 +87,4 @@ fn an_agent_is_primed_waits_and_comments() {
         stage.show(bob, &["comment", id, "-m", "To whom?"])
     );
     assert_snapshot!("show_full", stage.show(bob, &["show", id, "--full"]));
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_revision_is_proposed_compared_and_watched() {
-    let mut stage = Stage::new();
-    let seats = team(&stage);
-    let [alice, bob, carol, dave] = seats.as_slice() else {
-        panic!()
-    };
-    assert_snapshot!("next_nothing", stage.show(alice, &["next"]));
-    stage.commit(alice, "main.rs", "fn main() { panic!(\"hello\"); }\n");
-    let first = alice.ok(&["propose", "-m", "Say hello"]);
-    let first = &first["id"].as_str().unwrap()[..12];
-    bob.ok(&["review", first, "--reject", "-m", "It panics."]);
-    carol.ok(&["review", first, "--reject"]);
-    assert_snapshot!("watch_once", stage.show(dave, &["watch", "--once"]));
-    alice.ok(&["sync"]);
-    assert_snapshot!("next_revise", stage.show(alice, &["next"]));
-    assert_snapshot!("status_mine", stage.show(alice, &["status", "--mine"]));
-
-    stage.commit(alice, "main.rs", "fn main() { println!(\"hello\"); }\n");
-    let revise = ["propose", "--replaces", first];
-    assert_snapshot!("propose_replaces", stage.show(alice, &revise));
-    let second = alice.ok(&revise)["id"].as_str().unwrap()[..12].to_owned();
-    bob.ok(&["sync"]);
-    assert_snapshot!("next_review", stage.show(bob, &["next"]));
-    let since = ["show", &second, "--since", first];
-    assert_snapshot!("show_since", stage.show(bob, &since));
-}
-
-#[test]
-#[ignore = "takes long"]
-fn charters_are_shown_and_proposed() {
-    let mut stage = Stage::new();
-    let seats = team(&stage);
-    let alice = &seats[0];
-    assert_snapshot!("charter_show", stage.show(alice, &["charter", "show"]));
-    assert_snapshot!("allowed_signers", stage.show(alice, &["allowed-signers"]));
-    let toml = alice.run(&["charter", "show", "--toml"]);
-    assert_snapshot!("charter_show_toml", stage.readable(&toml.out));
-    let next = toml
-        .out
-        .replace("own_approval_counts = true", "own_approval_counts = false");
-    std::fs::write(alice.dir.join("next.toml"), next).unwrap();
-    let propose = [
-        "charter",
-        "propose",
-        "--file",
-        "next.toml",
-        "-m",
-        "Ask others",
-    ];
-    assert_snapshot!("charter_propose", stage.show(alice, &propose));
-    let id = alice.ok(&propose)["id"].as_str().unwrap().to_owned();
-    assert_snapshot!("withdraw", stage.show(alice, &["withdraw", &id[..12]]));
-}
-
-#[test]
-#[ignore = "takes long"]
-fn answers_that_depend_on_the_machine_follow_their_schema() {
-    let stage = Stage::new();
-    let seats = team(&stage);
-    let alice = &seats[0];
-    stage.answer(alice, &["keygen", "erin"]);
-    stage.answer(alice, &["install"]);
-    stage.answer(alice, &["doctor"]);
-    stage.answer(alice, &["uninstall"]);
-    let server = alice.at(stage.server.clone());
-    stage.answer(&server, &["install", "--server"]);
-    stage.answer(&server, &["doctor"]);
-    stage.answer(&server, &["uninstall", "--server", "--yes"]);
-    stage.answer(alice, &["schema", "status"]);
 }

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use crate::answers::stage::{MEMBERS, Stage};
+use crate::fixtures::answers::stage::{MEMBERS, Stage};
 use crate::world::{id, write_key};
 
 #[test]

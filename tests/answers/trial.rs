@@ -2,8 +2,8 @@
 
 use insta::assert_snapshot;
 
-use crate::answers::stage::Stage;
-use crate::answers::story::team;
+use crate::fixtures::answers::stage::Stage;
+use crate::fixtures::answers::story::team;
 use crate::world::id;
 
 #[test]

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::clone::desk::{Git, executable};
+use crate::fixtures::clone::desk::{Git, executable};
 use crate::world::{Seat, Team};
 
 with_each_git! {

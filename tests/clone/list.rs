@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
-use crate::clone::desk::{Git, MAIN, install, install_program, observer};
+use crate::fixtures::clone::desk::{Git, MAIN, install, install_program, observer};
 use crate::world::{Seat, Team};
 
 with_each_git!(

@@ -1,6 +1,6 @@
 //! What the `pre-push` hook refuses before anything is sent. The server here has no gate.
 
-use crate::clone::desk::{Git, observer};
+use crate::fixtures::clone::desk::{Git, observer};
 use crate::world::Team;
 
 with_each_git!(

@@ -1,14 +1,13 @@
 //! Attempts to move a protected branch without a decision.
 
-use crate::clone::desk::{Git, MAIN, observer, shows_symbolic};
+use crate::fixtures::clone::desk::{Git, MAIN, observer, shows_symbolic};
 use crate::world::{Seat, Team};
 
 with_each_git!(
     only_a_decision_moves_the_protected_branch_that_is_checked_out,
     a_linked_worktree_does_not_get_past_the_hooks,
     verify_finds_moves_about_which_git_asks_no_hook,
-    the_refusal_names_the_proposal_and_what_it_lacks;
-    long:
+    the_refusal_names_the_proposal_and_what_it_lacks,
     only_a_decision_moves_a_protected_branch_from_another_branch,
     a_symbolic_ref_does_not_get_past_the_hooks,
     the_hook_tells_a_deletion_from_packing,

@@ -1,6 +1,6 @@
 //! Colours appear only where the user wants them. What other people wrote never adds any.
 
-use crate::comfort::{PROGRAM, finished};
+use crate::fixtures::comfort::{PROGRAM, finished};
 use crate::world::{Seat, Team, assert_clean, script_args};
 
 const ESCAPE: char = '\u{1b}';
@@ -97,7 +97,6 @@ fn hooks_have_no_colours() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn text_by_members_prints_no_escape_sequences() {
     let team = Team::new(&["alice", "bob"]);
     let seat = &team.seats[0];

@@ -1,6 +1,6 @@
 //! `charter edit` at a terminal. The edited file becomes a proposal, or the command keeps the file.
 
-use crate::comfort::{PROGRAM, finished};
+use crate::fixtures::comfort::{PROGRAM, finished};
 use crate::world::{Seat, Team, script_args};
 
 /// Edits the charter with a shell script that gets the file. Returns what the terminal shows.

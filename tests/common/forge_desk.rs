@@ -1,5 +1,6 @@
 //! A ledger whose main is merged by a forge, for tests of what members see and do. The test signs
 //! in place of the panel and merges in place of the forge, so nothing depends on time.
+#![allow(dead_code, reason = "each test uses a part of it")]
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -1,5 +1,6 @@
 //! Sessions on pages: commands, and the answers that a page shows. A test runs them as a reader would,
 //! and compares.
+#![allow(dead_code, reason = "each test uses a part of it")]
 
 use std::fs;
 use std::path::Path;

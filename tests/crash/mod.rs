@@ -3,11 +3,3 @@
 #![cfg(unix)]
 
 mod client;
-mod disk;
-mod gate;
-mod harness;
-mod install;
-mod points;
-mod races;
-mod random;
-mod state;

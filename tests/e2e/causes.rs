@@ -8,7 +8,6 @@ const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 /// Hook managers print their reasons on standard output. Words of a hook must not pass for a line of
 /// the answer, however many there are.
 #[test]
-#[ignore = "takes long"]
 fn the_words_of_a_hook_that_stops_a_push_are_shown() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {

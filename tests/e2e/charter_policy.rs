@@ -128,7 +128,6 @@ fn a_new_team_has_its_policy_and_its_lists_are_merged() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn edits_keep_the_policy_and_one_holder_of_override_can_guard_the_charter() {
     let team = Team::with_options(&["alice"], &["--format", "3"]);
     let alice = &team.seats[0];

@@ -21,7 +21,6 @@ fn proposer(seat: &Seat, title: &str) -> Value {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn each_working_tree_signs_as_its_own_member() {
     for extension in ["false", "true"] {
         let team = Team::with_seats(&FOUR, 1);
@@ -58,7 +57,6 @@ fn a_working_tree_that_is_added_from_a_members_has_that_member() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn members_of_one_clone_decide_at_the_same_time() {
     let team = Team::with_seats(&FOUR, 1);
     team.patience("50ms");

@@ -3,13 +3,12 @@
 use git_quorum::audit::attestation::{highest_level, unbroken};
 use git_quorum::audit::dsse::Envelope;
 use git_quorum::charter::{Charter, MemberKind};
-use git_quorum::consensus::PAYLOAD_TYPE;
-use git_quorum::consensus::dsse_encoding;
+use git_quorum::consensus::{PAYLOAD_TYPE, dsse_encoding};
 use git_quorum::id::EntryId;
 use git_quorum::ledger::{RefProposal, Statement};
 use serde_json::Value;
 
-use crate::evidence::files;
+use crate::fixtures::evidence::files;
 use crate::lab::{Lab, charter, propose, public_key};
 use crate::world::Team;
 
@@ -128,7 +127,6 @@ fn what_happened_long_ago_rules_out_no_level() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn an_auditor_signs_decided_values_only_and_never_with_the_key_of_a_member() {
     let team = Team::with_seats(&MEMBERS, 3);
     let alice = &team.seats[0];

@@ -8,7 +8,7 @@ use git_quorum::ledger::{
     GenesisPayload, Payload, RejectReason, encode, encode_genesis, parse, signed_data,
 };
 
-use crate::false_decisions::FOUR;
+use crate::fixtures::false_decisions::FOUR;
 use crate::lab::*;
 
 /// Reads all entries so far, as another reader does.
@@ -39,7 +39,6 @@ fn payload_of(lab: &Lab, id: EntryId) -> (Payload, Vec<Oid>, u64) {
 /// One vote in ten commits, each with another valid signature of its author, is one entry and one
 /// vote.
 #[test]
-#[ignore = "takes long"]
 fn an_entry_that_its_author_signed_ten_times_counts_once() {
     let mut lab = Lab::new(&FOUR);
     let p = lab.say("a", vec![propose(lab.ledger, 1)]);
@@ -79,7 +78,6 @@ fn an_entry_that_its_author_signed_ten_times_counts_once() {
 
 /// The same payload under another header: with another time, other parents, or another author.
 #[test]
-#[ignore = "takes long"]
 fn an_entry_with_a_changed_commit_header_is_refused() {
     let mut lab = Lab::new(&FOUR);
     let p = lab.say("a", vec![propose(lab.ledger, 1)]);
@@ -163,7 +161,6 @@ fn two_parents_with_one_commit_id_change_no_history() {
 /// A genesis with the same members and names creates another ledger. Only the key that its charter
 /// has for the creator can sign it.
 #[test]
-#[ignore = "takes long"]
 fn a_second_genesis_is_another_ledger() {
     let lab = Lab::new(&FOUR);
     let payload = GenesisPayload {

@@ -2,10 +2,5 @@
 //! true decision. Each row of the last tables in `docs/internals/threat-model.md` has a test.
 #![cfg(unix)]
 
-mod clones;
 mod copies;
-mod servers;
-mod twins;
 mod votes;
-
-pub const FOUR: [&str; 4] = ["a", "b", "c", "d"];

@@ -12,7 +12,7 @@ use git_quorum::ledger::{
     CharterProposal, Precommit, RejectReason, Round, Statement, Verdict, Withdraw,
 };
 
-use crate::false_decisions::FOUR;
+use crate::fixtures::false_decisions::FOUR;
 use crate::lab::*;
 use crate::world::World;
 
@@ -88,7 +88,6 @@ fn decide(lab: &mut Lab, members: &[&str], proposal: EntryId) {
 /// Signatures that were made for something else: by another member, or for another round, proposal,
 /// charter or ledger.
 #[test]
-#[ignore = "takes long"]
 fn an_agreement_signature_counts_only_for_its_own_vote() {
     let (lab, p, q) = rivals();
     let mut elsewhere = Lab::new(&["a", "b", "c", "d", "e"]);
@@ -131,7 +130,6 @@ fn an_agreement_signature_counts_only_for_its_own_vote() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn an_agreement_signature_of_an_earlier_charter_does_not_count_under_the_next() {
     let (mut lab, p, _) = rivals();
     let first = lab.ledger;
@@ -163,7 +161,6 @@ fn an_agreement_signature_of_an_earlier_charter_does_not_count_under_the_next() 
 /// A certificate needs q signatures of one statement. Signatures for two rounds or for two
 /// proposals do not add up, and neither do two signatures of one member.
 #[test]
-#[ignore = "takes long"]
 fn signatures_of_different_statements_make_no_certificate() {
     let (lab, p, q) = rivals();
     let charter = lab.tally.dag().charter(lab.ledger).unwrap().charter.clone();
@@ -197,7 +194,6 @@ fn signatures_of_different_statements_make_no_certificate() {
 
 /// A member on three branches, each with all its votes, counts once.
 #[test]
-#[ignore = "takes long"]
 fn a_member_on_many_branches_counts_once() {
     let mut lab = Lab::new(&FOUR);
     let p = lab.say("a", vec![propose(lab.ledger, 1)]);
@@ -217,7 +213,6 @@ fn a_member_on_many_branches_counts_once() {
 
 /// No later statement of any member undoes a decision.
 #[test]
-#[ignore = "takes long"]
 fn no_later_statement_undoes_a_decision() {
     let (mut lab, p, q) = decided();
     let decision = lab.tally.decision(p);
@@ -239,7 +234,6 @@ fn no_later_statement_undoes_a_decision() {
 
 /// The next charter no longer protects main, so the decision is on no chain.
 #[test]
-#[ignore = "takes long"]
 fn a_decision_about_a_ref_that_lost_its_protection_is_still_audited() {
     let (mut lab, p, _) = decided();
     let plain = charter(&FOUR);
@@ -290,7 +284,6 @@ fn agree_under(lab: &mut Lab, charter: EntryId, members: &[&str], proposal: Entr
 /// The charter in the middle gives keys of c and d a quorum. With b they may decide that. Without b
 /// they are too few, although everything after this charter has all votes that it needs.
 #[test]
-#[ignore = "takes long"]
 fn a_charter_in_the_middle_of_the_chain_that_no_quorum_decided_fails_verification() {
     let forgers = ["c", "d", "e", "f", "g", "h", "i"];
     let main = "refs/heads/main".parse().unwrap();
@@ -343,7 +336,6 @@ fn a_charter_in_the_middle_of_the_chain_that_no_quorum_decided_fails_verificatio
 /// An old charter cannot get a quorum any more. The members that decided its change cast no more
 /// votes under it, and f leaked keys are too few.
 #[test]
-#[ignore = "takes long"]
 fn an_old_charter_decides_nothing_after_its_change() {
     let (mut lab, p, q) = rivals();
     let old = lab.ledger;
@@ -367,7 +359,6 @@ fn an_old_charter_decides_nothing_after_its_change() {
 
 /// Entries of others cannot convict a member.
 #[test]
-#[ignore = "takes long"]
 fn entries_of_others_cannot_convict_a_member() {
     let (mut lab, p, q) = decided();
     assert!(lab.tally.evidence().is_empty());
@@ -397,7 +388,6 @@ fn entries_of_others_cannot_convict_a_member() {
 
 /// A vote in the highest possible round does not count, and moves nobody to that round.
 #[test]
-#[ignore = "takes long"]
 fn a_vote_in_the_highest_possible_round_moves_nobody_there() {
     let mut lab = Lab::new(&FOUR);
     let p = lab.say("a", vec![propose(lab.ledger, 1)]);

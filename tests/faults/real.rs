@@ -88,7 +88,6 @@ fn proved(team: &Team) -> (String, Seat) {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_key_that_signs_on_two_machines_is_found_and_proved_to_a_stranger() {
     let team = lied();
     let bob = &team.seats[1];

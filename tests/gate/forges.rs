@@ -2,89 +2,13 @@
 
 use git_quorum::id::Oid;
 
+use crate::fixtures::gate::forges::{GITEA, hosted, on_server};
 use crate::server::*;
-
-/// Gitea runs every file of a directory, from a hook of the repository. Forgejo does so from a hook
-/// that all repositories share.
-const GITEA: &str = r#"#!/bin/sh
-input=$(cat)
-for file in ./hooks/pre-receive.d/*; do
-    if test -x "$file"; then echo "$input" | GITEA_PUSHER_NAME=mallory "$file" || failed=1; fi
-done
-exit ${failed:-0}
-"#;
-
-/// Gitaly starts hooks itself, with a list of variables that lacks `GIT_QUARANTINE_PATH`.
-const GITLAB: &str = r#"#!/bin/sh
-file=$PWD/custom_hooks/pre-receive.d/git-quorum
-test -x "$file" || exit 0
-exec env -i PATH="$PATH" GIT_DIR="$PWD" GL_PROTOCOL=web GIT_OBJECT_DIRECTORY="$GIT_OBJECT_DIRECTORY" \
-    GIT_ALTERNATE_OBJECT_DIRECTORIES="$GIT_ALTERNATE_OBJECT_DIRECTORIES" "$file"
-"#;
-
-/// Returns a site of this forge with a genesis and without a gate, and the value of main.
-fn hosted(forge: &str) -> (Site, Oid) {
-    let mut site = Site::without_gate(protecting(&[MAIN]));
-    let first = site.commit(&[], "first");
-    site.accepted(&[&format!("{first}:{MAIN}"), &site.genesis()]);
-    match forge {
-        "gitea" => {
-            site.hook("pre-receive", GITEA);
-            site.hook("pre-receive.d/gitea", "#!/bin/sh\n");
-            site.hook("proc-receive", "#!/bin/sh\nexit 1\n");
-        }
-        "forgejo" | "gitlab" => {
-            site.hook(
-                "all/pre-receive",
-                if forge == "gitlab" { GITLAB } else { GITEA },
-            );
-            site.set("core.hooksPath", "hooks/all");
-        }
-        _ => {}
-    }
-    (site, first)
-}
-
-/// Runs a command on the server, which must end with this status. Returns what it printed.
-fn on_server(site: &Site, status: i32, line: &str) -> String {
-    let args: Vec<_> = line.split(' ').collect();
-    let output = site.quorum(&site.server(), &args);
-    assert_eq!(output.status.code(), Some(status), "{}", text(&output));
-    text(&output)
-}
 
 fn gated_gitea() -> (Site, Oid) {
     let (site, first) = hosted("gitea");
     on_server(&site, 0, "install --server");
     (site, first)
-}
-
-#[test]
-#[ignore = "takes long"]
-fn on_each_forge_main_moves_only_by_entries_that_the_server_holds() {
-    for forge in ["gitea", "forgejo", "gitlab"] {
-        let (mut site, first) = hosted(forge);
-        on_server(&site, 0, &format!("install --server --forge {forge}"));
-        let second = site.commit(&[first], "second");
-        let (main, topic) = (
-            format!("{second}:{MAIN}"),
-            format!("{second}:refs/heads/topic"),
-        );
-        let pushed = site.refused(&[&topic, &main], &["NO_PROPOSAL", "no ref has moved"]);
-        assert_eq!(pushed.text.contains("GL-HOOK-ERR: "), forge == "gitlab");
-
-        let proposal = site.propose(site.lab.ledger, first, second);
-        site.accepted(&[&site.lane("a"), &site.proposal_ref(proposal), &topic]);
-        site.decide(proposal);
-        let lanes = site.lanes();
-        site.refused(&[parts(&lanes), vec![&main]].concat(), &["ENTRIES_FIRST"]);
-        site.accepted(&parts(&lanes));
-        let deletion = format!(":{}", site.refs.proposal(proposal));
-        site.refused(&[&main, &deletion], &["IMMUTABLE"]);
-        site.accepted(&[&main]);
-        site.accepted(&[&deletion]);
-        assert_eq!(site.at(MAIN), Some(second));
-    }
 }
 
 #[test]
@@ -152,26 +76,6 @@ fn a_forge_that_lost_the_ledger_takes_nothing_but_its_genesis() {
 }
 
 #[test]
-#[ignore = "takes long"]
-fn doctor_tries_the_gate_of_a_forge_and_uninstall_leaves_the_hooks_of_the_forge() {
-    let (site, _) = hosted("gitea");
-    let hooks = site.server().join("hooks");
-    let (files, refs) = (files_below(&hooks), site.server_refs());
-    on_server(&site, 2, "install --server --auto-land");
-    site.set("remote.origin.mirror", "true");
-    let said = text(&site.quorum(&site.server(), &["install", "--server"]));
-    assert!(said.contains("pull mirror"), "{said}");
-    site.set("remote.origin.mirror", "false");
-    on_server(&site, 0, "install --server");
-    assert!(on_server(&site, 0, "install --server").contains("Nothing had to change"));
-    assert!(on_server(&site, 0, "doctor").contains("without a push was refused"));
-    run_bit(&hooks.join("pre-receive.d/git-quorum"), false);
-    assert!(on_server(&site, 7, "doctor").contains("got past the gate"));
-    on_server(&site, 0, "uninstall --server --yes");
-    assert_eq!((files_below(&hooks), site.server_refs()), (files, refs));
-}
-
-#[test]
 fn the_hook_for_gitlab_can_be_written_elsewhere_and_travel_in_a_tar() {
     let (mut site, _) = hosted("gitlab");
     on_server(&site, 0, "install --server --forge gitlab --into ../out");
@@ -186,31 +90,6 @@ fn the_hook_for_gitlab_can_be_written_elsewhere_and_travel_in_a_tar() {
         "install --server --forge gitlab --shadow --into ../shadow",
     );
     site.refused(&[&format!(":{MAIN}")], &["NO_PROPOSAL"]);
-}
-
-#[test]
-#[ignore = "takes long"]
-fn shadow_mode_records_and_refuses_nothing_and_never_replaces_a_gate() {
-    for (forge, pusher) in [("none", "-"), ("gitea", "mallory")] {
-        let (mut site, first) = hosted(forge);
-        on_server(&site, 0, "install --server --shadow");
-        let second = site.commit(&[first], "second");
-        let pushed = site.accepted(&[
-            &format!("{second}:{MAIN}"),
-            &format!("{second}:refs/heads/x"),
-        ]);
-        assert!(pushed.text.contains("shadow mode"), "{}", pushed.text);
-        let found = on_server(&site, 7, "doctor");
-        assert!(
-            found.contains(&format!("Z {pusher} {MAIN} NO_PROPOSAL")),
-            "{found}"
-        );
-        assert_eq!(found.matches("would have refused").count(), 1);
-
-        on_server(&site, 0, "install --server");
-        on_server(&site, 2, "install --server --shadow");
-        site.refused(&[&format!("{first}:{MAIN}")], &["NO_PROPOSAL"]);
-    }
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::gate::load::{start, wait_until, went_through};
+use crate::fixtures::gate::load::{start, wait_until, went_through};
 use crate::lab::*;
 use crate::server::*;
 

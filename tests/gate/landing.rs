@@ -3,50 +3,9 @@
 
 use std::path::Path;
 
-use git_quorum::id::{EntryId, Oid};
-
-use crate::formats::Formats;
-use crate::gate::load::{start, wait_until, went_through};
-use crate::lab::*;
+use crate::fixtures::gate::landing::{Landing, check_out};
+use crate::fixtures::gate::load::{start, wait_until, went_through};
 use crate::server::*;
-
-/// A server that lands by itself, and a push that decides about main.
-struct Landing {
-    site: Site,
-    first: Oid,
-    second: Oid,
-    proposal: EntryId,
-}
-
-impl Landing {
-    fn new() -> Self {
-        let (mut site, first) = Site::with(charter(&FOUR), &["--auto-land"]);
-        let second = site.commit(&[first], "second");
-        let proposal = site.propose(site.lab.ledger, first, second);
-        site.decide(proposal);
-        Self {
-            site,
-            first,
-            second,
-            proposal,
-        }
-    }
-
-    fn specs(&self) -> Vec<String> {
-        let mut specs = self.site.lanes();
-        specs.push(self.site.proposal_ref(self.proposal));
-        specs
-    }
-
-    /// What the hooks have noted.
-    fn heard(&self) -> String {
-        std::fs::read_to_string(self.site.server().join("heard")).unwrap_or_default()
-    }
-
-    fn line(&self) -> String {
-        format!("{} {} {MAIN}\n", self.first, self.second)
-    }
-}
 
 #[test]
 fn hooks_after_a_push_hear_once_of_a_ref_that_lands_by_itself() {
@@ -118,14 +77,6 @@ fn others_push_while_a_slow_hook_deploys() {
     assert!(went_through(push));
 }
 
-/// Makes a working tree of the server that has this branch.
-fn check_out(site: &Site, name: &str, branch: &str) -> std::path::PathBuf {
-    let tree = site.path(name);
-    let args = ["worktree", "add", "-q", tree.to_str().unwrap(), branch];
-    site.git(&site.server(), &args, b"");
-    tree
-}
-
 fn leave(site: &Site, tree: &Path) {
     site.git(tree, &["switch", "-q", "--detach"], b"");
 }
@@ -160,25 +111,6 @@ fn a_branch_that_a_working_tree_of_the_server_has_does_not_land() {
 }
 
 #[test]
-#[ignore = "takes long"]
-fn a_removed_working_tree_of_the_server_is_forgotten_as_the_refusal_says() {
-    let mut landing = Landing::new();
-    let tree = check_out(&landing.site, "tree", "main");
-    std::fs::remove_dir_all(tree).unwrap();
-    let mut specs = landing.specs();
-    specs.push(format!("{}:{MAIN}", landing.second));
-    let advice = "git worktree prune";
-    let (site, second) = (&mut landing.site, landing.second);
-    site.refused(&parts(&specs), &["CHECKED_OUT", advice]);
-    let server = site.server();
-    let doctor = site.quorum(&server, &["doctor"]);
-    assert!(text(&doctor).contains(advice), "{}", text(&doctor));
-    site.git(&server, &["worktree", "prune"], b"");
-    site.accepted(&parts(&specs));
-    assert_eq!(site.at(MAIN), Some(second));
-}
-
-#[test]
 fn a_bare_server_whose_settings_do_not_say_so_has_no_branch_in_use() {
     let mut landing = Landing::new();
     let server = landing.site.server();
@@ -188,38 +120,6 @@ fn a_bare_server_whose_settings_do_not_say_so_has_no_branch_in_use() {
     let specs = landing.specs();
     landing.site.accepted(&parts(&specs));
     assert_eq!(landing.site.at(MAIN), Some(landing.second));
-}
-
-/// Git 2.54 and newer run such hooks. The status 129 is also that of a wrong option.
-#[test]
-#[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
-fn an_update_hook_in_the_settings_refuses_with_any_status() {
-    let (mut site, first) = Site::in_formats(charter(&FOUR), Formats::SHA1_REFTABLE);
-    site.set("hook.strict.event", "update");
-    site.set("hook.strict.command", "exit 129 #");
-    site.lab.say("a", vec![]);
-    let lane = site.lane("a");
-    let topic = format!("{first}:refs/heads/topic");
-    site.refused_late(&["--atomic"], &[&lane, &topic], &["hook declined"]);
-    site.git(
-        &site.server(),
-        &["config", "--unset", "hook.strict.event"],
-        b"",
-    );
-    site.accepted_with(&["--atomic"], &[&lane, &topic]);
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_server_that_lets_pushes_move_its_current_branch_lands_there_too() {
-    for value in ["ignore", "warn", "false"] {
-        let mut landing = Landing::new();
-        check_out(&landing.site, "tree", "main");
-        landing.site.set("receive.denyCurrentBranch", value);
-        let specs = landing.specs();
-        landing.site.accepted(&parts(&specs));
-        assert_eq!(landing.site.at(MAIN), Some(landing.second), "{value}");
-    }
 }
 
 #[test]

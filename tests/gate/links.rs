@@ -40,7 +40,6 @@ fn refused_everywhere(site: &mut Site, name: &str, to: Oid, code: &str) {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_push_to_a_symbolic_ref_that_leads_to_a_guarded_ref_is_refused() {
     let charter = protecting(&[MAIN, "refs/heads/release/*"]);
     let (mut site, first) = Site::with(charter, &[]);
@@ -191,7 +190,6 @@ fn shown_through(charter: Charter, options: &[&str]) -> (Site, Oid) {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn neither_a_symbolic_ref_at_a_protected_name_nor_its_target_moves() {
     let (mut site, first) = shown_through(protecting(&[MAIN, "refs/heads/release/*"]), &[]);
     let second = site.commit(&[first], "second");

@@ -3,8 +3,6 @@
 mod attacks;
 mod batches;
 mod early;
-mod first_versions;
-mod forge_branches;
 #[cfg(unix)]
 mod forges;
 mod handover;
@@ -15,6 +13,4 @@ mod meanwhile;
 mod merged_lines;
 mod names;
 mod rules;
-#[cfg(unix)]
-mod shared;
 mod words;

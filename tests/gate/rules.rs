@@ -52,7 +52,6 @@ fn before_the_genesis_lanes_are_refused_and_no_ref_is_protected() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_genesis_never_changes_and_no_second_one_is_accepted() {
     let (mut site, first) = Site::new();
     let genesis = site.refs.genesis();
@@ -191,7 +190,6 @@ fn lanes_and_the_ref_that_they_decide_can_come_in_one_push() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_decision_lands_when_somebody_pushes_the_ref_and_its_commit_is_kept_until_then() {
     let (mut site, first) = Site::new();
     let genesis = site.lab.ledger;
@@ -506,7 +504,6 @@ fn a_charter_and_decisions_under_it_can_come_in_one_push() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_lane_holds_its_owners_entries_and_goes_forward() {
     let (mut site, first) = Site::new();
     let genesis = site.lab.ledger;

@@ -6,7 +6,7 @@ use std::process::Stdio;
 
 use serde_json::Value;
 
-use crate::install::bench::Bench;
+use crate::fixtures::install::bench::Bench;
 
 /// Runs a hook for the move of an ordinary ref, where no program can be found. Returns what it
 /// says.

@@ -1,6 +1,6 @@
 //! Lanes that come with `git fetch`, and changes to the remotes of a clone.
 
-use crate::install::bench::{Bench, assert_same};
+use crate::fixtures::install::bench::{Bench, assert_same};
 
 impl Bench {
     /// The names of the ledger's refs in this clone that start with this prefix, without the
@@ -89,7 +89,6 @@ fn a_fetch_from_a_remote_without_a_ledger_and_a_pull_work_as_before() {
 }
 
 #[test]
-#[ignore = "takes long"]
 fn a_remote_can_be_renamed_and_removed() {
     for bench in Bench::all() {
         let before = bench.tree();
@@ -107,7 +106,7 @@ fn a_remote_can_be_renamed_and_removed() {
         bench.git(&["remote", "rename", "up", "origin"]);
         bench.uninstall();
         let after = bench.tree();
-        let lines = |tree: &crate::install::bench::Tree| {
+        let lines = |tree: &crate::fixtures::install::bench::Tree| {
             let text = String::from_utf8(tree["config"].1.clone()).unwrap();
             let mut lines: Vec<_> = text.lines().map(str::to_owned).collect();
             lines.sort();

@@ -2,10 +2,8 @@
 //! and real hook managers.
 #![cfg(unix)]
 
-mod bench;
 mod cost;
 mod fetch;
-mod managers;
 mod paths;
 mod plain;
 mod server;

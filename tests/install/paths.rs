@@ -1,47 +1,8 @@
 //! Hooks in other places: `core.hooksPath` of a repository or of a user, linked worktrees,
 //! submodules, and bare repositories with worktrees.
 
-use crate::install::bench::{Bench, assert_same};
-
-/// Installs beside the hooks of others, and uninstalls. The other hooks must run all the time.
-fn check(bench: &Bench, runs: &[&str]) {
-    let before = bench.tree();
-    assert_eq!(bench.work(), runs, "without ours");
-    bench.install();
-    assert_eq!(bench.work(), runs, "with ours");
-    bench.assert_gated();
-    let installed = bench.tree();
-    assert_eq!(bench.install()["changes"], serde_json::json!([]));
-    assert_same(&installed, &bench.tree());
-    bench.uninstall();
-    assert_same(&before, &bench.tree());
-    assert_eq!(bench.work(), runs);
-    bench.assert_free();
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_tracked_hooks_directory_stays_unchanged_and_its_hooks_still_run() {
-    for bench in Bench::all() {
-        for event in ["pre-commit", "pre-push", "post-commit"] {
-            bench.hook(&format!(".githooks/{event}"), event);
-        }
-        bench.put(
-            ".githooks/commit-msg",
-            "#!/bin/sh\necho never >> \"$RAN\"\n",
-            0o644,
-        );
-        bench.hook(".git/hooks/pre-push", "inert");
-        for path in [
-            ".githooks".to_owned(),
-            bench.dir.join(".githooks").display().to_string(),
-        ] {
-            bench.git(&["config", "core.hooksPath", &path]);
-            check(&bench, &["post-commit", "pre-commit", "pre-push"]);
-        }
-        assert_eq!(bench.git(&["status", "--porcelain"]), "?? .githooks/");
-    }
-}
+use crate::fixtures::install::bench::Bench;
+use crate::fixtures::install::paths::check;
 
 #[test]
 fn hooks_in_a_users_own_directory_still_run() {
@@ -54,61 +15,6 @@ fn hooks_in_a_users_own_directory_still_run() {
             .unwrap()
             .count();
         assert_eq!(theirs, 2);
-    }
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_hooks_path_that_changes_later_is_followed() {
-    for bench in Bench::all() {
-        bench.hook(".one/pre-push", "one");
-        bench.hook(".two/pre-push", "two");
-        bench.hook(".two/reference-transaction", "two too");
-        bench.hook(".git/hooks/pre-push", "plain");
-        bench.git(&["config", "core.hooksPath", ".one"]);
-        bench.install();
-        assert_eq!(bench.work(), ["one"]);
-        bench.git(&["config", "core.hooksPath", ".two"]);
-        assert_eq!(bench.work(), ["two", "two too"]);
-        bench.assert_gated();
-        bench.git(&["config", "--unset", "core.hooksPath"]);
-        assert_eq!(bench.work(), ["plain"]);
-        bench.assert_gated();
-        assert_eq!(
-            bench.install()["manner"],
-            if bench.has_config_hooks {
-                "config"
-            } else {
-                "files"
-            }
-        );
-        assert_eq!(bench.work(), ["plain"]);
-        bench.assert_gated();
-
-        // The setting no longer leads to our directory. So an older Git does not find our hooks,
-        // and `status` must report that.
-        bench.git(&["config", "core.hooksPath", ".one"]);
-        match bench.has_config_hooks {
-            true => assert_eq!(bench.note(), None),
-            false => {
-                assert!(
-                    bench
-                        .note()
-                        .unwrap()
-                        .contains("core.hooksPath leads to .one")
-                );
-                assert!(!bench.refuses_commit());
-                bench.install();
-            }
-        }
-        assert_eq!(bench.work(), ["one"]);
-        bench.assert_gated();
-        bench.uninstall();
-        assert_eq!(bench.work(), ["one"]);
-        bench.assert_free();
-        bench.git(&["config", "--unset", "core.hooksPath"]);
-        assert_eq!(bench.work(), ["plain"]);
-        bench.assert_free();
     }
 }
 
@@ -150,51 +56,6 @@ fn hooks_that_change_git_by_existing_are_installed_only_beside_existing_ones() {
             .join("quorum/hooks/push-to-checkout")
             .exists()
     );
-}
-
-#[test]
-#[ignore = "takes long"]
-fn linked_worktrees_are_gated_too() {
-    for mut bench in Bench::all() {
-        let (main, linked) = (bench.dir.clone(), bench.path("linked"));
-        bench.git(&[
-            "worktree",
-            "add",
-            "-q",
-            "-b",
-            "side",
-            linked.to_str().unwrap(),
-        ]);
-        bench.hook(".git/hooks/pre-push", "plain");
-        for path in [None, Some(".githooks")] {
-            if let Some(path) = path {
-                bench.git(&["config", "core.hooksPath", path]);
-                bench.hook(".githooks/pre-push", "of main");
-                bench.hook("../linked/.githooks/pre-push", "of side");
-            }
-            // An installation in either worktree protects both.
-            for (from, other) in [(&main, &linked), (&linked, &main)] {
-                let before = bench.tree();
-                bench.at(from.clone()).install();
-                for dir in [from, other] {
-                    let runs = if path.is_none() {
-                        "plain"
-                    } else if *dir == main {
-                        "of main"
-                    } else {
-                        "of side"
-                    };
-                    bench.at(dir.clone());
-                    assert_eq!(bench.work(), [runs]);
-                    bench.assert_gated();
-                    assert_eq!(bench.install()["changes"], serde_json::json!([]));
-                }
-                bench.uninstall();
-                bench.assert_free();
-                assert_same(&before, &bench.at(main.clone()).tree());
-            }
-        }
-    }
 }
 
 #[test]

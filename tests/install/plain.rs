@@ -1,7 +1,7 @@
 //! Clones with plain hook files of every kind, and without a hook manager.
 
-use crate::install::bench::{Bench, Tree, assert_same};
-use crate::needs::newer_git;
+use crate::fixtures::install::bench::{Bench, assert_same};
+use crate::fixtures::install::plain::check;
 
 #[test]
 fn a_plain_clone_is_gated_and_an_uninstallation_restores_it_to_the_byte() {
@@ -36,82 +36,6 @@ fn a_plain_clone_is_gated_and_an_uninstallation_restores_it_to_the_byte() {
 }
 
 const EVENTS: [&str; 3] = ["reference-transaction", "pre-merge-commit", "pre-push"];
-
-/// Checks that `install` protects this clone, that the clone's own hooks keep running, and that
-/// `uninstall` leaves nothing behind.
-fn check(bench: &Bench, runs: &[&str]) -> Vec<String> {
-    let before = bench.tree();
-    assert_eq!(bench.work(), runs, "without ours");
-    let data = bench.install();
-    assert_eq!(bench.work(), runs, "with ours: {data}");
-    bench.assert_gated();
-    let installed = bench.tree();
-    assert_eq!(bench.install()["changes"], serde_json::json!([]));
-    assert_same(&installed, &bench.tree());
-    bench.uninstall();
-    assert_same(&before, &bench.tree());
-    assert_eq!(bench.work(), runs);
-    bench.assert_free();
-    data["changes"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|line| line.as_str().unwrap().to_owned())
-        .collect()
-}
-
-#[test]
-#[ignore = "takes long"]
-fn existing_hooks_run_with_their_own_names_arguments_and_input() {
-    for bench in Bench::all() {
-        let sees_itself = |shell: &str| {
-            format!(
-                "{shell}\ncase $0 in */pre-push) ;; *) exit 9 ;; esac\n. \"$(dirname \"$0\")/lib\"\nread -r line\n\
-                 say \"$(basename \"$0\") $1 ${{line%% *}}\"\n"
-            )
-        };
-        bench.put(
-            ".git/hooks/lib",
-            "say() { echo \"$1\" >> \"$RAN\"; }\n",
-            0o644,
-        );
-        for shell in ["#!/bin/sh", "#!/bin/bash -eu", "#!/usr/bin/env bash", ""] {
-            bench.put(".git/hooks/pre-push", &sees_itself(shell), 0o755);
-            check(&bench, &["pre-push origin HEAD"]);
-        }
-    }
-}
-
-#[test]
-#[ignore = "takes long"]
-fn links_programs_and_scripts_in_other_languages_run_where_they_are() {
-    for bench in Bench::all() {
-        bench.put(
-            "scripts/hook",
-            "#!/bin/sh\necho \"$(basename \"$0\")\" >> \"$RAN\"\n",
-            0o755,
-        );
-        bench.link("../../scripts/hook", ".git/hooks/pre-push");
-        bench.link("../../scripts/hook", ".git/hooks/post-commit");
-        bench.link("nowhere", ".git/hooks/pre-merge-commit");
-        check(&bench, &["post-commit", "pre-push"]);
-
-        std::fs::remove_file(bench.git_dir().join("hooks/pre-push")).unwrap();
-        let binary = std::fs::read("/usr/bin/true")
-            .or_else(|_| std::fs::read("/bin/true"))
-            .unwrap();
-        crate::world::write_program(&bench.git_dir().join("hooks/pre-push"), binary);
-        check(&bench, &["post-commit"]);
-
-        std::fs::remove_file(bench.git_dir().join("hooks/pre-push")).unwrap();
-        bench.put(
-            ".git/hooks/pre-push",
-            "#!/usr/bin/perl\nopen my $f, '>>', $ENV{RAN}; print $f 'perl ' . (split '/', $0)[-1];\n",
-            0o755,
-        );
-        check(&bench, &["perl pre-push", "post-commit"]);
-    }
-}
 
 #[test]
 fn files_that_git_ignores_are_kept_and_not_run() {
@@ -168,57 +92,6 @@ fn paths_with_spaces_and_quotes_work() {
 }
 
 #[test]
-#[ignore = "takes long"]
-fn an_interrupted_installation_can_be_completed_or_removed() {
-    for bench in Bench::all() {
-        bench.hook(".git/hooks/pre-push", "plain");
-        let before = bench.tree();
-        let data = bench.install();
-        let installed = bench.tree();
-        let steps = data["changes"].as_array().unwrap().len();
-        assert!(steps > 4);
-        for done in 0..=steps {
-            for finish in [true, false] {
-                bench.restore(&before);
-                apply(&bench, &before, &installed, done);
-                if finish {
-                    bench.install();
-                    assert_same(&installed, &bench.tree());
-                    assert_eq!(bench.work(), ["plain"]);
-                    bench.assert_gated();
-                } else {
-                    bench.uninstall();
-                    assert_same(&before, &bench.tree());
-                }
-            }
-        }
-    }
-}
-
-/// Writes the first `count` files of an installation, in the order in which the program writes
-/// them.
-fn apply(bench: &Bench, before: &Tree, installed: &Tree, count: usize) {
-    let rank = |name: &str| match name {
-        "config" => 3,
-        "quorum/hooks.config" => 2,
-        name if name.starts_with("hooks/") && !name.ends_with("before-git-quorum") => 1,
-        _ => 0,
-    };
-    let mut changed: Vec<_> = installed
-        .iter()
-        .filter(|(name, what)| what.0 > 1 && before.get(*name) != Some(what))
-        .collect();
-    changed.sort_by_key(|(name, _)| rank(name));
-    for (name, (mode, text)) in changed.into_iter().take(count) {
-        bench.put(
-            format!(".git/{name}"),
-            std::str::from_utf8(text).unwrap(),
-            mode & 0o777,
-        );
-    }
-}
-
-#[test]
 fn an_installation_that_fails_in_the_middle_leaves_nothing() {
     for bench in Bench::all() {
         bench.hook(".git/hooks/pre-push", "plain");
@@ -259,35 +132,6 @@ fn settings_that_keep_git_from_running_our_hooks_are_reported_and_nothing_is_ins
 }
 
 #[test]
-#[ignore = "takes long"]
-fn missing_hooks_are_noticed_and_installed_again() {
-    for bench in Bench::all() {
-        assert_eq!(bench.note(), None);
-        let installed = bench.install();
-        for hook in installed["hooks"].as_array().unwrap() {
-            let hook = hook.as_str().unwrap();
-            std::fs::remove_file(hook).unwrap();
-            assert!(bench.note().unwrap().contains(hook));
-            bench.install();
-            bench.put(hook, "#!/bin/sh\n", 0o755);
-            assert!(bench.note().unwrap().contains(hook));
-            std::fs::remove_file(hook).unwrap();
-            bench.install();
-            bench.assert_gated();
-        }
-        std::fs::remove_dir_all(bench.git_dir().join("quorum")).unwrap();
-        assert!(bench.note().unwrap().contains("git quorum install"));
-        bench.install();
-        bench.assert_gated();
-        if bench.has_config_hooks {
-            bench.git(&["config", "hook.git-quorum-pre-push.enabled", "false"]);
-            assert!(bench.note().unwrap().contains("disabled"));
-            bench.no(4, "HOOKS_NOT_RUN", &["install"]);
-        }
-    }
-}
-
-#[test]
 fn an_installation_without_a_ledger_or_a_working_tree_is_refused() {
     let mut bench = Bench::new();
     bench.git(&["config", "--unset", "quorum.ledger"]);
@@ -301,31 +145,6 @@ fn an_installation_without_a_ledger_or_a_working_tree_is_refused() {
     bench.at(empty);
     bench.no(3, "NO_LEDGER", &["install"]);
     assert_eq!(bench.uninstall()["changes"], serde_json::json!([]));
-}
-
-#[test]
-#[ignore = "needs an older Git on PATH, and a newer one in GIT_QUORUM_NEWER_GIT"]
-fn an_installation_under_another_git_replaces_the_earlier_one() {
-    let (bench, newer) = (Bench::older(), newer_git());
-    bench.hook(".git/hooks/pre-push", "plain");
-    let before = bench.tree();
-    let path = format!("{newer}:{}", std::env::var("PATH").unwrap());
-    let seat = bench.team.seats[0].with("PATH", &path);
-    bench.install();
-    for (manner, seat) in [
-        ("config", &seat),
-        ("files", &bench.team.seats[0]),
-        ("config", &seat),
-    ] {
-        assert_eq!(seat.ok(&["install"])["manner"], manner);
-        assert_eq!(seat.ok(&["install"])["changes"], serde_json::json!([]));
-    }
-    assert_eq!(
-        std::fs::read_to_string(bench.git_dir().join("hooks/pre-push")).unwrap(),
-        "#!/bin/sh\ncat > /dev/null\necho plain >> \"$RAN\"\n"
-    );
-    bench.uninstall();
-    assert_same(&before, &bench.tree());
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Installs the server's gate beside other hooks, and removes it again.
 
-use crate::install::bench::{Bench, assert_same};
+use crate::fixtures::install::bench::{Bench, assert_same};
 
 /// A bench whose directory is the server.
 fn server() -> Bench {

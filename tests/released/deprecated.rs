@@ -7,7 +7,7 @@ use git_quorum::consensus::Subject;
 use git_quorum::repo::{Ending, IsolatedCommand};
 use git_quorum::store::{ChangedPaths, Train, make_train, meets_later_change};
 
-use super::ledgers::unpack;
+use crate::fixtures::released::ledgers::unpack;
 
 #[test]
 fn old_functions_reproduce_the_renewal_and_the_batch_of_an_old_ledger() {

@@ -4,36 +4,15 @@
 //! the change that broke the promise, and leave those files as they are. `.ci/released` compiles
 //! their programs.
 
-mod commands;
 mod deprecated;
-mod export;
-mod gitea;
 mod ledgers;
 mod machines;
 mod orchestrator;
-mod panel;
-mod requests;
 mod schema;
 mod verifiers;
 
-use std::path::PathBuf;
-
-/// The commits that were released, the oldest first.
-const RELEASES: [&str; 6] = [
-    "64ee9b3", "0efa4c36", "50304846", "2ced8cca", "5059ef47", "68018691",
-];
-
-/// Returns the path of a file that a release left.
-fn released(release: &str, name: &str) -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-        .join("tests/released")
-        .join(release)
-        .join(name)
-}
-
 /// A program that was written for the library of the first release compiles unchanged, and runs.
 #[test]
-#[ignore = "takes long"]
 fn an_old_orchestrator_decides_a_change() {
     let folder = tempfile::tempdir().unwrap();
     let finished = orchestrator::run(folder.path()).unwrap();

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
 
-use super::{RELEASES, released};
+use crate::fixtures::released::{RELEASES, released};
 use crate::world::World;
 
 /// Two versions of the schema of one answer.

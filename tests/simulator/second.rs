@@ -1,7 +1,7 @@
 //! Compares the second verifier with the program, on the ledgers of schedules.
 //!
 //! `SIMULATOR_LEDGERS` sets the number of ledgers, and `SIMULATOR_START` the first seed. Needs the
-//! same tools as `tests/second_verifier.rs`.
+//! same tools as `tests/long/second_verifier.rs`.
 
 use std::ops::Range;
 use std::path::Path;

@@ -7,7 +7,6 @@ use crate::formats::Formats;
 use crate::world::World;
 
 #[test]
-#[ignore = "takes long"]
 fn edits_in_other_repositories_are_named_as_left_out() {
     let project = Project::new();
     let seat = &project.seat;

@@ -66,7 +66,7 @@ fn edits_are_read_without_a_write_to_an_index_or_a_run_of_a_hook() {
 }
 
 #[test]
-#[ignore = "takes long, and needs git-lfs"]
+#[cfg_attr(not(has_git_lfs), ignore = "needs git-lfs")]
 fn the_filter_of_git_lfs_stores_nothing_in_the_repository() {
     let project = Project::new();
     let seat = &project.seat;

@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::json;
 
-use super::{PANEL, REVIEWER, Solo};
+use crate::fixtures::solo::{PANEL, REVIEWER, Solo};
 use crate::world::Team;
 
 #[test]
@@ -44,27 +44,6 @@ fn one_command_protects_main_and_one_command_lands_a_change() {
         (&json!(false), &json!([]))
     );
     assert_eq!(solo.runs("a"), runs);
-}
-
-#[test]
-#[ignore = "takes long"]
-fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
-    let solo = Solo::unstarted();
-    solo.app.git(&["remote", "remove", "origin"]);
-    let (started, warning) = solo.app.noted(&solo.start_args(&PANEL[..1]));
-    assert_eq!(started["mirror"], json!(null));
-    assert!(warning.contains("start --check COMMAND"), "{warning}");
-    solo.lands("one");
-    fs::write(solo.app.dir.join(".env.test"), "secret").unwrap();
-    fs::create_dir_all(solo.app.dir.join(".git/info")).unwrap();
-    fs::write(solo.app.dir.join(".git/info/exclude"), ".env.test").unwrap();
-    let check = "--check=cat .env.test && test -e made -a ! -e broken";
-    let setup = "--setup=touch made; echo ready";
-    let added = solo.start(&[check, setup, "--check-file=.env.test"]);
-    assert_eq!(added["output"], json!(["ready", "***"]));
-    solo.lands("two");
-    solo.write("broken", "");
-    solo.app.no(6, "CHECK_FAILED", &["propose", "--wait"]);
 }
 
 #[test]
@@ -133,60 +112,6 @@ fn options_that_cannot_work_create_no_ledger() {
 }
 
 #[test]
-#[ignore = "takes long"]
-fn reviewers_come_go_and_return_even_if_the_program_of_one_is_gone() {
-    let solo = Solo::new();
-    solo.world.script("other.sh", REVIEWER);
-    let four = solo.start(&["--reviewer=c=../other.sh", "--reviewer=d=../review.sh"]);
-    assert_eq!(
-        (&four["reviewers"], &four["f"]),
-        (&json!(["a", "b", "c", "d"]), &json!(1))
-    );
-    solo.lands("one");
-    fs::remove_file(solo.world.path("other.sh")).unwrap();
-    solo.app.ok(&["stop"]);
-    solo.app.no(6, "TRIAL_FAILED", &["start"]);
-    solo.start(&["--remove-reviewer=c", "--remove-reviewer=d"]);
-    solo.lands("two");
-    solo.start(&["--reviewer=c=../review.sh"]);
-    solo.lands("three");
-    solo.assert_sound();
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_run_that_is_killed_at_any_moment_can_be_repeated() {
-    for milliseconds in [50, 150, 300, 450, 600, 800, 1100, 1500] {
-        let solo = Solo::unstarted();
-        let mut first = solo.spawn(&solo.start_args(&PANEL));
-        std::thread::sleep(std::time::Duration::from_millis(milliseconds));
-        first.kill().unwrap();
-        first.wait().unwrap();
-        // Its last git process may still hold a lock.
-        let args = solo.start_args(&PANEL);
-        solo.wait(|| solo.app.run(&args).code == 0);
-        assert_eq!(fs::read_dir(solo.home().join("panels")).unwrap().count(), 1);
-        solo.lands("one");
-    }
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_further_author_signs_in_a_worktree_of_its_own() {
-    let solo = Solo::new();
-    let started = solo.start(&["--author=second"]);
-    solo.app
-        .git(&["worktree", "add", "-q", "-b", "topic", "../second"]);
-    let second = solo.app.at(solo.world.path("second"));
-    let key = started["authors"][0]["key"].as_str().unwrap();
-    second.ok(&["join", "--as", "second", "--key", key]);
-    second.commit("code", "fine\n");
-    let landed = second.ok(&["propose", "--wait"]);
-    assert_eq!(landed["proposal"]["proposer"], "second");
-    solo.lands("one");
-}
-
-#[test]
 fn in_the_clone_of_a_team_it_proposes_the_reviewers_as_members() {
     let team = Team::new(&["alice", "bob"]);
     let [alice, bob] = [&team.seats[0], &team.seats[1]];
@@ -208,50 +133,4 @@ fn in_the_clone_of_a_team_it_proposes_the_reviewers_as_members() {
         assert!(start.elapsed().as_secs() < 120);
         bob.sync();
     }
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_forge_that_refuses_the_service_pauses_the_mirror_until_it_has_a_deploy_key() {
-    let solo = Solo::unstarted();
-    // Stands in for ssh, and admits only a client that names a key.
-    let ssh = "for word; do last=$word; done\n\
-        case \"$*\" in -G*|*\" -G \"*) exit 0;; *deploy-key*) [ -e \"$HOME/added\" ] && exec sh -c \"$last\";; esac\n\
-        echo 'git@forge: Permission denied (publickey).' >&2; exit 255";
-    fs::create_dir(solo.world.path("bin")).unwrap();
-    solo.world.script("bin/ssh", ssh);
-    let path = format!(
-        "{}:{}",
-        solo.world.path("bin").display(),
-        solo.world.path_with_program()
-    );
-    let app = solo.app.with("PATH", &path);
-    let url = format!("git@forge:{}", solo.forge.display());
-    app.git(&["remote", "set-url", "origin", &url]);
-
-    let denied = app.run(&solo.start_args(&PANEL));
-    assert!(
-        denied.code == 0 && denied.out.contains("start --deploy-key"),
-        "{denied:?}"
-    );
-    solo.lands("one");
-    let offered = app.run(&solo.start_args(&["--deploy-key"]));
-    assert!(offered.out.contains("\nssh-ed25519 "), "{offered:?}");
-    fs::write(solo.world.path("home/added"), "").unwrap();
-    assert_eq!(app.ok(&["start"])["tried"]["mirror"]["push"], "possible");
-    solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
-}
-
-#[test]
-#[ignore = "takes long"]
-fn a_reviewer_that_fails_its_trial_is_said_to_be_in_force() {
-    let solo = Solo::new();
-    let failed = solo.app.run(&solo.start_args(&["--reviewer=a=false"]));
-    for words in ["are in force", "| - reviewers.a.command", "To go back"] {
-        assert!(failed.err.contains(words), "{failed:?}");
-    }
-    let back = solo
-        .app
-        .run(&solo.start_args(&["--reviewer=a=../review.sh"]));
-    assert!(back.code == 0 && !back.err.contains("in force"), "{back:?}");
 }

@@ -6,7 +6,7 @@ use git_quorum::audit::certificate::{Certificate, check};
 use git_quorum::audit::dsse::Envelope;
 use serde_json::{Value, json};
 
-use super::scene::{Scene, column, failing};
+use crate::fixtures::evidence::merges::scene::{Scene, column, failing};
 use crate::forge_lab::{OWNER, acknowledge};
 use crate::needs::present;
 

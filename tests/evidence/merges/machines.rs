@@ -5,10 +5,11 @@ use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{CheckReport, Comment, Review, Statement, Verdict};
 use serde_json::{Value, json};
 
-use super::scene::{Scene, report};
-use crate::e2e::dashboard::dashboard;
+use crate::fixtures::dashboard::dashboard;
+use crate::fixtures::evidence::merges::scene::{Scene, report};
 use crate::forge_lab::{ForgeLab, HONEST, OWNER, PROPOSER, Request, VOTERS, team};
-use crate::lab::{self, name};
+use crate::lab;
+use crate::lab::name;
 use crate::world::Seat;
 
 const WITNESSES: [&str; 4] = ["forge", "forge-m2", "forge-m3", "forge-m4"];

@@ -5,7 +5,5 @@ mod files;
 mod machines;
 mod quarter;
 mod reading;
-pub mod scene;
 mod successor;
 mod verify;
-mod veto;

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::scene::{Scene, add_four_gaps, column, passing, report};
+use crate::fixtures::evidence::merges::scene::{Scene, add_four_gaps, column, passing, report};
 use crate::forge_lab::{VOTERS, team};
 
 #[test]

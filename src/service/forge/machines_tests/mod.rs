@@ -1,6 +1,6 @@
 //! Tests how the ledger travels between machines through one forge, with real repositories.
 //!
-//! A hook stands in for a gate that refuses. `tests/requests/machines.rs` has real gates.
+//! A hook stands in for a gate that refuses. `tests/long/requests/machines.rs` has real gates.
 
 mod fixture;
 

@@ -4,11 +4,11 @@ mod team;
 
 use serde_json::{Value, json};
 
-use super::scene::{Scene, report};
+use self::team::{Team, maintainer};
+use crate::fixtures::evidence::merges::scene::{Scene, report};
 use crate::forge_lab::acknowledge;
 use crate::lab::withdraw;
 use crate::world::Seat;
-use team::{Team, maintainer};
 
 const ACCEPTED: &str = "accepted by bea over the objection of codex";
 const REFUND: &str =

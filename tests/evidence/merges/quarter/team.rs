@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 use crate::forge_lab::git_objects::Edits;
 use crate::forge_lab::{ForgeLab, Request, TITLE, main_branch, pull_request, revocation, tip};
-use crate::lab::{self, name, prevote};
+use crate::lab;
+use crate::lab::{name, prevote};
 
 const VOTERS: [&str; 2] = ["claude", "codex"];
 

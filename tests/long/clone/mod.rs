@@ -1,0 +1,6 @@
+//! The long stories that go with `tests/clone/`.
+#![cfg(unix)]
+
+mod allowed;
+mod chained;
+mod closed;

@@ -1,0 +1,11 @@
+//! The long stories that go with `tests/crash/`.
+#![cfg(unix)]
+
+mod client;
+mod disk;
+mod gate;
+mod install;
+mod points;
+mod races;
+mod random;
+mod state;

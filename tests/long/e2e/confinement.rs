@@ -1,0 +1,209 @@
+//! The long stories that go with `tests/e2e/confinement.rs`.
+
+use serde_json::Value;
+
+use crate::fixtures::checks::reports;
+use crate::fixtures::confinement::{team, watch, with_landlock};
+use crate::world::{Seat, Team, id};
+
+fn finding(seat: &Seat) -> Value {
+    let diagnosis = seat.ok(&["doctor"]);
+    let mut findings = diagnosis["findings"].as_array().unwrap().iter();
+    findings
+        .find(|it| it["check"] == "confinement")
+        .unwrap()
+        .clone()
+}
+
+#[test]
+#[cfg_attr(not(has_landlock_scopes), ignore = "needs Landlock of Linux 6.12")]
+fn the_doctor_reports_what_the_decoys_show() {
+    let team = Team::new(&["alice"]);
+    team.seats[0].ok(&["install"]);
+    for (version, standing, end) in [
+        ("0", "missing", "needs Linux 6.2 or later with Landlock"),
+        (
+            "2",
+            "missing",
+            "can truncate keys, connect to socket files and signal other programs",
+        ),
+        (
+            "4",
+            "proven",
+            "can connect to socket files and signal other programs",
+        ),
+        ("6", "proven", "can connect to socket files"),
+        (
+            "9",
+            "proven",
+            if cfg!(has_landlock_sockets) {
+                "connect to socket files or signal other programs"
+            } else {
+                "can connect to socket files"
+            },
+        ),
+    ] {
+        let found = finding(&with_landlock(&team.seats[0], version));
+        assert_eq!(found["standing"], standing, "{found}");
+        assert!(found["found"].as_str().unwrap().ends_with(end), "{found}");
+    }
+}
+
+/// Returns a script that fails if it can read the key, the sign state or the clone.
+fn reads_no_secret(seat: &Seat, member: &str) -> String {
+    let (key, state, clone) = (seat.world.key(member), &seat.state, &seat.dir);
+    format!("! cat {key:?} && ! ls {state:?}/* && ! ls {clone:?}/* && ! cat {clone:?}/.git/HEAD")
+}
+
+#[test]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+fn no_confined_command_reads_a_secret_although_path_leads_there() {
+    let team = team(&["alice"], "sh script");
+    let seat = &team.seats[0];
+    seat.commit("script", &reads_no_secret(seat, "alice"));
+    let proposal = id(&seat.ok(&["propose", "-m", "a"]));
+    let places = [
+        team.world.path(""),
+        team.world.path("keys"),
+        seat.dir.join(".git"),
+        seat.state.clone(),
+    ];
+    let places = std::env::join_paths(places).unwrap().into_string().unwrap();
+    let alice = seat.with(
+        "PATH",
+        &format!("{places}:.:{}", team.world.path_with_program()),
+    );
+    alice.no(
+        6,
+        "COMMAND_FAILED",
+        &["try", &proposal, "--", "sh", "script"],
+    );
+    alice.ok(&["try", &proposal, "--confine", "--", "sh", "script"]);
+    assert!(watch(&alice, &[]).contains("tests passed"));
+
+    let other = self::team(&["alice"], "false");
+    let alice = &other.seats[0];
+    let (proposal, script) = (alice.propose("a"), reads_no_secret(alice, "alice"));
+    alice.ok(&[
+        "check",
+        &proposal,
+        "tests",
+        "--confine",
+        "--",
+        "sh",
+        "-c",
+        &script,
+    ]);
+}
+
+#[test]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+fn a_confined_command_leaves_no_file_for_the_next() {
+    let script = r#"for d in . "$HOME" "$TMPDIR" "${XDG_CACHE_HOME:-$HOME}"; do
+        test ! -e "$d/left" || exit 1; done; touch left "$HOME/left" "$TMPDIR/left" "${XDG_CACHE_HOME:-$HOME}/left""#;
+    let team = team(&["alice"], "sh script");
+    let cache = team.world.path("cache");
+    let alice = team.seats[0].with("XDG_CACHE_HOME", cache.to_str().unwrap());
+    alice.commit(".gitignore", "left");
+    alice.commit("script", script);
+    let first = id(&alice.ok(&["propose", "-m", "a"]));
+    for _ in 0..2 {
+        alice.ok(&["try", &first, "--confine", "--", "sh", "script"]);
+    }
+    alice.ok(&["check", &first, "tests", "--confine"]);
+    alice.commit("b", "b");
+    let second = id(&alice.ok(&["propose", "-m", "b"]));
+    alice.ok(&["check", &second, "tests", "--confine"]);
+}
+
+#[test]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+fn a_failure_of_the_helper_is_no_failure_of_the_change() {
+    let team = team(&["alice"], "true");
+    let alice = &team.seats[0];
+    let proposal = alice.propose("a");
+    let check = ["check", &proposal, "tests", "--confine"];
+    let cache = format!("XDG_CACHE_HOME={}", alice.dir.display());
+    alice.no(1, "NO_COMMAND", &[&check[..], &["--env", &cache]].concat());
+    alice.no(
+        1,
+        "NO_COMMAND",
+        &[&check[..], &["--", "no-such-program"]].concat(),
+    );
+    assert_eq!(reports(&team, &proposal), 0);
+    alice.no(6, "CHECK_FAILED", &[&check[..], &["--", "false"]].concat());
+}
+
+/// Checks that the tests of a project pass in confinement, and print `proof`.
+///
+/// Each of its tests starts `sh script`, which fails if it can read a secret.
+fn tests_pass(files: &[(&str, &str)], command: &str, proof: &str) {
+    let team = team(&["alice"], command);
+    // The toolchains of this machine may lie in the real home.
+    let home = std::env::var("HOME").unwrap();
+    let cache = team.world.path("cache");
+    let mut alice = team.seats[0]
+        .with("HOME", &home)
+        .with("XDG_CACHE_HOME", cache.to_str().unwrap());
+    if let Ok(toolchains) = std::env::var("RUSTUP_HOME") {
+        alice = alice.with("RUSTUP_HOME", &toolchains);
+    }
+    alice.commit("script", &reads_no_secret(&alice, "alice"));
+    for (name, text) in files {
+        alice.commit(name, text);
+    }
+    let proposal = id(&alice.ok(&["propose", "-m", "a"]));
+    let run = alice.run(&["check", &proposal, "tests", "--confine"]);
+    assert!(run.code == 0 && run.err.contains(proof), "{run:?}");
+}
+
+#[test]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+fn the_tests_of_a_rust_project_pass() {
+    let manifest = "[package]\nname = 'a'\nedition = '2021'\n[lib]\npath = 'lib.rs'\n";
+    let test = r#"#[test] fn t() {
+        assert!(std::process::Command::new("sh").arg("script").status().unwrap().success());
+    }"#;
+    tests_pass(
+        &[("Cargo.toml", manifest), ("lib.rs", test)],
+        "cargo test --offline",
+        "1 passed",
+    );
+}
+
+#[test]
+#[cfg_attr(not(all(has_landlock, has_npm)), ignore = "needs Landlock and npm")]
+fn the_tests_of_a_node_project_pass() {
+    let manifest = r#"{"scripts": {"test": "node --test"}}"#;
+    let test =
+        "require('node:test')('t', () => { require('child_process').execSync('sh script') })";
+    let command = "npm test --offline --no-update-notifier";
+    tests_pass(
+        &[("package.json", manifest), ("a.test.js", test)],
+        command,
+        "pass 1",
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn the_tests_of_a_python_project_pass() {
+    let test = "import multiprocessing, os, unittest
+class T(unittest.TestCase):
+    def test(self):
+        with multiprocessing.Pool(2) as pool:
+            self.assertEqual(pool.map(os.system, ['sh script']), [0])
+";
+    tests_pass(&[("test_a.py", test)], "python3 -m unittest", "Ran 1 test");
+}
+
+#[test]
+#[cfg_attr(not(all(has_landlock, has_go)), ignore = "needs Landlock and Go")]
+fn the_tests_of_a_go_project_pass() {
+    let test = r#"package a
+import ("os/exec"; "testing")
+func TestA(t *testing.T) { if exec.Command("sh", "script").Run() != nil { t.Fail() } }
+"#;
+    let files = [("go.mod", "module a\n"), ("a_test.go", test)];
+    tests_pass(&files, "go test -v -vet=off", "PASS: TestA");
+}

@@ -1,0 +1,28 @@
+//! `not_author` holds for whoever proposed the same change before.
+
+use super::conditions::{condition, guarded, propose};
+use crate::world::id;
+
+#[test]
+fn an_author_cannot_approve_her_code_in_the_proposal_of_another_member() {
+    let team = guarded();
+    let [_, bob, carol, dave, _] = team.seats.as_slice() else {
+        panic!()
+    };
+    propose(carol, "src/crypto/key");
+    bob.sync();
+    let commit = carol.git(&["rev-parse", "HEAD"]);
+    let second = id(&bob.ok(&["propose", &commit, "-m", "Keys"]));
+    carol.approve(&second);
+    let shown = carol.ok(&["status", &second]);
+    assert_eq!(condition(&shown, "crypto")["satisfied"], false);
+    assert_eq!(
+        condition(&shown, "crypto")["missing"],
+        serde_json::json!(["dave"])
+    );
+    dave.approve(&second);
+    assert_eq!(
+        condition(&dave.ok(&["status", &second]), "crypto")["satisfied"],
+        true
+    );
+}

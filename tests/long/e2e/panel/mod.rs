@@ -1,0 +1,9 @@
+//! The long stories that go with `tests/e2e/panel/`.
+
+mod contract;
+mod daemon;
+mod dashboard;
+mod loops;
+mod mirror;
+mod order;
+mod owner;

@@ -1,0 +1,160 @@
+//! The long stories that go with `tests/e2e/team.rs`.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use crate::fixtures::hints::follow;
+use crate::fixtures::team::{NEW, app, seats};
+use crate::world::{Seat, id};
+
+const REMOVE: [&str; 5] = ["team", "remove", "bob", "--as", "alice"];
+
+fn decide(alice: &Seat, bob: &Seat, proposal: &str) {
+    bob.approve(proposal);
+    alice.sync();
+    bob.sync();
+}
+
+fn removal(app: &Seat) -> String {
+    id(&app.no(6, "NOT_DECIDED", &REMOVE)["data"]["proposal"])
+}
+
+#[test]
+fn a_team_is_finished_after_each_failure_and_lands_a_tested_change() {
+    let app = app();
+    let new = [&NEW[..], &["--check", "true", "--lines", "/src/"]].concat();
+    let taken = app.world.path("app-bob");
+    app.git(&["worktree", "add", "-q", "--detach", "../app-bob"]);
+    app.no(4, "FILE_EXISTS", &new);
+    assert_eq!(app.git(&["for-each-ref", "refs/quorum"]), "");
+    app.git(&["worktree", "remove", taken.to_str().unwrap()]);
+    for hook in ["server.git/hooks/update", "app/.git/hooks/post-checkout"] {
+        app.world.script(hook, "exit 1");
+        let failed = app.run(&new);
+        assert!(failed.err.contains("same command again"), "{failed:?}");
+        fs::remove_file(app.world.path(hook)).unwrap();
+    }
+    let ledger = app.git(&["config", "quorum.ledger"]);
+    let team = app.ok(&new);
+    assert_eq!(team["founded"]["ledger"], ledger);
+    assert_eq!(app.ok(&["status"])["member"], Value::Null);
+    assert!(app.run(&["charter", "show"]).out.contains("/src/"));
+    app.no(4, "LEDGER_EXISTS", &NEW);
+
+    let [alice, bob] = seats(&app, &team);
+    assert_eq!(bob.git(&["config", "user.name"]), "bob");
+    let commit = alice.commit("a", "a");
+    assert_eq!(app.ok(&new), team);
+    let proposal = id(&alice.ok(&["propose", "-m", "a"]));
+    bob.ok(&["check", &proposal, "--name", "tests"]);
+    decide(&alice, &bob, &proposal);
+    alice.ok(&["land"]);
+    assert!(
+        app.git(&["ls-remote", "origin", "main"])
+            .starts_with(&commit)
+    );
+}
+
+#[test]
+fn a_worktree_is_deleted_only_after_the_decision_and_no_work_is_lost() {
+    let app = app();
+    let team = app.ok(&NEW);
+    let key = Path::new(team["members"][1]["key"].as_str().unwrap());
+    let [alice, bob] = seats(&app, &team);
+    let proposal = removal(&app);
+    bob.ok(&["ask", "why", "-m", "Why?"]);
+    assert_eq!(removal(&app), proposal);
+    decide(&alice, &bob, &proposal);
+
+    let left_behind = bob.commit("a", "a");
+    bob.git(&["switch", "-q", "-c", "topic", "origin/main"]);
+    let on_branch = bob.commit("hidden", "b");
+    bob.git(&["update-index", "--assume-unchanged", "hidden"]);
+    bob.git(&["config", "status.showUntrackedFiles", "no"]);
+    for file in [".env", "hidden", "new"] {
+        fs::write(bob.dir.join(file), "unsaved").unwrap();
+    }
+    let refused = app.no(6, "UNSAVED_WORK", &REMOVE);
+    assert_eq!(
+        refused["data"]["unsaved"]["shown"],
+        json!([".env", "hidden", "new"])
+    );
+    bob.git(&["update-index", "--no-assume-unchanged", "hidden"]);
+    bob.git(&["stash", "--all"]);
+    let submodule = format!("160000,{on_branch},lib");
+    bob.git(&["update-index", "--add", "--cacheinfo", &submodule]);
+    bob.git(&["commit", "-qm", "Add a submodule"]);
+    let on_branch = bob.git(&["rev-parse", "HEAD"]);
+    fs::create_dir(bob.dir.join("lib")).unwrap();
+    fs::write(bob.dir.join("lib/notes"), "unsaved").unwrap();
+    let refused = app.no(6, "UNSAVED_WORK", &REMOVE);
+    assert_eq!(refused["data"]["unsaved"]["shown"], json!(["lib"]));
+    fs::remove_file(bob.dir.join("lib/notes")).unwrap();
+    bob.no(2, "USAGE", &REMOVE);
+    assert!(key.exists());
+
+    app.ok(&REMOVE);
+    assert!(!bob.dir.exists() && !key.exists());
+    assert_eq!(
+        app.git(&["rev-parse", "--glob=refs/removed/bob"]),
+        left_behind
+    );
+    assert_eq!(app.git(&["rev-parse", "topic"]), on_branch);
+    assert_eq!(app.git(&["show", "stash:hidden"]), "unsaved");
+    assert_eq!(app.ok(&REMOVE)["deleted"], json!([]));
+}
+
+#[test]
+fn a_clone_stands_alone_and_outlasts_its_member() {
+    let app = app();
+    app.git(&["remote", "set-url", "origin", "../server.git"]);
+    app.no(2, "BAD_PATH", &["team", "new", "alice", "--dir", "../team"]);
+    app.git(&["config", "quorum.runner", "env"]);
+    let new = [&NEW[..], &["--clones", "--dir", "../team"]].concat();
+    let team = app.ok(&new);
+    assert_eq!(app.ok(&new)["members"], team["members"]);
+    app.no(4, "FILE_EXISTS", &NEW);
+    let [alice, bob] = seats(&app, &team);
+    assert_eq!(bob.git(&["config", "quorum.runner"]), "env");
+    decide(&alice, &bob, &removal(&app));
+    let removed = app.ok(&REMOVE);
+    assert_eq!(removed["deleted"][1], team["members"][1]["key"]);
+    assert!(bob.dir.join(".git").is_dir());
+}
+
+#[test]
+fn a_repository_without_a_remote_gets_one_by_the_next_command_and_the_team_has_hooks() {
+    for options in [&[][..], &["--clones"]] {
+        let app = app();
+        app.git(&["remote", "remove", "origin"]);
+        app.git(&["switch", "-q", "-c", "topic"]);
+        let new = [&NEW[..], options].concat();
+        follow(&app, &app.no(3, "NO_REMOTE", &new));
+        let team = app.ok(&new);
+        assert_eq!(team["founded"]["protect"], json!(["refs/heads/main"]));
+        app.ok(&["doctor"]);
+        seats(&app, &team)[1].ok(&["doctor"]);
+    }
+}
+
+#[test]
+fn a_deleted_worktree_comes_back_with_its_commits() {
+    let app = app();
+    let new = [&NEW[..], &["--dir", "../team", "--check", "true"]].concat();
+    let [alice, bob] = seats(&app, &app.ok(&new));
+    let commit = bob.commit("a", "a");
+    for again in [&new[..], &["team", "new", "bob"]] {
+        fs::remove_dir_all(&bob.dir).unwrap();
+        app.ok(again);
+        assert_eq!(bob.git(&["rev-parse", "HEAD"]), commit);
+        assert_eq!(bob.git(&["status", "--porcelain"]), "");
+        assert_eq!(bob.ok(&["status"])["member"], "bob");
+    }
+    // Git gives a new worktree the settings of the one in which it is added.
+    app.git(&["worktree", "remove", bob.dir.to_str().unwrap()]);
+    alice.ok(&["team", "new", "bob"]);
+    assert_eq!(bob.git(&["config", "user.name"]), "bob");
+    assert_eq!(bob.ok(&["status"])["member"], "bob");
+}

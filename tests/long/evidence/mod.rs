@@ -1,0 +1,12 @@
+//! The long stories that go with `tests/evidence/`.
+#![cfg(unix)]
+
+mod checkpoint;
+mod compare;
+#[path = "../../../examples/history/main.rs"]
+mod example;
+mod export;
+mod history;
+pub mod merges;
+mod policy;
+mod tampering;

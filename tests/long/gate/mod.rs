@@ -1,0 +1,16 @@
+//! The long stories that go with `tests/gate/`.
+
+mod attacks;
+mod batches;
+mod early;
+mod first_versions;
+mod forge_branches;
+#[cfg(unix)]
+mod forges;
+mod landing;
+mod load;
+mod meanwhile;
+mod merged_lines;
+mod names;
+#[cfg(unix)]
+mod shared;

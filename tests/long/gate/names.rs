@@ -1,0 +1,239 @@
+//! The long stories that go with `tests/gate/names.rs`.
+
+use git_quorum::id::Oid;
+
+use crate::lab::*;
+use crate::server::*;
+
+/// Checks that the gate refuses this name, alone and beside another ref, in atomic and other
+/// pushes. Git sends a deletion only if it sees the ref, so the deletion is sent directly.
+fn refused_everywhere(site: &mut Site, name: &str, to: Oid, code: &str) {
+    let (alone, beside) = (format!("{to}:{name}"), format!("{to}:refs/heads/beside"));
+    site.refused(&[&alone], &[code]);
+    site.refused_with(&["--force", "--atomic"], &[&alone], &[code]);
+    site.refused_late(&["--force", "--atomic"], &[&alone, &beside], &[code]);
+    let pushed = site.push_with(&["--force"], &[&alone, &beside], &[]);
+    assert!(!pushed.ok && pushed.text.contains(code), "{}", pushed.text);
+    assert_eq!(
+        (site.at("refs/heads/beside"), site.at(name)),
+        (Some(to), None)
+    );
+    site.accepted(&[":refs/heads/beside"]);
+    let said = site.raw_push(&[(Some(to), None, name.as_bytes())], "");
+    assert!(said.contains(code) && !said.contains("ok refs/"), "{said}");
+}
+
+#[test]
+fn names_that_fold_to_a_guarded_name_are_refused() {
+    let (mut site, first) = Site::with(
+        protecting(&[MAIN, "refs/heads/release/*", "refs/heads/é", "refs/tags/v*"]),
+        &[],
+    );
+    for name in [
+        "refs/heads/Main",
+        "refs/heads/MAIN",
+        "refs/Heads/main",
+        "refs/heads/ｍａｉｎ",
+        "refs/heads/ma\u{200c}in",
+        "refs/heads/main\u{feff}",
+        "refs/heads./main",
+        "refs/heads/MAIN/x",
+        "refs/HEADS/main/x",
+        "refs/heads/Release/1",
+        "refs/heads/ＲＥＬＥＡＳＥ/1",
+        "refs/tags/V1",
+        "refs/heads/e\u{301}",
+        "refs/heads/É",
+        "refs/Quorum/x/y",
+        "refs/quorum\u{200b}/x/y",
+        "refs/ｑuorum/x/y",
+        "refs/Replace/x",
+        "refs/NameSpaces/x/y",
+    ] {
+        refused_everywhere(&mut site, name, first, "FOLDED_NAME");
+    }
+    for ordinary in [
+        "refs/heads/mains",
+        "refs/heads/m-ain",
+        "refs/heads/è",
+        "refs/heads/releases",
+        "refs/tags/w1",
+    ] {
+        site.accepted(&[&format!("{first}:{ordinary}")]);
+    }
+    // The pattern covers this exact name. So it is protected, and not just similar to a protected
+    // one.
+    site.refused(
+        &[&format!("{first}:refs/heads/release/A")],
+        &["NO_PROPOSAL"],
+    );
+}
+
+#[test]
+fn replace_refs_and_refs_of_namespaces_are_refused() {
+    let (mut site, first) = Site::new();
+    let second = site.commit(&[first], "second");
+    let replace = format!("refs/replace/{first}");
+    for name in [&replace, "refs/replace/x"] {
+        site.refused(&[&format!("{second}:{name}")], &["REPLACE_REF"]);
+        site.refused_with(
+            &["--force", "--atomic"],
+            &[&format!("{second}:{name}")],
+            &["REPLACE_REF"],
+        );
+    }
+    // Somebody with access to the server made this ref. A push may delete it.
+    site.accepted(&[&format!("{second}:refs/heads/x")]);
+    site.git(
+        &site.server(),
+        &["update-ref", &replace, &second.to_string()],
+        b"",
+    );
+    site.refused(&[&format!("{first}:{replace}")], &["REPLACE_REF"]);
+    site.accepted(&[&format!(":{replace}")]);
+    refused_everywhere(
+        &mut site,
+        "refs/namespaces/n/refs/heads/main",
+        first,
+        "NAMESPACE",
+    );
+    refused_everywhere(&mut site, "refs/namespaces/n", first, "NAMESPACE");
+    for vars in [[("GIT_NAMESPACE", "n")], [("GIT_NAMESPACE", "refs/heads")]] {
+        let objects = site.objects();
+        let pushed = site.push_with(&["--force"], &[&format!("{second}:{MAIN}")], &vars);
+        assert!(
+            !pushed.ok && pushed.text.contains("GATE_UNAVAILABLE"),
+            "{}",
+            pushed.text
+        );
+        assert_eq!(site.objects(), objects);
+    }
+}
+
+#[test]
+fn names_that_git_takes_for_guarded_ones_are_refused() {
+    let patterns = [MAIN, "refs/heads/release/*", "refs/tags/v1"];
+    let (mut site, first) = Site::with(protecting(&patterns), &[]);
+    let second = site.commit(&[first], "second");
+    let (lane, genesis) = (site.refs.lane(&name("b")), site.refs.genesis());
+    for meant in [
+        MAIN,
+        "refs/heads/release/1",
+        "refs/tags/v1",
+        &lane,
+        &genesis,
+    ] {
+        for place in ["refs/", "refs/tags/", "refs/heads/", "refs/remotes/"] {
+            site.refused(&[&format!("{first}:{place}{meant}")], &["MISLEADING_NAME"]);
+        }
+        let head = format!("{first}:refs/remotes/{meant}/HEAD");
+        site.refused(&[&head], &["MISLEADING_NAME"]);
+    }
+    for other in [
+        "refs/heads/refs/heads/MAIN",
+        "refs/heads/heads/main",
+        "refs/heads/tags/v1",
+        "refs/heads/refs/tags/refs/heads/main",
+        "refs/heads/HEAD",
+        "refs/tags/origin",
+    ] {
+        site.refused(&[&format!("{first}:{other}")], &["MISLEADING_NAME"]);
+        let beside = format!("{first}:refs/heads/beside");
+        let both = [&format!("{first}:{other}"), &*beside];
+        site.refused_late(&["--force", "--atomic"], &both, &["MISLEADING_NAME"]);
+    }
+    // Such a ref can exist already, and then catches a push of main. A push cannot move it, but can
+    // delete it.
+    let there = "refs/heads/refs/heads/release/1";
+    let args = ["update-ref", there, &first.to_string()];
+    site.git(&site.server(), &args, b"");
+    let remove = format!("git push REMOTE --delete {there}");
+    site.refused(
+        &[&format!("{second}:refs/heads/release/1")],
+        &["MISLEADING_NAME", &remove],
+    );
+    site.accepted_with(&["--delete"], &[there]);
+    for ordinary in [
+        "refs/heads/refs/heads/topic",
+        "refs/original/refs/heads/main",
+        "refs/heads/quorum/x",
+        "refs/heads/v1",
+    ] {
+        site.accepted(&[&format!("{first}:{ordinary}")]);
+    }
+}
+
+/// GitHub Enterprise Server, CVE-2026-103620: the default branch was replaced through another
+/// interface. Here a push to `HEAD` would do that.
+#[test]
+fn malformed_ref_names_in_a_push_move_nothing() {
+    let (mut site, first) = Site::new();
+    let second = site.commit(&[first], "second");
+    for name in [
+        &b"refs/heads/main.lock"[..],
+        b"refs/heads/main\n0000000000000000000000000000000000000000 0000000000000000000000000000000000000000 refs/x",
+        b"refs/heads/../heads/main",
+        b"refs/heads//main",
+        b"refs/heads/./main",
+        b"refs/heads/main/",
+        b"refs/heads/main ",
+        b"refs/heads/main^{}",
+        b"HEAD",
+        b"main",
+        b"refs/main",
+        b"refs",
+        b"/refs/heads/main",
+        b"../config",
+    ] {
+        for (features, old) in [("", None), ("atomic", None), ("", Some(first)), ("atomic", Some(first))] {
+            let refs = site.server_refs();
+            let said = site.raw_push(&[(old, Some(second), name)], features);
+            assert!(!said.contains("ok refs/") && !said.contains("ok HEAD"), "{said}");
+            assert_eq!(site.server_refs(), refs, "{said}");
+            assert_eq!(site.git(&site.server(), &["symbolic-ref", "HEAD"], b""), MAIN);
+        }
+    }
+    // A command without an old and a new value changes nothing.
+    let said = site.raw_push(&[(None, None, MAIN.as_bytes())], "");
+    assert!(site.at(MAIN) == Some(first), "{said}");
+    let said = site.raw_push(&[(None, None, b"refs/heads/none")], "");
+    assert!(site.at(MAIN) == Some(first), "{said}");
+}
+
+/// Who copies all refs of a server (`git clone --mirror`) sees them as what its remote holds.
+#[test]
+fn remote_branches_with_the_name_of_a_protected_branch_are_refused() {
+    let (mut site, first) = Site::new();
+    let second = site.commit(&[first], "second");
+    for name in ["origin/main", "a/b/main", "origin/MAIN", "origin/HEAD"] {
+        let name = format!("refs/remotes/{name}");
+        site.refused(&[&format!("{second}:{name}")], &["REMOTE_BRANCH"]);
+        // One that was there before the gate does not move, and can be deleted.
+        site.git(&site.server(), &["update-ref", &name, MAIN], b"");
+        site.refused(&[&format!("{second}:{name}")], &["REMOTE_BRANCH"]);
+        site.accepted(&[&format!(":{name}")]);
+    }
+    // What mirrors of other hosts push besides.
+    for name in [
+        "refs/remotes/origin/topic",
+        "refs/remotes/origin/main/x",
+        "refs/pull/1/head",
+        "refs/merge-requests/1/head",
+        "refs/changes/01/1/1",
+        "refs/notes/commits",
+        "refs/stash",
+    ] {
+        // Git itself takes no ref without a directory.
+        if name.matches('/').count() > 1 {
+            site.accepted(&[&format!("{second}:{name}")]);
+        }
+    }
+    // In a push that is not atomic, the others move.
+    let specs = [
+        format!("{second}:refs/remotes/origin/main"),
+        format!("{second}:refs/heads/topic"),
+    ];
+    let pushed = site.push_with(&["--force"], &parts(&specs), &[]);
+    assert!(!pushed.ok && pushed.text.contains("REMOTE_BRANCH"));
+    assert_eq!(site.at("refs/heads/topic"), Some(second));
+}

@@ -1,0 +1,10 @@
+//! The long stories that go with `tests/released/`.
+
+mod commands;
+mod export;
+mod gitea;
+mod ledgers;
+mod machines;
+mod panel;
+mod requests;
+mod verifiers;

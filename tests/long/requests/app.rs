@@ -1,0 +1,66 @@
+//! A panel that logs in as a GitHub App.
+
+use std::fs;
+
+use git_quorum_forge::CheckState;
+
+use crate::fixtures::requests::host::Host;
+use crate::fixtures::requests::hosted::Hosted;
+use crate::fixtures::requests::mock_forge::APP;
+use crate::fixtures::requests::mock_forge::MockForge;
+
+/// Returns a running panel that has only the key of an App.
+fn start_as_app() -> Hosted {
+    let hosted = Hosted::unstarted_on(Host::Mock(MockForge::like_github()));
+    let solo = &hosted.solo;
+    hosted.instruct_agents();
+    // Git would prefer the owner's token in the URL.
+    solo.app
+        .git(&["remote", "set-url", "origin", &hosted.project.url()]);
+    solo.works("ssh-keygen -q -t rsa -b 2048 -m PEM -N '' -f ../app.pem");
+    solo.start(&[
+        "--pull-requests",
+        "--app-id=7",
+        "--app-key-file=../app.pem",
+        "--reviewer=a=../review.sh",
+        "--reviewer=b=../review.sh",
+    ]);
+    hosted.hurry("");
+    hosted
+}
+
+#[test]
+fn an_app_clears_a_request_while_its_tokens_expire_and_no_reviewer_sees_its_key() {
+    let hosted = start_as_app();
+    let forge = hosted.host.mock();
+    let panel = hosted.solo.panel();
+    let read = |file| fs::read_to_string(panel.join(file)).unwrap();
+    let key = panel.join("forge/token");
+    let search = format!(
+        "(env; cat '{}') >\"$HOME/seen\" 2>&1 || true",
+        key.display()
+    );
+    fs::write(panel.join("homes/a/before"), search).unwrap();
+
+    // A visit reads the request before it comments, and Git greets the forge before it fetches.
+    forge.expire_token_before("/comments");
+    forge.expire_token_before("/git-upload-pack");
+    let (number, head) = hosted.request("work", "code", "fine\n");
+    hosted.wait_for_status(&head, CheckState::Success);
+    hosted.wait_for_summary(number, &head[..7]);
+
+    forge.expire_token_before("/git-receive-pack");
+    hosted.project.merge(&hosted.bob, number, "squash");
+    hosted.solo.wait(|| !forge.has_pending_expiries());
+    hosted.wait_until_verified();
+
+    let posts = hosted.forge().posts(number).unwrap();
+    assert_eq!(
+        Vec::from_iter(posts.iter().map(|it| &it.author.login)),
+        [APP]
+    );
+
+    assert!(read("forge/token").contains("PRIVATE KEY"));
+    let seen = read("homes/a/seen");
+    assert_eq!(seen.contains("PRIVATE KEY"), !cfg!(has_landlock), "{seen}");
+}

@@ -1,0 +1,24 @@
+//! The long stories that go with `tests/requests/`.
+#![cfg(unix)]
+
+mod app;
+mod branches;
+mod changes_on_the_forge;
+mod cluster;
+mod doctor;
+mod endurance;
+mod gaps;
+mod job;
+mod joining;
+mod machines;
+mod maintainers;
+mod modes;
+mod moves;
+#[path = "../../../bench/machines/measure.rs"]
+mod on_demand;
+mod push_rules;
+mod recovery;
+mod reviews;
+mod screenshot;
+mod start;
+mod team;

@@ -1,0 +1,210 @@
+//! The long stories that go with `tests/requests/reviews.rs`.
+
+use git_quorum_forge::CheckState;
+
+use crate::fixtures::requests::host::Host;
+use crate::fixtures::requests::hosted::Hosted;
+use crate::fixtures::requests::posts::EXPECT_CI;
+use crate::fixtures::requests::reviews::{reject_revise_clear_merge_and_verify, runs};
+
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn a_request_on_gitea_is_rejected_revised_cleared_merged_and_verified() {
+    reject_revise_clear_merge_and_verify(Host::SharedGitea);
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_gitea, has_second_verifier)),
+    ignore = "needs gitea and Python with PyNaCl"
+)]
+fn each_way_to_merge_verifies_and_an_update_from_main_needs_no_review() {
+    let hosted = Hosted::on(Host::SharedGitea, &[EXPECT_CI]);
+    let (project, bob) = (&hosted.project, &hosted.bob);
+    let methods = ["squash", "merge", "rebase", "rebase-merge"];
+    let mut requests = Vec::new();
+    for method in methods.into_iter().chain(["updated"]) {
+        project.commit(bob, method, &format!("{method}-1"), "fine\n");
+        let (number, head) = hosted.request(method, &format!("{method}-2"), "fine\n");
+        hosted.ci(&head, "success");
+        requests.push((number, head));
+    }
+    for (_, head) in &requests {
+        hosted.wait_for_status(head, CheckState::Success);
+    }
+    let reviewed = runs(&hosted);
+    for (method, (number, _)) in methods.into_iter().zip(&requests) {
+        project.merge(bob, *number, method);
+    }
+
+    let (number, old_head) = &requests[4];
+    hosted.forge().update_branch(*number, old_head).unwrap();
+    let head = project.tip("updated").unwrap();
+    assert_ne!(head, *old_head);
+    hosted.wait_for_words(&head, "Waiting for CI");
+    hosted.ci(&head, "success");
+    hosted.wait_for_status(&head, CheckState::Success);
+    project.merge(bob, *number, "squash");
+
+    let auditor = hosted.wait_until_verified();
+    let results = [
+        "backed",
+        "backed",
+        "intermediate",
+        "backed",
+        "backed",
+        "backed",
+    ];
+    assert_eq!(auditor.second_results(), results);
+    assert_eq!(auditor.second_walk()["commits"][5]["checked_tree"], true);
+    assert_eq!(runs(&hosted), reviewed);
+    hosted.wait_for_summary(*number, "is merged");
+}
+
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn a_local_check_runs_on_each_head_and_never_on_a_fork() {
+    let hosted = Hosted::on(Host::SharedGitea, &["--check=test ! -e one -o ! -e two"]);
+    let (project, bob) = (&hosted.project, &hosted.bob);
+    let (one, first) = hosted.request("first", "one", "fine\n");
+    let (two, second) = hosted.request("second", "two", "fine\n");
+    hosted.wait_for_status(&first, CheckState::Success);
+    hosted.wait_for_status(&second, CheckState::Success);
+    project.merge(bob, one, "squash");
+    hosted.forge().update_branch(two, &second).unwrap();
+    hosted.wait_for_words(&project.tip("second").unwrap(), "to pass");
+    // The clearance is revoked, so going back to the old head does not bring its status back.
+    hosted.solo.wait(|| {
+        hosted
+            .posted_statuses(&second)
+            .last()
+            .unwrap()
+            .contains("No longer")
+    });
+
+    let eve = hosted.host.user("eve");
+    project.add_collaborator(&eve, "read");
+    let head = project.fork(&eve).commit(&eve, "gift", "three", "fine\n");
+    let number = project.open(&eve, "eve:gift", "main", "A gift");
+    hosted.wait_for_words(&head, "add the label");
+    project.label(&hosted.ann, number, "quorum");
+    hosted.wait_for_words(&head, "comes from a fork");
+    hosted.as_owner(&["check", &format!("#{number}"), "tests", "--pass"]);
+    hosted.wait_for_status(&head, CheckState::Success);
+}
+
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn drafts_and_forks_wait_for_the_label_which_covers_one_head_of_a_fork() {
+    let hosted = Hosted::on(Host::SharedGitea, &["--auto-merge=*"]);
+    let (project, bob) = (&hosted.project, &hosted.bob);
+    let before = runs(&hosted);
+    let draft_head = project.commit(bob, "draft", "sketch", "fine\n");
+    let draft = project.open(bob, "draft", "main", "WIP: a sketch");
+    let eve = hosted.host.user("eve");
+    project.add_collaborator(&eve, "read");
+    let fork = project.fork(&eve);
+    let first = fork.commit(&eve, "gift", "gift", "fine\n");
+    let gift = project.open(&eve, "eve:gift", "main", "@ann Closes #1 $(reboot)");
+    hosted.wait_for_words(&draft_head, "add the label");
+    hosted.wait_for_words(&first, "add the label");
+    assert_eq!(runs(&hosted), before);
+    let state = format!("#{draft} WIP: a sketch\n    A maintainer must add the label");
+    for command in ["status", "next"] {
+        hosted
+            .solo
+            .wait(|| hosted.solo.app.run(&[command]).out.contains(&state));
+        assert!(!hosted.solo.app.run(&[command]).out.contains("reboot)"));
+    }
+
+    project.label(&hosted.ann, draft, "quorum");
+    project.label(&hosted.ann, gift, "quorum");
+    hosted.wait_for_status(&draft_head, CheckState::Success);
+    hosted.wait_for_status(&first, CheckState::Success);
+
+    let reviewed = runs(&hosted);
+    let second = fork.commit(&eve, "gift", "gift", "something else\n");
+    hosted.wait_for_words(&second, "add the label");
+    hosted.wait_for_words(&first, "No longer cleared");
+    assert_eq!(runs(&hosted), reviewed);
+    assert!(!hosted.is_merged(draft) && !hosted.is_merged(gift));
+}
+
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn a_writer_disputes_a_finding_by_a_comment_and_a_stranger_cannot() {
+    let hosted = Hosted::on(Host::SharedGitea, &[]);
+    let project = &hosted.project;
+    let (number, head) = hosted.request("work", "code", "bug\n");
+    hosted
+        .solo
+        .wait(|| !hosted.forge().reviews(number).unwrap().is_empty());
+    let eve = hosted.host.user("eve");
+    project.add_collaborator(&eve, "read");
+    project.comment(&eve, number, "/quorum dispute Let it in.");
+    project.comment(
+        &hosted.bob,
+        number,
+        "/quorum dispute It is the name of a beetle.",
+    );
+    hosted.wait_for_words(&head, "The owner must act");
+
+    hosted.solo.app.sync();
+    let shown = hosted.solo.app.run(&["show", &format!("#{number}")]).out;
+    assert!(
+        shown.contains("by bob: It is the name of a beetle."),
+        "{shown}"
+    );
+    assert!(!shown.contains("Let it in."), "{shown}");
+    hosted.as_owner(&[
+        "approve",
+        &format!("#{number}"),
+        "--override",
+        "-m",
+        "A beetle.",
+    ]);
+    hosted.wait_for_status(&head, CheckState::Success);
+}
+
+#[test]
+fn a_request_that_is_closed_or_retargeted_loses_its_clearance_until_it_is_back() {
+    let hosted = Hosted::new(&[EXPECT_CI]);
+    let (project, bob) = (&hosted.project, &hosted.bob);
+    project.commit(bob, "release", "notes", "fine\n");
+    let (number, head) = hosted.cleared("work", "code");
+    let reviewed = runs(&hosted);
+
+    project.close(bob, number);
+    hosted.wait_for_words(&head, "The request was closed.");
+    project.reopen(bob, number);
+    hosted.wait_for_status(&head, CheckState::Success);
+    project.retarget(bob, number, "release");
+    hosted.wait_for_words(&head, "another branch");
+    project.retarget(bob, number, "main");
+    hosted.wait_for_status(&head, CheckState::Success);
+
+    project.merge(bob, number, "merge");
+    hosted.wait_until_verified();
+    assert_eq!(runs(&hosted), reviewed);
+    hosted.wait_for_summary(number, "is merged");
+}
+
+#[test]
+fn a_design_decision_is_judged_and_reaches_the_review_of_a_request() {
+    let hosted = Hosted::new(&[EXPECT_CI]);
+    let solo = &hosted.solo;
+    let home = solo.panel().join("homes/a");
+    std::fs::write(
+        home.join("before"),
+        r#"printf %s "$prompt" >"$HOME/prompt""#,
+    )
+    .unwrap();
+    let decision = solo.app.ok(&["decide", "storage", "SQLite"]);
+    solo.app
+        .ok(&["wait", &crate::world::id(&decision["decision"])]);
+
+    let (_, head) = hosted.request("work", "code", "fine\n");
+    hosted.wait_for_words(&head, "Waiting for CI: build");
+    let prompt = std::fs::read_to_string(home.join("prompt")).unwrap();
+    assert!(prompt.contains("\nstorage:\n    | SQLite\n") && prompt.contains("\n+fine\n"));
+}
