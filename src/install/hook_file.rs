@@ -80,6 +80,15 @@ impl HookFile {
         !matches!(look(&self.hook()), HookKind::Other)
     }
 
+    /// Refuses if installing our script would make the hook in the place run under another name.
+    /// A hook that chooses its checks by its name would then accept everything.
+    pub fn require_chainable(&self) -> Result<(), InstallError> {
+        if self.can_be_chained() || self.manager_runs_ours() {
+            return Ok(());
+        }
+        Err(InstallError::ForeignHook(self.hook()))
+    }
+
     /// Returns where our script is. `None` if Git does not run it.
     pub fn active_script(&self) -> Option<PathBuf> {
         let runs = |path: &Path| script::is_ours(path) && is_executable(path);
@@ -357,7 +366,7 @@ mod tests {
     }
 
     #[test]
-    fn a_linked_hook_runs_after_ours_on_a_server_and_stays_a_link() {
+    fn a_link_that_an_earlier_release_chained_still_runs_and_is_restored() {
         let fixture = Fixture::new();
         let hook = fixture.file.hook();
         let target = fixture.sandbox.path().join("host-hook");
@@ -365,8 +374,10 @@ mod tests {
         fs::create_dir_all(hook.parent().unwrap()).unwrap();
         fs::remove_file(&hook).ok();
         symlink(&target, &hook).unwrap();
-        assert!(!fixture.file.can_be_chained());
+        assert!(fixture.file.require_chainable().is_err());
         fixture.put();
+        fixture.file.require_chainable().unwrap();
+        assert!(fixture.put().is_empty());
         assert_eq!(fixture.run(&hook), ("ours host 2".to_owned(), 3));
         fixture.file.restore(&mut Vec::new()).unwrap();
         assert_eq!(fs::read_link(&hook).unwrap(), target);

@@ -26,13 +26,22 @@ pub(super) fn look(path: &Path) -> HookKind {
         Ok(meta) if meta.is_file() && script::is_ours(path) => HookKind::Ours,
         Ok(meta) if meta.is_file() => {
             // A script can tell that it is sourced, and many then do nothing.
-            if fs::read_to_string(path).is_ok_and(|it| it.contains("BASH_SOURCE")) {
+            if may_notice_sourcing(path) {
                 return HookKind::Other;
             }
             shell(&script::start_of(path)).map_or(HookKind::Other, HookKind::Shell)
         }
         _ => HookKind::Other,
     }
+}
+
+/// Whether a script has one of the usual tests for being sourced, or cannot be read.
+fn may_notice_sourcing(path: &Path) -> bool {
+    let Ok(bytes) = fs::read(path) else {
+        return true;
+    };
+    let text = String::from_utf8_lossy(&bytes);
+    text.contains("BASH_SOURCE") || text.contains("(return 0") || text.contains("(return 2>")
 }
 
 /// Returns the words that start the interpreter, if this is the start of a shell script that can be

@@ -152,6 +152,9 @@ fn check_for_single_hook(
             layout.own_hooks(),
         ));
     }
+    if forge.is_none() {
+        HookFile::new(layout, "pre-receive").require_chainable()?;
+    }
     Ok(())
 }
 
@@ -171,6 +174,7 @@ pub fn install_server(
     if file.is_foreign() {
         return Err(InstallError::ForeignHook(file.hook()));
     }
+    HookFile::new(&layout, "pre-receive").require_chainable()?;
     let ledger = choose_ledger(repo, options.ledger)?;
     let founded = check_ledger(repo, ledger)?;
 

@@ -106,6 +106,29 @@ fn a_foreign_proc_receive_hook_is_never_replaced() {
 }
 
 #[test]
+fn a_pre_receive_hook_that_would_lose_its_name_is_left_alone() {
+    let bench = server();
+    let check = || {
+        let before = bench.tree();
+        bench.no(4, "FOREIGN_HOOK", &["install", "--server"]);
+        bench.no(4, "FOREIGN_HOOK", &["install", "--server", "--shadow"]);
+        assert_same(&before, &bench.tree());
+        std::fs::remove_file(bench.dir.join("hooks/pre-receive")).unwrap();
+    };
+    bench.hook("../common/dispatch", "host");
+    bench.link("../../common/dispatch", "hooks/pre-receive");
+    check();
+    for script in [
+        "#!/usr/bin/env python3\n",
+        "#!/bin/bash\nexec \"$BASH_SOURCE.d/scan\"\n",
+        "#!/bin/bash\n(return 0 2>/dev/null) || exit 1\n",
+    ] {
+        bench.put("hooks/pre-receive", script, 0o755);
+        check();
+    }
+}
+
+#[test]
 fn links_that_a_host_keeps_in_the_hooks_directory_are_kept() {
     let bench = server();
     bench.hook("../common/update", "host");

@@ -185,6 +185,12 @@ impl From<InstallError> for Error {
             InstallError::Partial => (Code::Incomplete, Some(NextStep::CloneAgain)),
             InstallError::HooksPath(..) => (Code::HooksPath, None),
             InstallError::LinkedHooks(_) => (Code::LinkedHooks, None),
+            InstallError::ForeignHook(hook) if hook.ends_with("pre-receive") => {
+                let step = "only a plain shell script keeps its name when it runs after the gate, \
+                            so this hook could stop working; call it from such a script, test \
+                            that it still refuses what it should, and install again";
+                (Code::ForeignHook, Some(advice(step)))
+            }
             InstallError::ForeignHook(_) => (Code::ForeignHook, None),
             InstallError::TwoHooks { hook, original } => {
                 let (hook, original) = (hook.clone(), original.clone());
