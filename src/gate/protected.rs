@@ -125,6 +125,8 @@ fn undecided(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
             "{} is in no slot that can still be decided",
             scene.titled(id)
         ),
+        State::Rejected => rejected(scene, id),
+        State::Withdrawn => withdrawn(scene, id),
         _ => format!("{} is not decided", scene.titled(id)),
     };
     Refusal::new(RefusalCode::NotDecided, reason, scene.approvals(id)).then(status_command(id))
@@ -141,6 +143,29 @@ fn no_proposal(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
     Refusal::new(RefusalCode::NoProposal, reason, help).then(propose)
 }
 
+fn rejected(scene: &Scene<'_>, id: EntryId) -> String {
+    match scene.rejecters(id) {
+        Some(members) => format!("{} was rejected by {members}", scene.titled(id)),
+        None => format!("{} was rejected", scene.titled(id)),
+    }
+}
+
+fn withdrawn(scene: &Scene<'_>, id: EntryId) -> String {
+    format!("{} was withdrawn", scene.titled(id))
+}
+
+/// Returns the withdrawal or the rejections of a superseded proposal, which its state hides.
+/// `None` if there are none, or if a renewal carries the change on.
+fn withdrawal_or_rejection(scene: &Scene<'_>, id: EntryId) -> Option<String> {
+    let latest = scene.tally.current_version(id);
+    match scene.tally.state(latest)? {
+        State::Decided | State::Approved | State::Open | State::Queued => None,
+        _ if scene.tally.is_withdrawn(id) => Some(withdrawn(scene, id)),
+        _ if scene.rejecters(id).is_some() => Some(rejected(scene, id)),
+        _ => None,
+    }
+}
+
 fn superseded(scene: &Scene<'_>, id: EntryId, state: State) -> Refusal {
     let winner = if let Some(proposal) = scene.tally.proposal(id)
         && let Some(decided) = scene.tally.decided_in(&proposal.slot).first()
@@ -149,6 +174,10 @@ fn superseded(scene: &Scene<'_>, id: EntryId, state: State) -> Refusal {
     } else {
         String::new()
     };
+    if let Some(reason) = withdrawal_or_rejection(scene, id) {
+        let help = format!("proposal {winner} was decided instead");
+        return Refusal::new(RefusalCode::Superseded, reason, help).then(status_command(id));
+    }
     let reason = format!(
         "proposal {} was superseded by {winner}, which was decided",
         id.short()

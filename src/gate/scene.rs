@@ -12,7 +12,7 @@ use super::settings::MAX_PUSH_KEY;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::consensus::{Admission, Chain, Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
-use crate::ledger::{EntryIndex, LedgerRefs, RefProposal};
+use crate::ledger::{EntryIndex, LedgerRefs, RefProposal, Verdict};
 use crate::quote::shell_word;
 use crate::repo::CheckedOut;
 use crate::store::{LaneProblem, charter_in_force};
@@ -205,6 +205,20 @@ impl Scene<'_> {
         } else {
             format!("proposal {} \"{title}\"", id.short())
         }
+    }
+
+    /// Names the members whose last review rejects a proposal. `None` if there are none.
+    pub(super) fn rejecters(&self, id: EntryId) -> Option<String> {
+        let mut members = BTreeSet::new();
+        for opinion in self.tally.opinions(id) {
+            if opinion.verdict == Verdict::Reject {
+                members.insert(opinion.member);
+            }
+        }
+        if members.is_empty() {
+            return None;
+        }
+        Some(list(&members))
     }
 
     /// Says how many approvals a proposal has, and which it needs, for people.

@@ -1,6 +1,7 @@
 //! The complete messages that a pusher reads.
 
 use git_quorum::id::Oid;
+use git_quorum::ledger::Verdict;
 
 use crate::lab::*;
 use crate::server::*;
@@ -102,6 +103,31 @@ fn a_refusal_names_the_missing_approvals() {
         &said,
         &[&parts(&remote)[..], &["To SERVER", &moved, &beside, tail]].concat(),
     );
+}
+
+#[test]
+fn a_refusal_names_who_rejected_a_change_even_after_a_rival_is_decided() {
+    let (mut site, first) = Site::new();
+    let genesis = site.lab.ledger;
+    let good = site.commit(&[first], "good");
+    let bad = site.commit(&[first], "bad");
+    let p = site.propose(genesis, first, good);
+    let statement = site.proposal(genesis, MAIN, Some(first), Some(bad));
+    let r = site.lab.say("b", vec![statement]);
+    for member in ["c", "d"] {
+        site.lab.say(member, vec![review(r, Verdict::Reject)]);
+    }
+    let mut all = site.lanes();
+    all.extend([site.proposal_ref(p), site.proposal_ref(r)]);
+    site.accepted(&parts(&all));
+    let push = format!("{bad}:{MAIN}");
+    site.refused(&[&push], &["NOT_DECIDED", "was rejected by c, d"]);
+
+    site.decide(p);
+    let lanes = site.lanes();
+    site.accepted(&parts(&lanes));
+    let next = format!("git quorum status {}", r.short());
+    site.refused(&[&push], &["SUPERSEDED", "was rejected by c, d", &next]);
 }
 
 #[test]
