@@ -197,6 +197,7 @@ impl Selection {
         if self.repo.is_bare() {
             return Ok(None);
         }
+        check_work_tree(&self.repo)?;
         let untracked = self.untracked_files(branch)?;
         check_size(&untracked)?;
         let nested = self.repo.edited_repositories()?;
@@ -449,6 +450,21 @@ fn newest_target(repo: &Repo, name: &str, base: Oid) -> Result<Oid> {
 
 fn first_names(files: &[UntrackedFile]) -> String {
     quote::first_few(files.iter().map(UntrackedFile::quoted), NAMED)
+}
+
+/// Refuses to take the files of another directory for edits, because they would replace the files
+/// of this branch in the review.
+fn check_work_tree(repo: &Repo) -> Result<()> {
+    let Some(other) = repo.redirected_work_tree()? else {
+        return Ok(());
+    };
+    let message = format!(
+        "Nothing was reviewed, because core.worktree makes Git read the files in {} instead of {}.",
+        quote::path(&other),
+        quote::path(repo.work_dir())
+    );
+    let next = "remove that setting, or review only commits: git quorum preview BASE...HEAD";
+    Err(Error::new(Code::Usage, message).next(advice(next)))
 }
 
 /// Refuses a working tree whose build output or data is not ignored, before any of it is read.

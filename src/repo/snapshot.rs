@@ -30,6 +30,20 @@ impl UntrackedFile {
 }
 
 impl Repo {
+    /// Returns the directory whose files Git reads in place of this working tree, because of
+    /// `core.worktree`. `None` if Git reads this working tree.
+    pub(crate) fn redirected_work_tree(&self) -> Result<Option<PathBuf>, RepoError> {
+        if self.config("core.worktree")?.is_none() {
+            return Ok(None);
+        }
+        // Linked working trees ignore the setting in some repositories, so ask Git.
+        let output = self.git("rev-parse").arg("--show-toplevel").run()?;
+        let line = output.stdout.strip_suffix(b"\n").unwrap_or_default();
+        let top = PathBuf::from(os_string(line));
+        let own = fs::canonicalize(&self.work_dir).map_err(RepoError::io(&self.work_dir))?;
+        Ok(if top == own { None } else { Some(top) })
+    }
+
     /// Lists the untracked files, without nested repositories and devices.
     pub(crate) fn untracked_files(&self) -> Result<Vec<UntrackedFile>, RepoError> {
         let listing = self
@@ -163,4 +177,24 @@ fn copy_index(from: &Path, to: &Path) -> io::Result<()> {
     let mut copy = File::create_new(to)?;
     io::copy(&mut original, &mut copy)?;
     copy.set_modified(original.metadata()?.modified()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn core_worktree_redirects_only_if_it_names_another_directory() {
+        let sandbox = Sandbox::new();
+        let here = sandbox.with_worktree("here");
+        let other = sandbox.path().canonicalize().unwrap().join("other");
+        fs::create_dir(&other).unwrap();
+        assert_eq!(here.redirected_work_tree().unwrap(), None);
+        for (value, expected) in [("..", None), ("../../other", Some(other))] {
+            sandbox.git(here.work_dir(), &["config", "core.worktree", value]);
+            let repo = Repo::discover_with(here.work_dir(), sandbox.env()).unwrap();
+            assert_eq!(repo.redirected_work_tree().unwrap(), expected);
+        }
+    }
 }
