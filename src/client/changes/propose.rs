@@ -227,7 +227,8 @@ fn check_guards(session: &Session, prepared: &Prepared) -> Result<()> {
 /// Adds to the error of a push that a proposal is not lost. A signature cannot be taken back, so
 /// the member's next push takes it along, whatever that push is for.
 fn mention_signature(mut error: Error, writer: &Writer, id: EntryId) -> Error {
-    if error.retry() != Retry::Never && writer.appended().contains(&id) {
+    let is_withdrawn = writer.session().loaded.tally.is_withdrawn(id);
+    if error.retry() != Retry::Never && writer.appended().contains(&id) && !is_withdrawn {
         error.message += &format!(
             "\nThe change {0} is signed, and the next sync sends it, from any branch. If it must \
              not land, run `git quorum withdraw {0}` first.",

@@ -108,6 +108,9 @@ fn what_a_hook_of_the_clone_refuses_stays_there_and_blocks_no_later_change() {
         let second = alice.git(&["rev-parse", "HEAD"]);
         let stopped = alice.no(1, "TRANSPORT", &["propose", "--wait"]);
         assert!(stopped.to_string().contains("not allowed"), "{stopped}");
+        let message = stopped["message"].as_str().unwrap();
+        assert!(message.contains("is withdrawn"), "{stopped}");
+        assert!(!message.contains("next sync sends it"), "{stopped}");
 
         let clean = commit(alice, "clean");
         alice.ok(&["propose", "-m", "clean"]);
