@@ -71,6 +71,9 @@ pub(crate) struct Started {
     pub f: usize,
     /// The command of the tests. `None` if there are none.
     pub check: Option<String>,
+    /// The command that runs before the tests. `None` if there is none.
+    #[serde(skip)]
+    pub setup: Option<String>,
     /// The authors that `--author` names.
     pub authors: Vec<Author>,
     /// The owners that `--owner` names.
@@ -353,6 +356,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         reviewers,
         f: charter.threshold().f,
         check: check_of(&charter).map(str::to_owned),
+        setup: document.setup(),
         authors: authors.collect(),
         owners: request.owners.iter().map(|it| it.0.clone()).collect(),
         mirror: document.mirror().map(str::to_owned),

@@ -29,7 +29,10 @@ use crate::service::forge::requests::CheckedHead;
 use crate::service::state::checks_directory;
 
 /// Runs the line `$0`, and then the arguments. Each has its own shell, so a `cd` does not last.
-const AFTER_SETUP: &str = r#"/bin/sh -c "$0" && exec "$@""#;
+const AFTER_SETUP: &str = concat!(
+    r#"/bin/sh -c "$0" && exec "$@"; status=$?; "#,
+    r#"echo "The setup failed, so the check did not run." >&2; exit $status"#
+);
 
 /// The testers of a panel.
 pub(super) struct Testers {

@@ -260,6 +260,9 @@ pub(super) fn failures(view: &Started) -> String {
             if let Some(command) = &view.check
                 && view.tried.checks.len() == 1
             {
+                if let Some(setup) = &view.setup {
+                    lines.push(format!("Its setup is: {}", quote::line(setup)));
+                }
                 lines.push(format!("Its command is: {}", quote::line(command)));
             }
             if let Some(log) = view.tried.logs.get(name) {

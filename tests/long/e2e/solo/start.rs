@@ -120,3 +120,14 @@ fn a_reviewer_that_fails_its_trial_is_said_to_be_in_force() {
         .run(&solo.start_args(&["--reviewer=a=../review.sh"]));
     assert!(back.code == 0 && !back.err.contains("in force"), "{back:?}");
 }
+
+#[test]
+fn a_failed_setup_is_named_with_its_command() {
+    let solo = Solo::unstarted();
+    let options = [PANEL[0], "--setup=exit 3", "--check=true"];
+    let run = solo.app.run(&solo.start_args(&options));
+    let shown = run.out + &run.err;
+    for part in ["The setup failed", "Its setup is: exit 3", "[TRIAL_FAILED]"] {
+        assert!(shown.contains(part), "{part}: {shown}");
+    }
+}
