@@ -149,6 +149,20 @@ fn a_clone_of_a_server_without_a_ledger_is_told_to_found_one() {
 }
 
 #[test]
+fn without_a_ledger_the_hint_fits_the_command() {
+    let world = World::new();
+    let server = world.server("server.git");
+    let seat = world.seat("alice", server.to_str().unwrap());
+    for (command, hint) in [
+        ("install", "git quorum team new"),
+        ("verify", "git quorum verify --genesis ID"),
+        ("audit", "git quorum verify --genesis ID"),
+    ] {
+        says(&seat.no(3, "NO_LEDGER", &[command]), "hint", &[hint]);
+    }
+}
+
+#[test]
 fn a_relative_key_file_in_the_settings_is_found_from_every_directory() {
     let team = Team::new(&FOUR);
     let proposal = team.seats[0].propose("a");

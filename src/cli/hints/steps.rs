@@ -404,7 +404,8 @@ pub fn step(next: &NextStep) -> Hint {
         }
         NextStep::AddMember => Hint::words("add it with --member"),
         NextStep::ChooseLedger => Hint::words(
-            "in a clone: git quorum join --genesis ID; on a server: git quorum install --server --genesis ID",
+            "if your team has no ledger yet, create one: git quorum team new -h, or git quorum init -h\n\
+             to use an existing ledger in a clone: git quorum join --genesis ID; on a server: git quorum install --server --genesis ID",
         ),
         NextStep::InstallServer => Hint::words(
             "in a repository that people push to: git quorum install --server; otherwise run it in a working tree",

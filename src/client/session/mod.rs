@@ -187,7 +187,7 @@ impl Session {
         let pin = pinned_ledger(&repo)?;
         let ledger = match pin {
             Some(id) => id,
-            None => only_ledger(&repo, asked)?,
+            None => only_ledger(&repo, asked, trust)?,
         };
         let loaded = load(&repo, ledger, trust).map_err(|error| match (error, pin) {
             (LoadError::NoLedger, Some(pin)) => not_here(pin),
@@ -584,7 +584,7 @@ fn not_here(pin: EntryId) -> Error {
 }
 
 /// The only ledger of the repository, or the one that was asked for.
-fn only_ledger(repo: &Repo, asked: Option<&str>) -> Result<EntryId> {
+fn only_ledger(repo: &Repo, asked: Option<&str>, trust: Trust) -> Result<EntryId> {
     let here = find_ledgers(repo)?;
     match (here.as_slice(), asked) {
         ([], _) if repo.config(crate::gate::clone::PANEL_KEY)?.is_some() => {
@@ -592,6 +592,7 @@ fn only_ledger(repo: &Repo, asked: Option<&str>) -> Result<EntryId> {
                 "Nothing is protected here, because `git quorum start` has not succeeded yet.";
             Err(Error::new(Code::NoLedger, message).next(NextStep::OwnerStarts))
         }
+        ([], _) if matches!(trust, Trust::Nothing) => Err(project::no_ledger_to_audit(repo)),
         ([], _) => Err(project::no_ledger(repo)),
         ([one], _) => Ok(*one),
         (several, Some(asked)) => find_id(asked, "ledger", several.iter().copied()),

@@ -110,6 +110,18 @@ pub(super) fn no_ledger(repo: &Repo) -> Error {
     error
 }
 
+/// Returns the error of [`no_ledger`] for an auditor, who needs the ledger id but no key.
+pub(super) fn no_ledger_to_audit(repo: &Repo) -> Error {
+    let error = no_ledger(repo);
+    if matches!(repo.has_remotes(), Ok(false)) {
+        return error;
+    }
+    let next = "ask a member for the ledger id, then fetch and check the ledger: \
+                git quorum verify --genesis ID\n\
+                if the project is not protected yet: git quorum start, or git quorum team new -h";
+    error.next(NextStep::Do(next.to_owned()))
+}
+
 /// How somebody takes part whose machine does not run the panel.
 pub(crate) const WAYS_IN: &str = "\
     if the project takes pull requests, push your branch and open one\n\
