@@ -10,6 +10,7 @@ use crate::world::{Seat, Team};
 with_each_git! {
     the_doctor_finds_missing_hooks_and_names_the_command_that_installs_them,
     a_hook_without_its_run_bit_is_noticed,
+    the_doctor_says_that_it_did_not_test_the_server,
 }
 
 /// The exit status, and the checks that report a missing protection. No ref may move.
@@ -96,4 +97,13 @@ fn a_hook_without_its_run_bit_is_noticed(git: &Git) {
     seat.ok(&["install"]);
     assert!(Path::new(hook).exists());
     assert_eq!(missing(seat), (0, vec![]));
+}
+
+fn the_doctor_says_that_it_did_not_test_the_server(git: &Git) {
+    let team = git.team_of_four();
+    let seat = clone(&team);
+    seat.ok(&["install"]);
+    let run = seat.run(&["doctor"]);
+    assert_eq!(run.code, 0, "{run:?}");
+    assert!(run.out.contains("The server was not tested."), "{run:?}");
 }

@@ -91,12 +91,23 @@ pub fn run(_: DoctorArgs) -> CommandResult {
 
 fn text_with_panel(found: &WithPanel<Diagnosis>) -> Text {
     let Some(health) = &found.panel else {
-        return text(&found.view);
+        return text_without_panel(&found.view);
     };
     Text::lines([
         texts::health::lines(health, panel_health::now()),
         Text::from("The attempts below change nothing."),
         text(&found.view),
+    ])
+}
+
+fn text_without_panel(diagnosis: &Diagnosis) -> Text {
+    if diagnosis.kind == RepositoryKind::Server {
+        return text(diagnosis);
+    }
+    Text::lines([
+        text(diagnosis),
+        Text::from("The server was not tested. Only it can stop a push that skips these hooks."),
+        Text::from("To test its gate, run `git quorum doctor` on the server."),
     ])
 }
 
