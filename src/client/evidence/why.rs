@@ -177,6 +177,20 @@ pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer
             "to examine the gaps: git quorum audit".to_owned(),
         ));
     }
+    if let Query::File(path, Some(lines)) = &query
+        && lines.first == lines.last
+        && let [origin] = answer.view.origins.shown.as_slice()
+        && let Some(commit) = origin.commit
+        && let Some(earlier) = earlier_origin(session, value, path, lines.first)
+        && earlier != commit
+    {
+        answer.notes.push(Note::ToDo(format!(
+            "Commit {} changed this line last, but blame.ignoreRevsFile lists it. For the \
+             earlier origin, run: git quorum why {earlier} --ref {}",
+            commit.short(),
+            quote::shell_word(name.as_str())
+        )));
+    }
     let recorder = Recorder::new(session, &name, Some(value));
     let records = recorder.records(&forge, &answer.view.decisions.shown)?;
     let known_defects = match &query {
@@ -199,6 +213,18 @@ pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer
         records,
         known_defects,
     }))
+}
+
+/// Returns the origin of a checked-out line according to `blame.ignoreRevsFile`, if that is set.
+fn earlier_origin(session: &Session, value: Oid, path: &str, line: usize) -> Option<Oid> {
+    // A failure only omits a note. A global setting often names a file that this project lacks.
+    let repo = &session.repo;
+    if repo.config_all("blame.ignoreRevsFile").ok()?.is_empty() {
+        return None;
+    }
+    let here = repo.lines_here(value, path).ok()?.unwrap_or_default();
+    let number = here.in_commit(line)?;
+    repo.origin_before_ignored(value, path, number).ok()?
 }
 
 fn defects_of(records: &[MergeRecord]) -> Vec<KnownDefect> {

@@ -129,20 +129,37 @@ impl Repo {
         first: usize,
         last: usize,
     ) -> Result<Vec<BlamedLine>, RepoError> {
-        // Neither a list of commits to ignore nor a converter for people may change the result.
-        let options = [
-            "-M",
-            "-C",
-            "--porcelain",
-            "--no-textconv",
-            "--ignore-revs-file=",
-        ];
-        let command = plain(self.git("blame")).without_work_tree().args(options);
-        let output = command
+        let output = self
+            .strict_blame()
+            .args(["-M", "-C"])
             .arg(format!("-L{first},{last}"))
             .args([commit.to_string(), "--".to_owned(), path.to_owned()])
             .run()?;
         parse_blame(&output.stdout)
+    }
+
+    /// Returns the origin of a line if Git skips the commits that `blame.ignoreRevsFile` lists.
+    /// Returns `None` if Git names no commit. Fails if Git cannot read the list.
+    pub(crate) fn origin_before_ignored(
+        &self,
+        commit: Oid,
+        path: &str,
+        line: usize,
+    ) -> Result<Option<Oid>, RepoError> {
+        // The path of the list is relative to the working tree, so the command runs there.
+        let output = plain(self.git("blame"))
+            .args(["-M", "-C", "--porcelain", "--no-textconv"])
+            .arg(format!("-L{line},{line}"))
+            .args([commit.to_string(), "--".to_owned(), path.to_owned()])
+            .run()?;
+        Ok(parse_blame(&output.stdout)?.first().map(|it| it.commit))
+    }
+
+    /// Returns a `git blame` that neither skips commits nor converts text.
+    fn strict_blame(&self) -> GitCommand {
+        // With an empty `--ignore-revs-file=`, Git would still open the configured files.
+        let options = ["--porcelain", "--no-textconv", "--no-ignore-revs-file"];
+        plain(self.git("blame")).without_work_tree().args(options)
     }
 
     /// Returns the first commit after `start`, along the first parents of `end`, that changes or
@@ -168,10 +185,9 @@ impl Repo {
             return Ok(None);
         }
         // In reverse, Git names the last commit that still has the line.
-        let output = plain(self.git("blame"))
-            .without_work_tree()
-            .args(["--reverse", "--first-parent", "--porcelain"])
-            .args(["--no-textconv", "--ignore-revs-file="])
+        let output = self
+            .strict_blame()
+            .args(["--reverse", "--first-parent"])
             .args([&format!("-L{line},{line}"), &range, "--", path])
             .run()?;
         let blamed = parse_blame(&output.stdout)?;

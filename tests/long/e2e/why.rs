@@ -140,3 +140,23 @@ fn why_reports_that_no_decision_covers_a_line() {
         (&json!("unexplained"), &json!(proposal))
     );
 }
+
+#[test]
+fn a_list_of_ignored_commits_hides_no_commit_and_may_be_missing() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    start(alice);
+    let written = alice.commit("a", "one two\n");
+    let formatted = alice.commit("a", "one  two\n");
+    alice.commit("ignored", &format!("{formatted}\n"));
+    decide(&team, "Count to two");
+    start(alice);
+    for list in ["ignored", "missing"] {
+        alice.git(&["config", "blame.ignoreRevsFile", list]);
+        let answer = alice.ok(&["why", "a:1"]);
+        assert_eq!(answer["origins"]["shown"][0]["commit"], json!(formatted));
+        let run = alice.run(&["why", "a:1"]);
+        let has_note = run.err.contains(&format!("git quorum why {written}"));
+        assert_eq!(has_note, list == "ignored", "{run:?}");
+    }
+}
