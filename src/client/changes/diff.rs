@@ -122,7 +122,11 @@ fn span(session: &Session, proposal: &ProposalView) -> Result<Span> {
         let message = format!("Proposal {} changes no files.", proposal.id.short());
         return Err(Error::new(Code::BadInput, message).next(NextStep::Show(proposal.id)));
     }
-    let (from, to) = (review_base(proposal), proposal.to);
+    let from = review_base(proposal);
+    let to = proposal.to;
+    if let Some(commit) = to {
+        check_not_dropped(session, proposal.id, commit)?;
+    }
     for commit in [from, proposal.from, to].into_iter().flatten() {
         check_fetched(session, commit)?;
     }
@@ -136,6 +140,25 @@ impl ProposalDiff {
         let (proposal, since) = (self.change_id, self.since);
         NextStep::ReadWholePatch { proposal, since }
     }
+}
+
+/// Fails if this clone lacks the commit of a proposal that has ended without a decision. A sync
+/// fetches a commit together with its proposal, so another sync would not help.
+pub(crate) fn check_not_dropped(session: &Session, id: EntryId, commit: Oid) -> Result<()> {
+    if session.loaded.objects().contains(commit)? {
+        return Ok(());
+    }
+    let state = session.view(id)?.state;
+    if state.is_open() || state.is_done() {
+        return Ok(());
+    }
+    let message = format!(
+        "Commit {commit} is not in this repository. Proposal {} is {state}, so the server has \
+         probably dropped the commit. The proposer or a reviewer may still have a copy, and the \
+         ledger keeps the description and the reviews.",
+        id.short()
+    );
+    Err(Error::new(Code::Incomplete, message).next(NextStep::Show(id)))
 }
 
 /// Fails if this clone lacks a commit.

@@ -318,3 +318,21 @@ fn a_commit_that_the_host_refuses_does_not_block_the_lane_of_an_overrider() {
     alice.ok(&["withdraw", &proposal]);
     assert_eq!(refs_below(&team, &team.server, "proposal"), "");
 }
+
+#[test]
+fn a_dropped_commit_is_reported_without_a_hint_to_sync() {
+    let team = team_behind(&["alice"], GATE);
+    let alice = &team.seats[0];
+    let (leak, _) = draft(alice, "password", &[]);
+    alice.ok(&["reject", &leak, "-m", "It has a password."]);
+    let name = team.ledger_ref(&format!("proposal/{leak}"));
+    team.world.git(&team.server, &["update-ref", "-d", &name]);
+    let auditor = fresh_clone(&team, &team.server, "fresh");
+    for command in ["diff", "checkout"] {
+        let refusal = auditor.no(4, "INCOMPLETE", &[command, &leak]);
+        let message = refusal["message"].as_str().unwrap();
+        assert!(message.contains("dropped the commit"), "{refusal}");
+        let hint = refusal["hint"].as_str().unwrap();
+        assert!(hint.contains("quorum show"), "{refusal}");
+    }
+}

@@ -9,7 +9,7 @@ use super::command::{RunOptions, runner};
 use crate::audit::evidence_line::{EvidenceLine, TrialOutcome};
 use crate::client::answer::Answer;
 use crate::client::changes::check::{outcome_of, proposed_commit, refuse_lacking};
-use crate::client::changes::diff::{check_fetched, step_after_look};
+use crate::client::changes::diff::{check_fetched, check_not_dropped, step_after_look};
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
@@ -214,6 +214,7 @@ fn answer_of(session: &Session, view: Tried) -> Result<Answer<Tried>> {
 
 fn fetched_commit(session: &Session, id: EntryId) -> Result<Oid> {
     let value = proposed_commit(session, id)?;
+    check_not_dropped(session, id, value)?;
     check_fetched(session, value)?;
     session.check_bound(id)?;
     Ok(session.loaded.objects().peel(value)?)
