@@ -73,7 +73,11 @@ fn a_member_reviews_through_tools_and_no_value_becomes_an_option() {
     let shown = alice.ok(&["show", &id]).to_string();
     assert!(shown.contains(message), "{shown}");
 
+    call(&mut server, "verify", json!({"ref": "main", "all": true})).unwrap();
+
     for (tool, arguments, reason) in [
+        ("why", json!({"target": id}), "is not decided"),
+        ("verify", json!({"genesis": id}), "no argument"),
         ("show", json!({"id": "--help"}), "hyphen"),
         ("show", json!({"id": "0123456789"}), "exit status: 3"),
         ("review", json!({"id": id, "verdict": "help"}), "one of"),
@@ -145,7 +149,7 @@ fn only_the_tool_that_runs_proposed_code_is_destructive() {
     let mut server = start(&team.seats[0]);
     let meta = call_of("", json!({}), json!({}))["_meta"].take();
     let listed = request(&mut server, "tools/list", json!({"_meta": meta}));
-    assert_eq!(listed["tools"].as_array().unwrap().len(), 13);
+    assert_eq!(listed["tools"].as_array().unwrap().len(), 15);
     for tool in listed["tools"].as_array().unwrap() {
         for hint in ["destructiveHint", "openWorldHint"] {
             assert_eq!(tool["annotations"][hint], tool["name"] == "check", "{tool}");

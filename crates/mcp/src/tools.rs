@@ -19,7 +19,7 @@ pub struct Tool {
 /// What a tool can do. Clients ask their user before a call that may destroy something.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Effect {
-    /// It only reads this clone.
+    /// It reads this clone, at most after a fetch. It signs nothing.
     Reads,
     /// It appends to the ledger, syncs with the team's remote, and lands what a quorum has decided.
     Appends,
@@ -227,6 +227,26 @@ pub const TOOLS: &[Tool] = &[
             required("question", Operand, "The question's short name"),
             required("answer", Operand, "One line"),
             required("message", Text, "The reasons"),
+        ],
+    },
+    Tool {
+        name: "why",
+        description: "Show who approved a line, a file, a commit or a proposal, and why.",
+        effect: Effect::Reads,
+        parameters: &[
+            required("target", Operand, "PATH[:LINE[,LINE]], a commit or an id"),
+            optional("ref", Text, "The protected ref, if there are several"),
+        ],
+    },
+    Tool {
+        name: "verify",
+        description: "Verify that the protected refs hold what a quorum decided.",
+        effect: Effect::Reads,
+        parameters: &[
+            optional("ref", Operand, "Only this protected ref"),
+            optional("at", Text, "Verify this commit as its value. Needs ref"),
+            optional("backed", Flag, "Require a decision behind every value"),
+            optional("all", Flag, "List everything"),
         ],
     },
 ];
