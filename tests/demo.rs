@@ -166,20 +166,6 @@ fn the_story_of_a_panel_says_that_its_reviewers_are_scripts_and_leaves_nothing()
 }
 
 #[test]
-fn the_demo_needs_no_usable_tmpdir_and_no_optional_program() {
-    let place = TestDir::on_disk();
-    let bin = place.path().join("bin");
-    std::fs::create_dir(&bin).unwrap();
-    for name in ["kill", "ps", "python3", "ssh", "ssh-add", "ssh-keygen"] {
-        crate::world::write_program(&bin.join(name), "#!/bin/sh\nexit 127\n");
-    }
-    let path = format!("{}:{}", bin.display(), std::env::var("PATH").unwrap());
-    let mut command = demo(place.path(), &["--panel", "--json"]);
-    command.env("PATH", path).env("TMPDIR", bin.join("missing"));
-    told(&command.output().unwrap());
-}
-
-#[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs user namespaces")]
 fn the_demo_says_what_is_wrong_with_each_directory() {
     // The mounts may hide the program, so the shell opens it first.

@@ -9,6 +9,7 @@ mod purity;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 
@@ -174,6 +175,12 @@ struct Crate {
 }
 
 impl Crate {
+    /// Returns the sources of this project. Parsing them takes seconds, so all tests share them.
+    fn ours() -> &'static Crate {
+        static SOURCE_FILES: LazyLock<Crate> = LazyLock::new(Crate::read);
+        &SOURCE_FILES
+    }
+
     fn read() -> Crate {
         let mut texts = Vec::new();
         for directory in SOURCES {
@@ -452,19 +459,19 @@ fn top_module_circles(rules: &BTreeMap<String, Rule>) -> Vec<String> {
 
 #[test]
 fn no_module_knows_what_the_architecture_forbids() {
-    let broken = broken_rules(&Crate::read(), &rules());
+    let broken = broken_rules(Crate::ours(), &rules());
     assert!(broken.is_empty(), "\n{}\n", broken.join("\n"));
 }
 
 #[test]
 fn pure_code_in_the_service_reaches_nothing_impure() {
-    let program = Crate::read();
+    let program = Crate::ours();
     let mut found = Vec::new();
     for row in table(PURE) {
         let forbidden = words_of_groups(&row[2]);
         for name in code_in(&row[0]) {
             let module = name.split('/').map(str::to_owned).collect();
-            found.extend(purity::impurities(&program, &module, &forbidden));
+            found.extend(purity::impurities(program, &module, &forbidden));
         }
     }
     assert!(found.is_empty(), "\n{}\n", found.join("\n"));
@@ -473,7 +480,7 @@ fn pure_code_in_the_service_reaches_nothing_impure() {
 #[test]
 fn every_module_in_the_table_exists_and_the_table_has_no_circle() {
     let rules = rules();
-    let program = Crate::read();
+    let program = Crate::ours();
     let top_modules: BTreeSet<_> = program
         .files
         .keys()
@@ -519,12 +526,12 @@ fn every_file_of_tests_belongs_to_a_test_program() {
 
 #[test]
 fn files_of_a_module_import_each_other_in_no_circle() {
-    assert_eq!(Crate::read().circles(), BTreeSet::new());
+    assert_eq!(Crate::ours().circles(), BTreeSet::new());
 }
 
 #[test]
 fn directories_of_the_large_modules_import_each_other_in_no_circle() {
-    let program = Crate::read();
+    let program = Crate::ours();
     let imports = ["client", "project", "service", "service/forge"]
         .map(|module| program.imports_in_circles_of(module));
     let lines = imports.concat();

@@ -12,7 +12,12 @@ fn fault_of_test(root: &Path, test: &str) -> Option<&'static str> {
     let Some(body) = body_of_test(&text, name) else {
         return Some("is not there, or runs only on demand");
     };
-    if !checks(&text, &body) {
+    // Most files of tests have no fixtures of their own.
+    let subject = file
+        .trim_start_matches("tests/")
+        .trim_start_matches("long/");
+    let fixtures = std::fs::read_to_string(root.join("tests/fixtures").join(subject));
+    if !checks(&(text + &fixtures.unwrap_or_default()), &body) {
         return Some("checks nothing");
     }
     None
@@ -59,7 +64,7 @@ fn body_of_test(text: &str, name: &str) -> Option<String> {
     Some(body.map(|line| format!("{line}\n")).collect())
 }
 
-/// Whether a body has an assertion, or calls a function of the same file that has one.
+/// Whether a body has an assertion, or calls a function of the text that has one.
 fn checks(text: &str, body: &str) -> bool {
     let asserts = |body: &str| {
         [

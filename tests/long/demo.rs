@@ -67,3 +67,17 @@ fn the_demo_fits_a_terminal_and_leaves_no_files_when_it_is_killed() {
         std::thread::sleep(Duration::from_millis(50));
     }
 }
+
+#[test]
+fn the_demo_needs_no_usable_tmpdir_and_no_optional_program() {
+    let place = TestDir::on_disk();
+    let bin = place.path().join("bin");
+    std::fs::create_dir(&bin).unwrap();
+    for name in ["kill", "ps", "python3", "ssh", "ssh-add", "ssh-keygen"] {
+        crate::world::write_program(&bin.join(name), "#!/bin/sh\nexit 127\n");
+    }
+    let path = format!("{}:{}", bin.display(), std::env::var("PATH").unwrap());
+    let mut command = demo(place.path(), &["--panel", "--json"]);
+    command.env("PATH", path).env("TMPDIR", bin.join("missing"));
+    told(&command.output().unwrap());
+}

@@ -1,6 +1,28 @@
 //! Reads the program's man pages, and turns their sections into Markdown.
 
+use std::collections::BTreeMap;
+use std::fs;
+use std::sync::LazyLock;
+
 use crate::world::World;
+
+/// All pages by the names of their files. One call writes them as quickly as it prints one.
+static PAGES: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+    let world = World::new();
+    let output = world
+        .command(env!("CARGO_BIN_EXE_git-quorum"), &world.path(""))
+        .args(["man", "--install", "--dir", "pages"])
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let mut pages = BTreeMap::new();
+    for entry in fs::read_dir(world.path("pages")).unwrap() {
+        let file = entry.unwrap();
+        let name = file.file_name().into_string().unwrap();
+        pages.insert(name, fs::read_to_string(file.path()).unwrap());
+    }
+    pages
+});
 
 /// The man page of a command.
 pub struct ManPage {
@@ -8,17 +30,10 @@ pub struct ManPage {
 }
 
 impl ManPage {
-    /// Asks the program for a page. The empty path means the program itself.
+    /// Returns the program's page for a command. The empty path means the program itself.
     pub fn of(path: &[String]) -> Self {
-        let world = World::new();
-        let output = world
-            .command(env!("CARGO_BIN_EXE_git-quorum"), &world.path(""))
-            .arg("man")
-            .args(path)
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "{path:?}: {output:?}");
-        let roff = String::from_utf8(output.stdout).unwrap();
+        let suffix: String = path.iter().map(|word| format!("-{word}")).collect();
+        let roff = PAGES[&format!("git-quorum{suffix}.1")].clone();
         Self { roff }
     }
 

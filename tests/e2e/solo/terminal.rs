@@ -1,7 +1,5 @@
 //! `start` and `stop` with a person at a terminal.
 
-use std::io::Write as _;
-
 use crate::fixtures::solo::terminal::{converse, install_codex};
 use crate::fixtures::solo::{REVIEWER, Solo};
 use crate::session::{compare, session_of_readme};

@@ -8,6 +8,7 @@ mod forge_branches;
 #[cfg(unix)]
 mod forges;
 mod landing;
+mod links;
 mod load;
 mod meanwhile;
 mod merged_lines;

@@ -163,3 +163,8 @@ fn every_older_ledger_goes_on_in_format_3() {
         }
     }
 }
+
+#[test]
+fn an_old_team_of_format_4_with_sha256_objects_decides_its_open_proposal() {
+    decide_open_proposal(&unpack("5059ef47", "sha256"));
+}

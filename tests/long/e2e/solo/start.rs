@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::json;
 
 use crate::fixtures::solo::{PANEL, REVIEWER, Solo};
+use crate::world::Team;
 
 #[test]
 fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
@@ -129,5 +130,74 @@ fn a_failed_setup_is_named_with_its_command() {
     let shown = run.out + &run.err;
     for part in ["The setup failed", "Its setup is: exit 3", "[TRIAL_FAILED]"] {
         assert!(shown.contains(part), "{part}: {shown}");
+    }
+}
+
+#[test]
+fn nothing_is_called_protected_while_a_trial_fails() {
+    let solo = Solo::unstarted();
+    solo.world.script("mute.sh", "echo 'No issues found.'");
+    fs::write(solo.app.dir.join("local.ini"), "").unwrap();
+    let bad = [
+        PANEL[0],
+        "--reviewer=b=../mute.sh",
+        "--check=cat local.ini; seq 30; echo red; false",
+    ];
+    let run = solo.app.run(&solo.start_args(&bad));
+    let shown = run.out + &run.err;
+    for part in [
+        "fails on main",
+        "| red",
+        "Its whole output is in ",
+        "local.ini is not committed",
+        "start --check-file ",
+        "b gave no result",
+        "[TRIAL_FAILED]",
+    ] {
+        assert!(shown.contains(part), "{part}: {shown}");
+    }
+    assert!(!shown.contains("A change lands"), "{shown}");
+    solo.start(&PANEL);
+    solo.lands("one");
+}
+
+#[test]
+fn an_agents_file_that_is_not_committed_stays_and_the_owner_gets_the_line() {
+    for ignored in ["AGENTS.md\n", "other\n"] {
+        let solo = Solo::unstarted();
+        solo.app.commit(".gitignore", ignored);
+        let file = solo.app.dir.join("AGENTS.md");
+        fs::write(&file, "private\n").unwrap();
+        let run = solo.app.run(&solo.start_args(&PANEL[..1]));
+        assert_eq!(fs::read_to_string(&file).unwrap(), "private\n");
+        assert!(
+            run.code == 0 && run.err.contains("Add this line"),
+            "{run:?}"
+        );
+        assert!(!solo.has("AGENTS.md"));
+    }
+}
+
+#[test]
+fn in_the_clone_of_a_team_it_proposes_the_reviewers_as_members() {
+    let team = Team::new(&["alice", "bob"]);
+    let [alice, bob] = [&team.seats[0], &team.seats[1]];
+    team.world.script("review.sh", REVIEWER);
+    let started = alice.ok(&["start", "--port=0", "--unconfined", PANEL[0]]);
+    assert_eq!(started["team"], true);
+    assert_eq!(alice.git(&["remote"]), "origin");
+    let charter = started["proposal"].as_str().unwrap();
+    bob.sync();
+    bob.approve(charter);
+    team.sync(3);
+    assert_eq!(alice.ok(&["start"])["proposal"], json!(null));
+
+    let change = bob.propose("Greet");
+    alice.sync();
+    alice.approve(&change);
+    let start = std::time::Instant::now();
+    while bob.ok(&["status", &change])["proposal"]["approvals"] != json!(["a", "alice", "bob"]) {
+        assert!(start.elapsed().as_secs() < 120);
+        bob.sync();
     }
 }
