@@ -133,6 +133,7 @@ fn vectors_of(directory: &str) -> Vec<(String, Vec<u8>, Value)> {
 }
 
 #[test]
+#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
 fn stock_git_accepts_every_valid_vector() {
     let (sha256, sha1): (Vec<_>, Vec<_>) = vectors_of("valid")
         .into_iter()
@@ -199,6 +200,7 @@ fn entries_of_ledgers() -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
 fn stock_git_accepts_the_entries_of_the_ledgers() {
     let stock = Stock::new();
     stock.write(&["-t", "tree"], b"").unwrap();
@@ -292,6 +294,7 @@ fn disagreements_in(
 }
 
 #[test]
+#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
 fn the_commands_of_the_readme_work() {
     let stock = Stock::new();
     let page = fs::read_to_string(root().join("README.md")).unwrap();

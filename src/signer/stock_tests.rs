@@ -174,8 +174,7 @@ fn stock_openssh_reads_and_signs_with_our_keys() {
 }
 
 #[test]
-#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
-#[ignore = "takes long"]
+#[ignore = "takes long, and needs OpenSSH"]
 fn a_key_of_another_type_is_refused_and_the_error_names_the_type() {
     let stock = Stock::new();
     for (kind, named) in [("rsa", "ssh-rsa"), ("ecdsa", "ecdsa-sha2-nistp256")] {
@@ -234,7 +233,10 @@ fn a_key_of_another_owner_is_used_whatever_its_mode_as_openssh_does() {
     fs::set_permissions(&path, fs::Permissions::from_mode(0o440)).unwrap();
     std::os::unix::fs::chown(&path, Some(12345), None).unwrap();
     let signer = Signer::from_file(&path, &PassphraseSource::none()).unwrap();
-    assert_eq!(signer.public(), stock_public(&stock, &path, ""));
+    assert_eq!(
+        signer.public(),
+        read_public(&stock.path("mounted.pub")).unwrap()
+    );
 }
 
 #[test]

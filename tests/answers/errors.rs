@@ -10,7 +10,10 @@ fn an_error_names_the_next_command() {
     let mut stage = Stage::new();
     let seats = team(&stage);
     let (alice, bob) = (&seats[0], &seats[1]);
-    let outside = alice.at(stage.world.path("home"));
+    // Git's message would otherwise depend on the mounts of this machine.
+    let outside = alice
+        .at(stage.world.path("home"))
+        .with("GIT_DISCOVERY_ACROSS_FILESYSTEM", "1");
     let no_ledger = alice.at(stage.world.path("first"));
     let stranger = stage.seat("stranger");
     stranger.ok(&["join"]);

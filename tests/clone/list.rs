@@ -33,7 +33,7 @@ fn age(seat: &Seat) {
 fn watched(seat: &Seat) -> PathBuf {
     let calls = seat.world.path("calls");
     let body = format!(
-        "echo \"$@\" >> {}\nexec {} \"$@\"",
+        "echo \"$@\" >> {}\nexec '{}' \"$@\"",
         calls.display(),
         env!("CARGO_BIN_EXE_git-quorum")
     );

@@ -23,7 +23,7 @@ fn at_terminal(seat: &Seat, env: &[(&str, &str)], args: &str) -> String {
         .env("GIT_QUORUM_STATE", &seat.state)
         .env("TERM", "xterm")
         .envs(env.iter().copied());
-    finished(command.args(script_args(&format!("{PROGRAM} {args}"))))
+    finished(command.args(script_args(&format!("'{PROGRAM}' {args}"))))
 }
 
 #[test]

@@ -11,7 +11,7 @@ fn edit(seat: &Seat, script: &str) -> String {
         .env("GIT_QUORUM_STATE", &seat.state)
         .env("GIT_EDITOR", seat.world.path("editor"))
         .env("TERM", "xterm");
-    let line = format!("{PROGRAM} charter edit -m 'Ask others' || echo status $?");
+    let line = format!("'{PROGRAM}' charter edit -m 'Ask others' || echo status $?");
     finished(command.args(script_args(&line)))
 }
 
@@ -71,11 +71,11 @@ fn an_edited_file_is_kept_if_the_charter_changed_meanwhile() {
     let other = &other["id"].as_str().unwrap()[..12];
     let decide = format!(
         "export GIT_QUORUM_STATE; unset GIT_EDITOR\n\
-         {PROGRAM} sync\n\
-         seen=$({PROGRAM} charter show {other} | awk '$1 == \"digest\" {{ print substr($2, 1, 12) }}')\n\
-         {PROGRAM} review {other} --approve --seen $seen\n\
-         for n in 1 2 3; do {PROGRAM} sync\n\
-         (cd '{}' && GIT_QUORUM_STATE='{}' {PROGRAM} sync)\ndone\n\
+         '{PROGRAM}' sync\n\
+         seen=$('{PROGRAM}' charter show {other} | awk '$1 == \"digest\" {{ print substr($2, 1, 12) }}')\n\
+         '{PROGRAM}' review {other} --approve --seen $seen\n\
+         for n in 1 2 3; do '{PROGRAM}' sync\n\
+         (cd '{}' && GIT_QUORUM_STATE='{}' '{PROGRAM}' sync)\ndone\n\
          sed -i.old 's/^own_approval_counts = true/own_approval_counts = false/' \"$1\" && rm \"$1.old\"",
         bob.dir.display(),
         bob.state.display()

@@ -7,12 +7,17 @@ use crate::world::Team;
 fn the_whole_story_over_a_path() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     tell(&team);
-    stock_git_agrees(&team);
+    for dir in team.seats.iter().map(|s| &s.dir).chain([&team.server]) {
+        let found = team.world.git(dir, &["fsck", "--strict", "--no-dangling"]);
+        assert_eq!(found, "", "{}", dir.display());
+    }
 }
 
-/// Checks that stock Git verifies every entry with the ledger's signers, and finds no fault in the
-/// repositories.
-fn stock_git_agrees(team: &Team) {
+#[test]
+#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
+fn stock_git_verifies_every_entry_of_the_story() {
+    let team = Team::new(&["alice", "bob", "carol", "dave"]);
+    tell(&team);
     let seat = &team.seats[3];
     let signers = seat.dir.join(".git/signers");
     std::fs::write(&signers, seat.run(&["allowed-signers"]).out).unwrap();
@@ -55,8 +60,4 @@ fn stock_git_agrees(team: &Team) {
         "{shown}"
     );
     assert!(!shown.contains("No principal matched"));
-    for dir in team.seats.iter().map(|s| &s.dir).chain([&team.server]) {
-        let found = team.world.git(dir, &["fsck", "--strict", "--no-dangling"]);
-        assert_eq!(found, "", "{}", dir.display());
-    }
 }

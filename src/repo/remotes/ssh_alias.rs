@@ -47,6 +47,7 @@ mod tests {
     use crate::repo::testing::Sandbox;
 
     #[test]
+    #[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
     fn only_an_alias_in_an_ssh_address_is_resolved() {
         let sandbox = Sandbox::new();
         let repo = sandbox.bare("here");

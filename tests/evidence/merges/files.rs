@@ -86,6 +86,7 @@ fn a_checkpoint_names_no_decision_for_a_forge_branch() {
 }
 
 #[test]
+#[cfg_attr(not(has_openssl), ignore = "the script needs OpenSSL 3 and Python 3")]
 fn an_export_has_all_that_a_walk_needs_and_its_script_claims_nothing_about_the_branch() {
     let mut scene = Scene::new();
     scene.merge("inherited");
