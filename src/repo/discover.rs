@@ -100,6 +100,16 @@ fn not_found(output: &Output, start: &Path) -> RepoError {
             missing: missing.trim().into(),
         };
     }
+    // Git 2.56 names the file `.git` in place of the repository that this file points to.
+    if let Some((_, file)) = message.split_once("does not point to a valid repository: ")
+        && let Ok(link) = std::fs::read_to_string(start.join(file))
+        && let Some(missing) = link.strip_prefix("gitdir: ")
+    {
+        return RepoError::Moved {
+            dir,
+            missing: clean_text(missing.trim()).into(),
+        };
+    }
     if message.contains("not a git repository") {
         return RepoError::NotARepository { dir, message };
     }

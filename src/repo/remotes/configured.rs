@@ -322,6 +322,9 @@ mod tests {
         here.set_config("remote.o.url", there.git_dir().to_str().unwrap())
             .unwrap();
         here.set_config("remote.o.tagOpt", "--no-tags").unwrap();
+        // A newer Git would also create the symbolic ref `o/HEAD`.
+        here.set_config("remote.o.followRemoteHEAD", "never")
+            .unwrap();
         let cases: [&[&str]; 7] = [
             &["+refs/heads/*:refs/remotes/o/*"],
             &["refs/heads/main:refs/remotes/o/main", "refs/heads/main"],
