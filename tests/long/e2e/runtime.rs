@@ -1,6 +1,5 @@
 //! The long stories that go with `tests/e2e/runtime.rs`.
 
-use std::io::BufRead as _;
 use std::time::{Duration, Instant};
 
 use crate::fixtures::runtime::{FOUR, tasks, text};

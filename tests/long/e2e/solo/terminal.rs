@@ -1,7 +1,6 @@
 //! The long stories that go with `tests/e2e/solo/terminal.rs`.
 
 use std::fs;
-use std::io::Write as _;
 
 use crate::fixtures::solo::terminal::{converse, install_codex};
 use crate::fixtures::solo::{REVIEWER, Solo};
