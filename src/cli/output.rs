@@ -159,6 +159,11 @@ impl Failure {
         self
     }
 
+    /// Returns whether the message or a note contains these words.
+    pub fn mentions(&self, words: &str) -> bool {
+        self.message.contains(words) || self.notes.iter().any(|note| note.contains(words))
+    }
+
     /// The same failure with an obstacle as its cause, unless it has one already.
     pub(super) fn or_obstacle(mut self, obstacle: Option<FileObstacle>) -> Self {
         self.obstacle = self.obstacle.or(obstacle);
