@@ -16,8 +16,7 @@ everything=(--locked --workspace --features mcp)
 
 # The slowest stories of the service, which .ci/run leaves to .ci/full. The simulators and the main
 # stories of `cargo test` cover their subjects in every run.
-slowest_stories=(e2e::solo::{findings,life_cycle,moves,published,repair,restore}::
-    released::{export,machines,panel}:: requests::)
+slowest_stories=(e2e::{panel,solo}:: released::{export,machines,panel}:: requests::)
 
 # Prints the tests that this kernel cannot run, because its Landlock does not block socket files.
 # No script can install a kernel, so CI names these tests and skips them.
