@@ -96,6 +96,11 @@ fn end_on(signals: Vec<i32>) {
     });
 }
 
+/// Ends this process and its children as SIGTERM does, whatever its other threads wait for.
+pub(crate) fn ask_to_end() {
+    processes::send(std::process::id(), Signal::TERM);
+}
+
 /// Fails if the process was asked to end. Call this before a new process is started.
 pub fn check() -> io::Result<()> {
     if ASKED.load(Ordering::SeqCst) == 0 {

@@ -19,6 +19,8 @@ fn a_team_is_made_and_a_member_leaves() {
     let new = [&["team", "new"][..], &MEMBERS].concat();
     assert_snapshot!("new", stage.show(&app, &new));
     assert_snapshot!("new_again", stage.show(&app, &["team", "new", "erin"]));
+    assert_snapshot!("watch", stage.show(&app, &["team", "watch", "--once"]));
+    assert_snapshot!("next_as_nobody", stage.show(&app, &["next"]));
 
     let remove = ["team", "remove", "dave", "--as", "alice"];
     assert_snapshot!("remove_as_nobody", stage.show(&app, &remove[..3]));

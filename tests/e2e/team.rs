@@ -1,9 +1,10 @@
-//! Tests `team new` and `team remove`.
+//! Tests `team new` and `team watch`.
 
 use serde_json::json;
 
 use crate::fixtures::hints::follow;
 use crate::fixtures::team::{NEW, app, seats};
+use crate::world::id;
 
 #[test]
 fn the_remote_says_which_branch_to_protect() {
@@ -23,4 +24,27 @@ fn the_remote_says_which_branch_to_protect() {
     assert_eq!(team["founded"]["protect"], json!(["refs/heads/trunk"]));
     let primer = seats(&app, &team)[0].run(&["prime"]).out;
     assert!(primer.contains("TOPIC origin/trunk"), "{primer}");
+}
+
+#[test]
+fn a_watch_of_the_team_approves_nothing_and_goes_on_without_a_lost_member() {
+    let app = app();
+    let watch = ["team", "watch", "--once"];
+    app.no(3, "NOT_FOUND", &watch);
+    let [alice, bob] = seats(&app, &app.ok(&NEW));
+    app.no(3, "NOT_FOUND", &["team", "watch", "--as", "erin"]);
+    alice.commit("one", "one\n");
+    let proposal = id(&alice.ok(&["propose", "-m", "One"]));
+    app.ok(&watch);
+    let status = || app.ok(&["status", &proposal]);
+    assert_eq!(status()["proposal"]["approvals"], json!(["alice"]));
+
+    // After this, only Bob's last vote is missing.
+    bob.approve(&proposal);
+    alice.sync();
+    std::fs::remove_dir_all(&alice.dir).unwrap();
+    let run = app.run(&watch);
+    assert_eq!(run.code, 3, "{run:?}");
+    assert!(run.err.contains("git quorum team new alice"), "{run:?}");
+    assert_eq!(status()["state"], "landed");
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::session::{Step, page, run_steps, steps};
+use crate::session::{Step, page, run, run_steps, steps};
 use crate::test_dir::TestDir;
 
 /// Runs the story of a charter to copy, in a directory that has its files as this repository does.
@@ -39,4 +39,13 @@ fn a_release_needs_another_model() {
 #[test]
 fn edits_of_one_file_merge_or_conflict() {
     run_story("shared-files");
+}
+
+#[test]
+#[cfg_attr(not(has_python), ignore = "Python is not installed")]
+fn four_example_agents_land_a_good_change_and_outvote_one_that_approves_everything() {
+    let source = env!("CARGO_MANIFEST_DIR");
+    let script = format!("agent='{source}/examples/agent.py'\n{}", page("tests/long/agents.sh"));
+    let outcome = run(TestDir::new().path(), &script);
+    assert!(outcome.succeeded, "{}", outcome.output);
 }

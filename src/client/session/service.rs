@@ -23,6 +23,9 @@ pub(crate) const MAINTAINER_REQUIREMENT: &str = "maintainer";
 /// write there.
 pub(crate) const AUTHORS: &str = "quorum-author";
 
+/// The setting in which `team new` records the directory of its keys.
+pub(crate) const TEAM_KEYS: &str = "quorum.team.keys";
+
 /// Returns how a clone gets a member. After `stop --remove`, the author's key is still there.
 pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
     if has_service(repo) && matches!(repo.config(REMOTE_KEY), Ok(Some(_))) {
@@ -31,6 +34,11 @@ pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
     }
     if repo.git_dir().join(AUTHORS).exists() {
         return NextStep::Do("to protect this clone: git quorum start".to_owned());
+    }
+    if matches!(repo.config(TEAM_KEYS), Ok(Some(_))) {
+        let advice = "this clone only observes its team, so run the command in the directory that \
+                      `team new` made for a member";
+        return NextStep::Do(advice.to_owned());
     }
     NextStep::Join
 }

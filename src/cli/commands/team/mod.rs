@@ -1,12 +1,13 @@
-//! `git quorum team`: makes a team on one machine, and removes its members.
+//! `git quorum team`: makes a team on one machine, runs it, and removes its members.
 
 mod new;
 mod remove;
+mod watch;
 
 use crate::cli::CommandResult;
 use crate::cli::table::{Commands as _, Data, Examples, command_table};
 
-/// Create a team of agents on this machine, or remove a member.
+/// Create a team of agents on this machine, and keep it running.
 #[derive(Debug, clap::Args)]
 pub struct TeamArgs {
     #[command(subcommand)]
@@ -17,13 +18,14 @@ command_table! {
     enum TeamCommand;
 
     New(new::NewArgs) "new";
+    Watch(watch::TeamWatchArgs) "watch";
     Remove(remove::RemoveArgs) "remove";
 }
 
 pub const EXAMPLES: Examples = &[(
     "git quorum team new alice bob carol dave",
     "Keys, a ledger, and a worktree for each member.",
-)];
+), ("git quorum team watch", "Vote, test and land for all of them.")];
 
 pub const DATA: Data = Data::Subcommands(TeamCommand::TABLE);
 

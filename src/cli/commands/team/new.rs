@@ -3,19 +3,22 @@
 use std::path::PathBuf;
 
 use crate::cli::commands::policy_args::PolicyArgs;
-use crate::cli::commands::{init, install, man};
+use crate::cli::commands::install;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
-use crate::client::Code;
+use crate::client::{Code, Note};
 use crate::client::charter::workflow::{parse_names, parse_paths};
 use crate::client::setup::team::{NewTeam, Team, new_team_with_hooks};
+use crate::charter::RefName;
 use crate::quote;
+use crate::wording::{counted, with_and};
 
 /// Create keys, a ledger, and a worktree for each member.
 ///
 /// Run it in a clone. The keys go to the directory of the sign state, and have no passphrase. The
-/// hooks of `git quorum install` are installed too.
+/// hooks of `git quorum install` are installed too. Then run `git quorum install --server` on the
+/// server, and keep `git quorum team watch` running here.
 ///
 /// After a failure, run the same command again: it keeps what exists. To restore a deleted
 /// worktree, name only its member.
@@ -85,29 +88,53 @@ pub fn run(args: NewArgs) -> CommandResult {
     };
     let policy = args.policy.edits()?;
     let (repo, program) = (shell::open_repo()?, install::this_program()?);
-    let team = new_team_with_hooks(
+    let mut team = new_team_with_hooks(
         &repo,
         &shell::context(),
         (&request, &policy),
         Some(&program),
     )?;
-    Ok(reply(team, text, never)?.with_notes(man::advice()))
+    let needs_gate = team.notes.contains(&Note::NeedsGate);
+    if !shell::is_json() {
+        // The text lists the next steps itself, and the help has the optional rules.
+        team.next = None;
+        team.notes.retain(|note| !matches!(note, Note::NeedsGate | Note::NoPolicy | Note::NoLines(_)));
+    }
+    reply(team, |team| text(team, needs_gate), never)
 }
 
-fn text(team: &Team) -> String {
-    let checks = if team.checks { " --checks" } else { "" };
+fn text(team: &Team, needs_gate: bool) -> String {
+    let founded = &team.founded;
+    let branches = with_and(founded.protect.iter().map(|it| RefName::shorten(it.as_str())));
+    let tests = if team.checks { ", and must pass the tests" } else { "" };
     let mut lines = vec![
-        init::text(&team.founded),
+        format!(
+            "The team is ready. A change to {branches} needs the approval of {} of {}{tests}.",
+            founded.q,
+            counted(founded.n, "member")
+        ),
+        format!("ledger {}", founded.ledger),
         format!("keys in {}", quote::path(&team.keys)),
+        "To put it to work:".to_owned(),
     ];
-    if team.hooks {
-        lines.push("the hooks are installed".into());
+    for (number, step) in (1..).zip(steps(team, needs_gate)) {
+        lines.push(format!("  {number}. {step}"));
     }
-    lines.push("keep one command running for each member:".into());
-    for member in &team.members {
-        let folder = quote::shell_path(&member.folder);
-        lines.push(format!("  git -C {folder} quorum watch --land{checks}"));
-    }
-    lines.push("then start an agent in each directory; its first command is `prime`:".into());
     lines.join("\n")
+}
+
+fn steps(team: &Team, needs_gate: bool) -> Vec<String> {
+    let mut steps = Vec::new();
+    if needs_gate {
+        steps.push("Make the server refuse other changes. In its repository, run: git quorum install --server".to_owned());
+    }
+    let checks = if team.checks { " --checks" } else { "" };
+    let mut watch = "Keep `git quorum team watch` running here. It lands approved changes, by running:".to_owned();
+    for member in &team.members {
+        let directory = quote::shell_path(&member.folder);
+        watch += &format!("\n       git -C {directory} quorum watch --land{checks}");
+    }
+    steps.push(watch);
+    steps.push("Start an agent in each of these directories. `git quorum prime` tells it what to do.".to_owned());
+    steps
 }

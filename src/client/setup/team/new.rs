@@ -130,8 +130,8 @@ pub(crate) fn new_team_with_hooks(
     }
     let hooks = program.is_some() && hook_notes.is_empty();
     if hooks && request.clones {
-        let advice = "The hooks of a clone name its path and that of this program. Where a \
-                      container has other paths, run this in it first: git quorum install";
+        let advice = "If a container gets a clone, run its `watch` there, in place of `team watch`. \
+                      The hooks contain paths, so run this in it first: git quorum install";
         hook_notes.push(Note::Install(advice.to_owned()));
     }
     let checks = match &plan.repaired {

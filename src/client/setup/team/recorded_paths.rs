@@ -4,9 +4,8 @@ use std::path::{Path, PathBuf};
 
 use crate::charter::MemberName;
 use crate::client::error::{Result, path_setting};
+use crate::client::session::service::TEAM_KEYS;
 use crate::repo::Repo;
-
-const KEYS: &str = "quorum.team.keys";
 
 fn directory_setting(member: &MemberName) -> String {
     format!("quorum.team.{member}.folder")
@@ -14,11 +13,11 @@ fn directory_setting(member: &MemberName) -> String {
 
 /// Returns the directory of the keys. Returns `None` if this clone has made no team.
 pub(super) fn keys(repo: &Repo) -> Result<Option<PathBuf>> {
-    Ok(repo.local_config(KEYS)?.map(PathBuf::from))
+    Ok(repo.local_config(TEAM_KEYS)?.map(PathBuf::from))
 }
 
 pub(super) fn record_keys(repo: &Repo, keys: &Path) -> Result<()> {
-    Ok(repo.set_config(KEYS, &path_setting(keys)?)?)
+    Ok(repo.set_config(TEAM_KEYS, &path_setting(keys)?)?)
 }
 
 /// Returns the directory that was made for a member, if it still exists.
