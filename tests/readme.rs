@@ -1,10 +1,10 @@
-//! Runs the sessions of the tutorial and of other pages. The commands must work as written, and
+//! Runs the sessions of the README, the tutorial and other pages. The commands must work as written, and
 //! answer as shown.
 
 use std::fs;
 
 use crate::needs::has_time;
-use crate::session::{Step, page, run_steps, steps};
+use crate::session::{Step, compare, page, run_steps, session_of_readme, steps};
 use crate::test_dir::TestDir;
 
 /// The pages that continue the tutorial. Pages in one row continue each other.
@@ -22,10 +22,6 @@ const SEQUELS: [&[&str]; 5] = [
 /// tutorial's shell.
 #[test]
 fn the_tutorial_and_the_pages_after_it_run_as_written_and_answer_as_shown() {
-    let command = |script: &str| Step {
-        script: script.to_owned(),
-        answer: Vec::new(),
-    };
     let mut all = steps(&page("docs/getting-started/team.md"));
     all.push(command("cp -a . ../for-pages"));
     // Running all pages takes long.
@@ -42,6 +38,33 @@ fn the_tutorial_and_the_pages_after_it_run_as_written_and_answer_as_shown() {
     let directory = parent.path().join("here");
     fs::create_dir(&directory).unwrap();
     run_steps(&directory, &all);
+}
+
+#[test]
+#[cfg_attr(not(has_python), ignore = "Python is not installed")]
+fn the_story_of_the_readme_runs_as_written_and_prints_what_its_first_screen_shows() {
+    let readme = page("README.md");
+    let (_, rest) = readme.split_once("\n## Try it").unwrap();
+    let (story, _) = rest.split_once("\n## ").unwrap();
+    // The story has commands that are refused, so only the output shows whether it works.
+    let mut all = vec![command(&format!(
+        "git init -q -b main project && cd project
+         mkdir examples && cp '{}/examples/agent.py' examples
+         git add . && git commit -qm Begin
+         set +e",
+        env!("CARGO_MANIFEST_DIR")
+    ))];
+    all.extend(steps(story));
+    all.push(command("wait"));
+    let output = run_steps(TestDir::new().path(), &all);
+
+    let first_screen = session_of_readme("$ git push");
+    let shown = first_screen.lines().filter(|line| !line.starts_with("$ "));
+    compare(&Vec::from_iter(shown.map(str::to_owned)), &output, "the story");
+}
+
+fn command(script: &str) -> Step {
+    Step { script: script.to_owned(), answer: Vec::new() }
 }
 
 /// Returns a script that replaces the working directory `here` by a copy that was kept beside it.

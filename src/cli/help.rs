@@ -13,6 +13,14 @@ use crate::client::Exit;
 /// A row of a help section: a name or a command line, and its description.
 pub type Row = (&'static str, &'static str);
 
+/// The commands that `-h` shows, under what they are used for.
+const SUMMARY: &[(&str, &[&str])] = &[
+    ("Install hooks that refuse what no quorum approved", &["team", "install", "doctor", "demo"]),
+    ("Push signed proposals, and review them", &["propose", "next", "diff", "approve", "reject", "status", "watch"]),
+    ("Verify who approved what", &["verify", "why", "audit"]),
+    ("Have models review for you", &["preview", "start", "dashboard", "stop"]),
+];
+
 /// Examples of the program as a whole.
 pub const EXAMPLES: Examples = &[
     (
@@ -173,9 +181,11 @@ pub fn complete(root: Command, table: Table) -> Command {
         heading("Options of every command"),
     );
     let groups = grouped_commands(&root, table);
+    let summary = short_list(&root);
     with_examples(root, "", table)
         .help_template(template)
-        .before_help(short_list(&groups))
+        .before_help(summary)
+        .after_help("`git quorum help` lists all commands, and `git quorum COMMAND -h` explains one.")
         .before_long_help(long_list(&groups))
         .after_long_help(more)
 }
@@ -201,19 +211,14 @@ fn long_list(groups: &Groups) -> String {
     sections.join("\n\n")
 }
 
-/// Describes the commands that one person needs, and only names the others.
-fn short_list(groups: &Groups) -> String {
+/// Describes the commands of [`SUMMARY`].
+fn short_list(root: &Command) -> String {
     let mut sections = Vec::new();
-    let mut other_groups = Vec::new();
-    for (group, commands) in groups {
-        if *group == Group::Start {
-            sections.push(command_section(group.heading(), commands));
-        } else {
-            let names: Vec<_> = commands.iter().map(Command::get_name).collect();
-            other_groups.push(Command::new(group.heading()).about(names.join(", ")));
-        }
+    for (title, names) in SUMMARY {
+        let commands = names.iter().filter_map(|name| root.find_subcommand(name));
+        let ordered = commands.enumerate().map(|(index, command)| command.clone().display_order(index));
+        sections.push(command_section(title, &Vec::from_iter(ordered)));
     }
-    sections.push(command_section("More commands", &other_groups));
     sections.join("\n\n")
 }
 

@@ -35,7 +35,7 @@ impl CommandRow {
 /// A section in the list of commands. The help shows the sections in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Group {
-    /// What one person needs. `-h` describes these commands, and only names the others.
+    /// What one person needs.
     Start,
     Work,
     Look,

@@ -63,21 +63,14 @@ fn the_summary_fits_a_terminal_of_40_lines_and_80_columns() {
 }
 
 #[test]
-fn the_summary_begins_with_what_one_person_needs_and_names_every_command() {
+fn the_summary_leads_with_hooks_proposals_and_audits_and_points_to_the_other_commands() {
     let summary = help_in_columns(&[], "-h", 80);
-    let first = [
-        "preview",
-        "start",
-        "propose",
-        "next",
-        "dashboard",
-        "approve",
-        "why",
-        "stop",
-    ];
-    assert_eq!(commands(&summary)[..first.len()], first, "{summary}");
-    let words: Vec<_> = summary.split([' ', ',', '\n']).collect();
-    for name in commands(&help(&[])) {
-        assert!(words.contains(&name.as_str()), "{name}: {summary}");
-    }
+    assert_eq!(
+        commands(&summary).join(" "),
+        "team install doctor demo \
+         propose next diff approve reject status watch \
+         verify why audit \
+         preview start dashboard stop"
+    );
+    assert!(summary.contains("`git quorum help` lists all commands"), "{summary}");
 }

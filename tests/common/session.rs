@@ -103,8 +103,9 @@ pub fn steps(page: &str) -> Vec<Step> {
     steps
 }
 
-/// Runs all steps in one shell, as a reader copies them, and compares each answer.
-pub fn run_steps(directory: &Path, steps: &[Step]) {
+/// Runs all steps in one shell, as a reader copies them, and compares each answer. Returns all
+/// that they printed.
+pub fn run_steps(directory: &Path, steps: &[Step]) -> String {
     let separator = "=== the next block";
     let script: String = steps
         .iter()
@@ -116,6 +117,7 @@ pub fn run_steps(directory: &Path, steps: &[Step]) {
     for (step, output) in steps.iter().zip(outputs) {
         compare(&step.answer, output, &step.script);
     }
+    outcome.output
 }
 
 /// Checks that the output has the shown lines, in this order. A line `…` stands for any lines.

@@ -150,7 +150,7 @@ command_table! {
     Hook(hook::HookArgs) "hook";
 }
 
-/// Let a change into a protected branch only when reviewers and tests agree.
+/// Let a change into a protected branch only when a quorum has signed for it.
 ///
 /// Members sign proposals, reviews and votes into a ledger, on refs under refs/quorum/. They
 /// reach Byzantine-fault-tolerant agreement, and anyone with a clone can verify it offline. A gate on the
