@@ -60,11 +60,18 @@ fn the_story_of_the_readme_runs_as_written_and_prints_what_its_first_screen_show
 
     let first_screen = session_of_readme("$ git push");
     let shown = first_screen.lines().filter(|line| !line.starts_with("$ "));
-    compare(&Vec::from_iter(shown.map(str::to_owned)), &output, "the story");
+    compare(
+        &Vec::from_iter(shown.map(str::to_owned)),
+        &output,
+        "the story",
+    );
 }
 
 fn command(script: &str) -> Step {
-    Step { script: script.to_owned(), answer: Vec::new() }
+    Step {
+        script: script.to_owned(),
+        answer: Vec::new(),
+    }
 }
 
 /// Returns a script that replaces the working directory `here` by a copy that was kept beside it.

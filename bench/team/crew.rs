@@ -222,8 +222,8 @@ impl Crew {
     /// Fetches the ledger, and counts the decisions for `main`. A batch is one decision.
     pub fn decisions(&self) -> usize {
         self.quorum(self.members[0], &["sync"]);
-        let status = self.quorum(self.members[0], &["status"]);
-        let (before, _) = status.split_once(" decisions landed").unwrap();
+        let status = self.quorum(self.members[0], &["status", "--all"]);
+        let (before, _) = status.split_once(" decision").unwrap();
         before.rsplit(' ').next().unwrap().parse().unwrap()
     }
 

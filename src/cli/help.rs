@@ -15,10 +15,21 @@ pub type Row = (&'static str, &'static str);
 
 /// The commands that `-h` shows, under what they are used for.
 const SUMMARY: &[(&str, &[&str])] = &[
-    ("Install hooks that refuse what no quorum approved", &["team", "install", "doctor", "demo"]),
-    ("Push signed proposals, and review them", &["propose", "next", "diff", "approve", "reject", "status", "watch"]),
+    (
+        "Install hooks that refuse what no quorum approved",
+        &["team", "install", "doctor", "demo"],
+    ),
+    (
+        "Push signed proposals, and review them",
+        &[
+            "propose", "next", "diff", "approve", "reject", "status", "watch",
+        ],
+    ),
     ("Verify who approved what", &["verify", "why", "audit"]),
-    ("Have models review for you", &["preview", "start", "dashboard", "stop"]),
+    (
+        "Have models review for you",
+        &["preview", "start", "dashboard", "stop"],
+    ),
 ];
 
 /// Examples of the program as a whole.
@@ -185,7 +196,9 @@ pub fn complete(root: Command, table: Table) -> Command {
     with_examples(root, "", table)
         .help_template(template)
         .before_help(summary)
-        .after_help("`git quorum help` lists all commands, and `git quorum COMMAND -h` explains one.")
+        .after_help(
+            "`git quorum help` lists all commands, and `git quorum COMMAND -h` explains one.",
+        )
         .before_long_help(long_list(&groups))
         .after_long_help(more)
 }
@@ -216,7 +229,9 @@ fn short_list(root: &Command) -> String {
     let mut sections = Vec::new();
     for (title, names) in SUMMARY {
         let commands = names.iter().filter_map(|name| root.find_subcommand(name));
-        let ordered = commands.enumerate().map(|(index, command)| command.clone().display_order(index));
+        let ordered = commands
+            .enumerate()
+            .map(|(index, command)| command.clone().display_order(index));
         sections.push(command_section(title, &Vec::from_iter(ordered)));
     }
     sections.join("\n\n")

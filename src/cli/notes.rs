@@ -9,7 +9,7 @@ use crate::client::{
 use crate::quote::{shell_word, without_credentials};
 use crate::signer::state::Repair;
 use crate::store::{KeptRemote, Resettled, Untracked};
-use crate::wording::{and_more, kind_name, with_commas};
+use crate::wording::{and_more, counted, kind_name, with_commas};
 
 /// A note in one or two sentences.
 pub fn describe(note: &Note) -> String {
@@ -308,8 +308,8 @@ fn sentences(note: &Note) -> String {
             rejected.short()
         ),
         Note::OneUser => {
-            "One user of the operating system is one fault domain: each of its programs can sign \
-             with all of these keys. docs/guides/agents.md says how to separate the members."
+            "Every program that runs as your user can sign with all of these keys. \
+             docs/guides/agents.md says how to keep the members apart."
                 .to_owned()
         }
         Note::NeedsGate => {
@@ -319,7 +319,7 @@ fn sentences(note: &Note) -> String {
         }
         Note::Install(text) | Note::ToDo(text) => text.clone(),
         Note::Import(remark) => remark.to_string(),
-        Note::MoreInDraft(more) => format!("The draft ends with {more} more notes."),
+        Note::MoreInDraft(more) => format!("The draft ends with {}.", counted(*more, "more note")),
     }
 }
 

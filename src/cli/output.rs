@@ -290,21 +290,30 @@ fn print_json(notes: &[String], envelope: &Value) -> std::io::Result<()> {
     )
 }
 
+/// Prints the answer first, then the notes, and then the next step.
 fn print_reply(reply: &Reply) -> std::io::Result<()> {
-    print_notes(&reply.notes)?;
     if let Some(document) = &reply.document {
+        print_notes(&reply.notes)?;
         return std::io::stdout().lock().write_all(document);
     }
-    let mut text = reply.text.clone().trimmed();
-    if let Some(hint) = &reply.next {
-        let next = hint.command.as_ref().unwrap_or(&hint.text);
-        text = Text::lines([text, Text::of(Role::Hint, "next:")]);
-        text.push_str(&format!(" {}", quote::line(next)));
-    }
-    if text.is_empty() {
+    let answered = print_text(&reply.text);
+    // The notes go to standard error, so they matter even if nobody reads the answer to its end.
+    print_notes(&reply.notes)?;
+    answered?;
+    let Some(hint) = &reply.next else {
+        return Ok(());
+    };
+    let next = quote::line(hint.command.as_ref().unwrap_or(&hint.text));
+    print_text(&Text::of(Role::Hint, "next:").with(Role::Plain, format!(" {next}")))
+}
+
+/// Prints text to standard output, unless it is empty.
+fn print_text(text: &Text) -> std::io::Result<()> {
+    let trimmed = text.clone().trimmed();
+    if trimmed.is_empty() {
         return Ok(());
     }
-    writeln!(anstream::stdout().lock(), "{}", text.coloured())
+    writeln!(anstream::stdout().lock(), "{}", trimmed.coloured())
 }
 
 fn print_notes(notes: &[String]) -> std::io::Result<()> {
@@ -315,10 +324,10 @@ fn print_notes(notes: &[String]) -> std::io::Result<()> {
 }
 
 fn print_failure(failure: &Failure) -> std::io::Result<()> {
-    print_notes(&failure.notes)?;
     if !failure.text.is_empty() {
         print_line(failure.text.clone().trimmed())?;
     }
+    print_notes(&failure.notes)?;
     if failure.is_result {
         let next = format!(" {}", quote::continued(&failure.hint.text));
         return print_line(Text::of(Role::Hint, "next:").with(Role::Plain, next));

@@ -15,6 +15,7 @@ use crate::quote::shell_word;
 use crate::repo::FileObstacle;
 use crate::signer::state::Repair;
 use crate::store::{KeptRemote, LaneEvent, RefusedProposal, Resettled, Untracked};
+use crate::wording::counted;
 use git_quorum_owners::Remark;
 
 /// Something to know beside the result.
@@ -398,7 +399,7 @@ pub fn describe_lane_event(event: &LaneEvent, remote: &str) -> String {
         } => {
             let others = match more {
                 0 => String::new(),
-                more => format!(" and {more} more refs"),
+                more => format!(" and {}", counted(*more, "more ref")),
             };
             format!("{name}{others} could not be fetched from {remote}: {message}")
         }

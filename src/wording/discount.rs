@@ -1,5 +1,6 @@
 //! Sentences for reason codes: why a statement does not count, and what was found.
 
+use super::names::counted;
 use crate::consensus::{Discount, DiscountReason};
 
 /// Returns the meaning of a reason as a part of a sentence, with no capital letter and no full
@@ -64,7 +65,7 @@ pub fn discount_detail(discount: &Discount) -> String {
         Discount::RoundNotEntered { before, voters } => {
             format!("{voters} voted in round {before}")
         }
-        Discount::NotApproved { approvals } => format!("{approvals} approvals"),
+        Discount::NotApproved { approvals } => counted(*approvals, "approval"),
         Discount::Locked { proposal, round } => {
             format!("precommit of {} in round {round}", proposal.short())
         }
@@ -110,7 +111,7 @@ mod tests {
         let cases = [
             (Discount::Frozen, String::new()),
             (Discount::UnknownProposal(id), id.to_string()),
-            (Discount::NotApproved { approvals: 1 }, "1 approvals".into()),
+            (Discount::NotApproved { approvals: 1 }, "1 approval".into()),
             (not_entered, "2 voted in round 0".into()),
             (locked, "precommit of abababababab in round 1".into()),
             (

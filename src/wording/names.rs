@@ -42,9 +42,15 @@ pub(crate) fn and_more(count: usize) -> String {
     }
 }
 
-/// Returns a number with its noun, such as "1 file" or "2 files".
+/// Returns a number with its noun, such as "1 file", "2 keys" or "3 entries".
 pub(crate) fn counted(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+    if count == 1 {
+        return format!("1 {noun}");
+    }
+    match noun.strip_suffix('y') {
+        Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{count} {stem}ies"),
+        _ => format!("{count} {noun}s"),
+    }
 }
 
 /// Writes the size of a quorum, as in "3 make a quorum".
@@ -66,5 +72,18 @@ pub(crate) fn duration(seconds: u64) -> String {
         120..7200 => format!("{} min", seconds / 60),
         7200..172_800 => format!("{} h", seconds / 3600),
         _ => format!("{} days", seconds / 86_400),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_noun_agrees_with_its_number() {
+        assert_eq!(counted(1, "entry"), "1 entry");
+        assert_eq!(counted(2, "new entry"), "2 new entries");
+        assert_eq!(counted(2, "key"), "2 keys");
+        assert_eq!(counted(0, "file"), "0 files");
     }
 }

@@ -72,5 +72,8 @@ fn the_summary_leads_with_hooks_proposals_and_audits_and_points_to_the_other_com
          verify why audit \
          preview start dashboard stop"
     );
-    assert!(summary.contains("`git quorum help` lists all commands"), "{summary}");
+    assert!(
+        summary.contains("`git quorum help` lists all commands"),
+        "{summary}"
+    );
 }

@@ -4,8 +4,8 @@
 use crate::fixtures::comfort::{PROGRAM, finished, with_path};
 use crate::world::{World, script_args, write_program};
 
-/// `cargo install` brings no pages, and Git answers `--help` itself. So the program says early what
-/// works.
+/// `cargo install` brings no pages, and Git answers `--help` itself. So the program says what
+/// works, once for a ledger.
 #[test]
 #[cfg_attr(
     not(all(has_man, has_script)),
@@ -25,9 +25,16 @@ fn who_has_no_pages_learns_how_to_read_the_help() {
         finished(terminal.args(script_args(line)))
     };
     let advice = "git quorum man --install";
-    assert!(shown("git quorum keygen alice").contains(advice));
+    let new_ledger = |directory: &str| {
+        shown(&format!(
+            "git init -q {directory} && git quorum -C {directory} init --local --protect main \
+             --as alice --key ../alice --member alice=../alice.pub --kind human"
+        ))
+    };
+    assert!(!shown("git quorum keygen alice --dir .").contains(advice));
+    assert!(new_ledger("one").contains(advice));
     assert!(shown("git quorum show -h").contains("see more with 'git quorum help show'"));
     assert!(shown("git quorum help show").contains("Examples:"));
     shown(advice);
-    assert!(!shown("git quorum keygen bob").contains(advice));
+    assert!(!new_ledger("two").contains(advice));
 }

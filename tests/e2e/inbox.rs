@@ -38,6 +38,13 @@ fn status_counts_a_wait_from_the_moment_at_which_this_clone_saw_it() {
     let one = alice.with("GIT_QUORUM_TIME", "5").propose("one");
     bob.with("GIT_QUORUM_TIME", "1000").sync();
     bob.approve(&one);
+    let soon = bob.with("GIT_QUORUM_TIME", "1059");
+    assert!(!soon.run(&["status"]).out.contains("due for"));
+    assert!(
+        soon.run(&["status", "--all"])
+            .out
+            .contains("due for under 1 min")
+    );
     let text = bob.with("GIT_QUORUM_TIME", "1720").run(&["status"]).out;
     assert!(
         text.contains("carol: review due for 12 min") && !text.contains("bob: review"),

@@ -45,7 +45,10 @@ fn edits_of_one_file_merge_or_conflict() {
 #[cfg_attr(not(has_python), ignore = "Python is not installed")]
 fn four_example_agents_land_a_good_change_and_outvote_one_that_approves_everything() {
     let source = env!("CARGO_MANIFEST_DIR");
-    let script = format!("agent='{source}/examples/agent.py'\n{}", page("tests/long/agents.sh"));
+    let script = format!(
+        "agent='{source}/examples/agent.py'\n{}",
+        page("tests/long/agents.sh")
+    );
     let outcome = run(TestDir::new().path(), &script);
     assert!(outcome.succeeded, "{}", outcome.output);
 }

@@ -78,6 +78,6 @@ fn checked_text(checked: &CheckedProof) -> Text {
         lines.push(Text::from(format!("    charter {}", fault.fault.charter)));
         lines.extend(texts::fault::votes(fault));
     }
-    lines.extend(Text::left_out(checked.faults.more, "more faults"));
+    lines.extend(Text::left_out(checked.faults.more, "more"));
     Text::lines(lines)
 }

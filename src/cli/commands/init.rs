@@ -314,7 +314,7 @@ fn parse_member(text: &str) -> std::result::Result<Member, Failure> {
     Ok(member)
 }
 
-pub(super) fn text(founded: &Founded) -> String {
+fn text(founded: &Founded) -> String {
     let pushed = match &founded.pushed_to {
         Some(remote) => format!("pushed to {}", quote::line(remote)),
         None => "not pushed".to_owned(),

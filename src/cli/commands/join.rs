@@ -3,7 +3,6 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::man;
 use crate::cli::hints::Hint;
 use crate::cli::reply::{incomplete, reply};
 use crate::cli::shell::{self, WriteArgs};
@@ -89,9 +88,7 @@ pub fn run(args: JoinArgs) -> CommandResult {
         None => "git quorum status",
     };
     let joined = reply(answer, text, incomplete)?;
-    Ok(joined
-        .with_next(Some(Hint::command(next)))
-        .with_notes(man::advice()))
+    Ok(joined.with_next(Some(Hint::command(next))))
 }
 
 fn text(joined: &Joined) -> String {

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use super::man;
 use crate::cli::CommandResult;
 use crate::cli::hints::Hint;
 use crate::cli::reply::{never, reply};
@@ -40,7 +39,7 @@ pub fn run(args: KeygenArgs) -> CommandResult {
                 the private key to yourself";
     // Most members begin with this command, so it also says how to read the help.
     let made = reply(answer, text, never)?.with_next(Some(Hint::words(next)));
-    Ok(made.with_notes(exposed).with_notes(man::advice()))
+    Ok(made.with_notes(exposed))
 }
 
 /// Warns if Git would commit the private key with everything else.

@@ -431,7 +431,8 @@ fn line(listed: &ListedTask, longest_reason: usize) -> String {
         TaskKind::Comment => format!("read a comment on {title}"),
         TaskKind::Question => format!("read the question {title} by {author}"),
     };
-    let reason = if task.reason.is_empty() {
+    // The findings follow in full, so their start would only repeat them.
+    let reason = if task.reason.is_empty() || !task.findings.is_empty() {
         String::new()
     } else {
         format!(" ({})", start_of(&task.reason, longest_reason))

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::charter::RefName;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
@@ -15,9 +16,9 @@ use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
 use crate::service::health::PanelHealth;
-use crate::wording::{and_more, describe_threshold, duration};
+use crate::wording::{and_more, counted, describe_threshold, duration};
 
-/// Show protected refs and open proposals, or the progress of one proposal.
+/// Show protected refs and open proposals, or one proposal.
 ///
 /// Reads only this clone; `git quorum sync` fetches first. On its way, a proposal is open (it needs
 /// approvals), approved (votes are under way), decided, and landed (the ref holds it). It can be
@@ -29,14 +30,15 @@ use crate::wording::{and_more, describe_threshold, duration};
 /// If a forge merges the branch, each change has its pull request. It is cleared when the forge may
 /// merge it. Commits that reached such a branch without a clearance are reported too.
 ///
-/// The last lines say what is pending from each member, and since when this clone has seen that.
+/// The last lines say what is pending from each member, once this clone has seen it wait a minute.
 /// If you run a panel for the clone, its health follows. In a clone of `git quorum start`, the
 /// command fetches from the panel first, and each change has its branch and one line.
 #[derive(Debug, clap::Args)]
 pub struct StatusArgs {
     /// A proposal's id; the first digits are enough. Or '#17', or the address of a pull request.
     id: Option<String>,
-    /// List all open proposals, refs and statements that do not count, not only fifty of each.
+    /// List all open proposals, refs and statements that do not count, not only fifty of each. Also
+    /// show the details: the charter, its warnings, and the numbers of entries and decisions.
     #[arg(long, conflicts_with = "id")]
     all: bool,
     /// List only your own proposals: open, rejected, stale and superseded ones.
@@ -89,15 +91,15 @@ pub fn run(args: StatusArgs) -> CommandResult {
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;
         let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
-        let lines = with_pending(proposal_status_text(&answer.view), &owed);
+        let lines = with_pending(proposal_status_text(&answer.view), &owed, args.all);
         return reply_with_panel(&session, panel, answer, (owed, Vec::new()), lines);
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
     let mut answer = overview(&session, limit, args.mine)?;
     let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
     let branches = session.forge_branches()?;
-    if has_service(&session.repo) {
-        // `start` has said what the panel is worth. Scripts find the warnings among the data.
+    if has_service(&session.repo) || !(args.all || shell::is_json()) {
+        // These warnings were news when the charter was made. Scripts find them among the data.
         answer
             .notes
             .retain(|note| !matches!(note, Note::Charter(_)));
@@ -105,9 +107,13 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let mut lines = if has_service(&session.repo) && !has_trouble(&answer.view) {
         texts::plain_status::lines(&session, &answer.view, panel.as_ref())?
     } else if args.mine {
-        with_pending(proposals_text(&answer.view), &owed)
+        with_pending(proposals_text(&answer.view), &owed, args.all)
     } else {
-        with_pending(overview_text(&answer.view, &branches), &owed)
+        with_pending(
+            overview_text(&answer.view, &branches, args.all),
+            &owed,
+            args.all,
+        )
     };
     lines.extend(texts::request::branch_lines(&branches));
     reply_with_panel(&session, panel, answer, (owed, branches), lines)
@@ -121,9 +127,15 @@ fn has_trouble(view: &Overview) -> bool {
         || view.subjects.shown.iter().any(|it| !it.rivals.is_empty())
 }
 
-fn with_pending(text: Text, owed: &Bounded<Owed>) -> Vec<Text> {
+/// Adds who keeps changes waiting. Without `all`, a wait is worth a line only after a minute.
+fn with_pending(text: Text, owed: &Bounded<Owed>, all: bool) -> Vec<Text> {
     let mut lines = vec![text];
-    lines.extend(owed.shown.iter().map(pending_line));
+    for wait in &owed.shown {
+        if wait.seconds < 60 && !all {
+            return lines;
+        }
+        lines.push(pending_line(wait));
+    }
     lines.extend(Text::left_out(owed.more, "more"));
     lines
 }
@@ -202,20 +214,17 @@ fn proposals_text(view: &Overview) -> Text {
     Text::lines(lines)
 }
 
-fn overview_text(view: &Overview, branches: &[ForgeBranchView]) -> Text {
+fn overview_text(view: &Overview, branches: &[ForgeBranchView], all: bool) -> Text {
     let pinned = if view.pinned { "" } else { "  UNPINNED" };
-    let charter = view.charter.short();
-    let mut lines = vec![
-        Text::from(format!("ledger {}", view.ledger)).with(Role::Bad, pinned),
-        Text::from(format!(
-            "charter {charter}: {}",
-            describe_threshold(view.n, view.f, view.q)
-        )),
-        Text::from(format!("{} entries", view.entries)),
-    ];
+    let mut lines = vec![Text::from(format!("ledger {}", view.ledger)).with(Role::Bad, pinned)];
+    if all {
+        let threshold = describe_threshold(view.n, view.f, view.q);
+        lines.push(format!("charter {}: {threshold}", view.charter.short()).into());
+        lines.push(counted(view.entries, "entry").into());
+    }
     for subject in &view.subjects.shown {
         let branch = branches.iter().find(|it| it.name == subject.name);
-        lines.push(Text::from(subject_line(subject, branch)));
+        lines.push(Text::from(subject_line(subject, branch, all)));
     }
     lines.extend(Text::left_out(
         view.subjects.more,
@@ -231,25 +240,29 @@ fn overview_text(view: &Overview, branches: &[ForgeBranchView]) -> Text {
     Text::lines(lines)
 }
 
-fn subject_line(subject: &SubjectView, branch: Option<&ForgeBranchView>) -> String {
-    let value = subject.value.map_or("absent".to_owned(), |oid| oid.short());
+fn subject_line(subject: &SubjectView, branch: Option<&ForgeBranchView>, all: bool) -> String {
+    let name = RefName::shorten(subject.name.as_str());
+    let mut line = match subject.value {
+        Some(value) => format!("{name} is at {}", value.short()),
+        None => format!("{name} does not exist"),
+    };
     if let Some(branch) = branch {
-        let line = format!(
-            "{} is {value}: the forge merges pull requests",
-            subject.name
-        );
+        line.push_str(": the forge merges pull requests");
         return match branch.counts.backed + branch.counts.merged_differently {
             0 => line,
             merges => format!("{line}, {merges} verified so far"),
         };
     }
     let decided = subject.decided.shown.len() + subject.decided.more;
-    let mut line = format!(
-        "{} is {value}: {} of {decided} decisions landed",
-        subject.name, subject.landed
-    );
-    if subject.landed_changes != subject.landed {
-        line.push_str(&format!(", with {} changes", subject.landed_changes));
+    let changes = counted(subject.landed_changes, "change");
+    if decided > subject.landed || (all && decided > 0) {
+        let decisions = counted(decided, "decision");
+        line.push_str(&format!(": {} of {decisions} landed", subject.landed));
+        if subject.landed_changes != subject.landed {
+            line.push_str(&format!(", with {changes}"));
+        }
+    } else if subject.landed_changes > 0 {
+        line.push_str(&format!(": {changes} landed"));
     }
     if !subject.rivals.is_empty() {
         line.push_str("; AGREEMENT IS BROKEN: two decisions for one slot");

@@ -9,6 +9,7 @@ use crate::client::Participant;
 use crate::client::changes::pending::record_owed;
 use crate::client::has_service;
 use crate::client::runtime::sync::{Synced, WaitingView, sync};
+use crate::wording::counted;
 
 /// Fetch lanes, cast every vote that is due, and push.
 ///
@@ -51,11 +52,11 @@ fn synced_text(synced: &Synced, is_alone: bool) -> Text {
     let head = if is_alone {
         "synced with the panel".to_owned()
     } else {
-        format!(
-            "{} entries known, {} appended",
-            synced.known,
-            synced.entries.len()
-        )
+        let known = format!("the ledger has {}", counted(synced.known, "entry"));
+        match synced.entries.len() {
+            0 => known,
+            signed => format!("{known}, of which this sync signed {signed}"),
+        }
     };
     let mut lines = vec![Text::from(head)];
     for renewal in &synced.renewed {

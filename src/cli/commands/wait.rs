@@ -78,7 +78,7 @@ fn waiting_line(waited: &Waited) -> String {
     format!(
         "Waiting for {}: {} from {}{}",
         waited.proposal.change_id.short(),
-        proposal.needs,
+        texts::proposal::needed(proposal),
         with_commas(&proposal.missing),
         objection(waited)
     )
@@ -136,7 +136,7 @@ fn not_decided(waited: &Waited) -> String {
     }
     format!(
         "Proposal {id} is not decided yet{objection}. It needs {} from {}.",
-        proposal.needs,
+        texts::proposal::needed(proposal),
         with_commas(&proposal.missing)
     )
 }

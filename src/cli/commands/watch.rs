@@ -17,10 +17,10 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::texts::event::goes_on;
 use crate::cli::texts::request::event_text;
 use crate::cli::{CommandResult, Reply, confining, notes};
-use crate::client::{Result, WriteOptions};
 use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::runtime::jobs::Checker;
 use crate::client::runtime::watch::{Event, News, Watch, Watched, watch_with_requests};
+use crate::client::{Result, WriteOptions};
 use crate::interrupt;
 use crate::repo::Repo;
 
@@ -70,7 +70,11 @@ pub(super) struct LoopArgs {
 
 impl LoopArgs {
     pub fn request(&self, land: bool) -> Watch {
-        Watch { interval: Duration::from_secs(self.interval), land, once: self.once }
+        Watch {
+            interval: Duration::from_secs(self.interval),
+            land,
+            once: self.once,
+        }
     }
 
     /// Returns what runs the checks of the member in `repo`. `key` is the value of `--key`.
@@ -91,7 +95,8 @@ impl LoopArgs {
         }
         let ignores_hangup = interrupt::expect_end();
         if ignores_hangup {
-            let text = "SIGHUP does not end this command, because it was started so. SIGTERM ends it.";
+            let text =
+                "SIGHUP does not end this command, because it was started so. SIGTERM ends it.";
             note_if_possible(text.to_owned());
         }
     }
@@ -140,7 +145,11 @@ pub fn run(args: WatchArgs) -> CommandResult {
     args.each.expect_signal();
     let repo = shell::open_repo()?;
     let options = WriteOptions::from(args.write);
-    let checker = if args.checks { Some(args.each.checker(&repo, options.key.as_deref())?) } else { None };
+    let checker = if args.checks {
+        Some(args.each.checker(&repo, options.key.as_deref())?)
+    } else {
+        None
+    };
     let request = args.each.request(args.land);
     let answer = watch_with_requests(&repo, &context, &options, request, checker, print_news)?;
     reply(answer, summary, never)
@@ -148,7 +157,11 @@ pub fn run(args: WatchArgs) -> CommandResult {
 
 /// The last line of the output. Empty if events were printed.
 pub(super) fn summary(watched: &Watched) -> &'static str {
-    if watched.events == 0 { "nothing new" } else { "" }
+    if watched.events == 0 {
+        "nothing new"
+    } else {
+        ""
+    }
 }
 
 /// Prints an event or a note. Breaks when nobody reads any more.

@@ -4,7 +4,7 @@ use crate::cli::style::{Role, Text};
 use crate::client::Bypass;
 use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
 use crate::quote::{self, shell_word};
-use crate::wording::and_more;
+use crate::wording::{and_more, counted};
 
 /// How many commits and files a text names.
 const NAMED: usize = 10;
@@ -76,7 +76,7 @@ pub fn content_lines(content: &MoveContent) -> Vec<String> {
     }
     let more_commits = commits.shown.len().saturating_sub(NAMED) + commits.more;
     if more_commits > 0 {
-        lines.push(format!("… and {more_commits} more commits"));
+        lines.push(format!("… and {}", counted(more_commits, "more commit")));
     }
     if !files.shown.is_empty() {
         let more = and_more(files.shown.len().saturating_sub(NAMED) + files.more);

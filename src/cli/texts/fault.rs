@@ -8,7 +8,7 @@ use crate::wording::{fault_kind, fault_rule};
 /// The first faults in a line each, and how to see more of them.
 pub fn lines(faults: &Bounded<FaultView>) -> Vec<Text> {
     let mut lines: Vec<_> = faults.shown.iter().map(line).collect();
-    lines.extend(Text::left_out(faults.more, "more faults"));
+    lines.extend(Text::left_out(faults.more, "more"));
     if !faults.shown.is_empty() {
         let how = "`git quorum faults` lists the entries that prove it";
         lines.push(Text::of(Role::Faint, how));

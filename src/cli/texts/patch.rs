@@ -78,7 +78,10 @@ pub fn background(background: &Background) -> Vec<String> {
     if let Some(contains) = &background.contains {
         facts.extend(contains.shown.iter().map(contained));
         if contains.more > 0 {
-            facts.push(format!("contains {} more changes", contains.more));
+            facts.push(format!(
+                "contains {}",
+                counted(contains.more, "more change")
+            ));
         }
     }
     facts

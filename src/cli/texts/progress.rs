@@ -243,7 +243,11 @@ fn pending(view: &ProposalView) -> String {
             "a finding is disputed".to_owned()
         }
         Some(Blocker::Stack) => "it is proposed next".to_owned(),
-        _ => format!("it needs {} from {}", view.needs, with_and(&view.missing)),
+        _ => format!(
+            "it needs {} from {}",
+            super::proposal::needed(view),
+            with_and(&view.missing)
+        ),
     };
     match &view.status.no_result {
         Some(notice) => format!("{waits}; {}", quote::line(notice)),

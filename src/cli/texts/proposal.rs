@@ -8,10 +8,10 @@ use crate::client::changes::lost::LostProposal;
 use crate::client::changes::objection::{FailedCheck, ObjectionView};
 use crate::client::changes::proposal::{ForcedMove, ProposalState, ProposalView};
 use crate::client::changes::status::Blocker;
-use crate::consensus::{ConditionKind, ConditionReport, RoundReport};
+use crate::consensus::{ConditionKind, ConditionReport, Need, RoundReport};
 use crate::id::{EntryId, Oid};
 use crate::quote;
-use crate::wording::{and_more, approval_count, with_commas};
+use crate::wording::{and_more, approval_count, counted, with_and, with_commas};
 
 /// A proposal: id, state, subject and title; approvals and what is missing below; then its rivals.
 pub fn lines(proposal: &ProposalView) -> Text {
@@ -87,7 +87,7 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
         }
     }
     if !unmet.is_empty() && proposal.is_under_way() && status.open_batch.is_none() {
-        text.push_str(&format!(", without {}", unmet.join(", ")));
+        text.push_str(&format!(", {} pending", with_and(unmet)));
     }
     if let Some(words) = waits_for(proposal) {
         text.push_str(&format!("; {words}"));
@@ -192,13 +192,21 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
     }
     let needs = format!(
         "needs {} from {}",
-        proposal.needs,
+        needed(proposal),
         with_commas(&proposal.missing)
     );
     Some(match status.open_batch {
         Some(batch) => format!("in the batch {}, which {needs}", batch.short()),
         None => needs,
     })
+}
+
+/// Names what a proposal lacks. Nobody votes by hand, so the phase of a vote does not matter here.
+pub fn needed(proposal: &ProposalView) -> &'static str {
+    match proposal.status.lacks.0 {
+        Need::Prevotes | Need::Precommits => "automatic votes",
+        _ => proposal.needs,
+    }
 }
 
 /// The value of a ref. `None` means that the ref does not exist.
@@ -238,7 +246,7 @@ fn condition_line(condition: &ConditionReport) -> String {
 pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
     let mut text = String::new();
     if rounds.more > 0 {
-        text.push_str(&format!("\n    {} earlier rounds", rounds.more));
+        text.push_str(&format!("\n    {}", counted(rounds.more, "earlier round")));
     }
     for round in &rounds.shown {
         let phases = [

@@ -12,6 +12,7 @@ use crate::client::changes::show::{AboutProposal, JudgementView, Shown};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Statement, Verdict};
 use crate::quote;
+use crate::wording::counted;
 
 /// The short form cuts a description, an objection or a comment after this many characters.
 const TEXT_CHARS: usize = 600;
@@ -206,7 +207,7 @@ pub fn changed_files(files: &Bounded<String>) -> String {
         .map(|file| format!("\n    changes {}", quote::path(file)));
     let mut text: String = lines.collect();
     if files.more > 0 {
-        text.push_str(&format!("\n    and {} more files", files.more));
+        text.push_str(&format!("\n    and {}", counted(files.more, "more file")));
     }
     text
 }

@@ -149,7 +149,7 @@ pub struct Status {
     pub(crate) is_for_forge: bool,
     /// What is missing, and from whom, also where it is not their turn yet.
     #[serde(skip)]
-    pub(super) lacks: (Need, BTreeSet<MemberName>),
+    pub(crate) lacks: (Need, BTreeSet<MemberName>),
     /// Whether `land` can move the ref to this very decision.
     #[serde(skip)]
     pub(super) lands_directly: bool,

@@ -145,7 +145,8 @@ fn a_batch_is_shown_as_the_carrier_of_its_parts() {
         part.contains("landed") && part.contains("tests: satisfied"),
         "{part}"
     );
-    assert!(text(alice, &["status"]).contains("2 of 2 decisions landed, with 3 changes"));
+    assert!(text(alice, &["status"]).contains(": 3 changes landed"));
+    assert!(text(alice, &["status", "--all"]).contains("2 of 2 decisions landed, with 3 changes"));
 }
 
 #[test]

@@ -22,5 +22,5 @@ cd ..
 sync bob
 cd alice
 git quorum faults --remote origin
-# PRINTS: … entries known, 0 appended
+# PRINTS: the ledger has … entries
 # PRINTS: no member is convicted of anything

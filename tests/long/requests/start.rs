@@ -64,11 +64,11 @@ fn a_new_panel_begins_at_the_forges_value_and_expects_what_its_workflows_say() {
     assert_eq!(run.code, 0, "{run:?}");
     let page = hosted.project.address().web_url();
     let shown = run.out.replace(&page, "FORGE/ann/app");
-    let (shown, _) = shown.split_once("Dashboard: ").unwrap();
-    let (tried, shown) = shown.split_at(shown.find("Pull requests for").unwrap());
+    let (shown, rest) = shown.split_once("Dashboard: ").unwrap();
+    let (_, tried) = rest.split_once('\n').unwrap();
     let claim = tried.strip_prefix("Tried: both reviewers answer, and neither can ");
     if cfg!(has_landlock_sockets) {
-        assert_eq!(claim, Some("read a key.\n"));
+        assert!(claim.unwrap().starts_with("read a key.\n"), "{tried}");
     } else {
         assert!(claim.unwrap().starts_with("open a key file.\n"), "{tried}");
     }

@@ -8,6 +8,7 @@ use crate::cli::{CommandResult, Failure, shell};
 use crate::client::Code;
 use crate::client::charter::import::{Import, ImportedCharter, Source, import_charter};
 use crate::quote;
+use crate::wording::counted;
 
 /// Draft a charter from CODEOWNERS, OWNERS files or rulesets.
 ///
@@ -84,9 +85,9 @@ fn text(draft: &ImportedCharter) -> String {
         return draft.toml.clone();
     };
     format!(
-        "{}: a draft with {} new requirements and {} new checks",
+        "{}: a draft with {} and {}",
         quote::path(file),
-        draft.requirements,
-        draft.checks
+        counted(draft.requirements, "new requirement"),
+        counted(draft.checks, "new check")
     )
 }

@@ -78,7 +78,7 @@ fn start(play: &mut Play) -> Result<(), Failure> {
     if !confining::protects_files(&play.stage.directory) {
         args.push("--unconfined");
     }
-    let lines = ["Tried: the tests pass on main", "A change lands when"];
+    let lines = ["A change lands when", "Tried: the tests pass on main"];
     play.show(&Cue::quorum(PERSON, &args).prints(&lines))?;
     let worktree = ["worktree", "add", "--quiet", "-b", "calories", "../agent"];
     play.run(&Cue::git(PERSON, &worktree)).map(drop)

@@ -20,24 +20,24 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
     if view.failure.is_some() || !view.tried.holds() {
         return Text::from(lines.join("\n"));
     }
-    if !view.output.is_empty() {
-        let end = quote::indented(&view.output.join("\n"));
-        let command = quote::line(view.check.as_deref().unwrap_or_default());
-        lines.push(format!(
-            "See that the right tests have run. `{command}` ends with:{end}"
-        ));
-    }
-    lines.push(tried(view));
-    for (reviewer, reason) in &view.tried.patch_only {
-        lines.push(format!("{}.", reason.describe(reviewer)));
-    }
     if let Some(machine) = &view.machine {
         lines.push(machine_state(machine, view));
     }
     match &view.pull_requests {
         Some(mode) => lines.extend(pull_requests(view, mode)),
         None if view.machine.is_some() => {}
-        None => lines.push(format!("{} Dashboard: {}", rule(view), view.dashboard)),
+        None => lines.extend([rule(view), format!("Dashboard: {}", view.dashboard)]),
+    }
+    lines.push(tried(view));
+    for (reviewer, reason) in &view.tried.patch_only {
+        lines.push(format!("{}.", reason.describe(reviewer)));
+    }
+    if !view.output.is_empty() {
+        let end = quote::indented(&view.output.join("\n"));
+        let command = quote::line(view.check.as_deref().unwrap_or_default());
+        lines.push(format!(
+            "Make sure that these are the right tests. `{command}` ends with:{end}"
+        ));
     }
     if !view.instructed.is_empty() {
         let (branch, files) = (&view.branch, with_and(&view.instructed));
@@ -193,12 +193,12 @@ fn tried(view: &Started) -> String {
 fn worth(view: &Started) -> [String; 2] {
     let liars = match view.f {
         0 => "With fewer than four reviewers, each must be honest.".to_owned(),
-        1 => "One of its reviewers may lie.".to_owned(),
-        f => format!("{f} of its reviewers may lie."),
+        1 => "It holds even if one reviewer lies.".to_owned(),
+        f => format!("It holds even if {f} reviewers lie."),
     };
     [
-        format!("The panel stops an agent's shortcuts. {liars}"),
-        "A determined program of your user can read the keys, forge approvals, and hide that."
+        format!("This keeps your agents from skipping reviews. {liars}"),
+        "A hostile program that runs as your user can still read the keys and forge approvals."
             .to_owned(),
     ]
 }
@@ -213,8 +213,10 @@ fn mirror(view: &Started) -> Vec<String> {
         DryPush::Possible { .. } if !view.tried_now.mirror || has_requests => Vec::new(),
         DryPush::Possible { branch: there } => {
             let mut lines = vec![
-                format!("Each landing now pushes {branch} to {forge}, which may deploy."),
-                "A dry push cannot show whether the forge refuses other pushes: protect the branch there."
+                format!(
+                    "Each landing now pushes {branch} to {forge}, which may start a deployment."
+                ),
+                "That remote still accepts other pushes, unless you protect the branch there."
                     .to_owned(),
             ];
             if *there == ForgeBranch::Foreign {

@@ -22,10 +22,16 @@ command_table! {
     Remove(remove::RemoveArgs) "remove";
 }
 
-pub const EXAMPLES: Examples = &[(
-    "git quorum team new alice bob carol dave",
-    "Keys, a ledger, and a worktree for each member.",
-), ("git quorum team watch", "Vote, test and land for all of them.")];
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum team new alice bob carol dave",
+        "Keys, a ledger, and a worktree for each member.",
+    ),
+    (
+        "git quorum team watch",
+        "Vote, test and land for all of them.",
+    ),
+];
 
 pub const DATA: Data = Data::Subcommands(TeamCommand::TABLE);
 

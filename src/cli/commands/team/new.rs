@@ -2,15 +2,15 @@
 
 use std::path::PathBuf;
 
-use crate::cli::commands::policy_args::PolicyArgs;
+use crate::charter::RefName;
 use crate::cli::commands::install;
+use crate::cli::commands::policy_args::PolicyArgs;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
-use crate::client::{Code, Note};
 use crate::client::charter::workflow::{parse_names, parse_paths};
 use crate::client::setup::team::{NewTeam, Team, new_team_with_hooks};
-use crate::charter::RefName;
+use crate::client::{Code, Note};
 use crate::quote;
 use crate::wording::{counted, with_and};
 
@@ -98,15 +98,25 @@ pub fn run(args: NewArgs) -> CommandResult {
     if !shell::is_json() {
         // The text lists the next steps itself, and the help has the optional rules.
         team.next = None;
-        team.notes.retain(|note| !matches!(note, Note::NeedsGate | Note::NoPolicy | Note::NoLines(_)));
+        team.notes
+            .retain(|note| !matches!(note, Note::NeedsGate | Note::NoPolicy | Note::NoLines(_)));
     }
     reply(team, |team| text(team, needs_gate), never)
 }
 
 fn text(team: &Team, needs_gate: bool) -> String {
     let founded = &team.founded;
-    let branches = with_and(founded.protect.iter().map(|it| RefName::shorten(it.as_str())));
-    let tests = if team.checks { ", and must pass the tests" } else { "" };
+    let branches = with_and(
+        founded
+            .protect
+            .iter()
+            .map(|it| RefName::shorten(it.as_str())),
+    );
+    let tests = if team.checks {
+        ", and must pass the tests"
+    } else {
+        ""
+    };
     let mut lines = vec![
         format!(
             "The team is ready. A change to {branches} needs the approval of {} of {}{tests}.",
@@ -129,12 +139,17 @@ fn steps(team: &Team, needs_gate: bool) -> Vec<String> {
         steps.push("Make the server refuse other changes. In its repository, run: git quorum install --server".to_owned());
     }
     let checks = if team.checks { " --checks" } else { "" };
-    let mut watch = "Keep `git quorum team watch` running here. It lands approved changes, by running:".to_owned();
+    let mut watch =
+        "Keep `git quorum team watch` running here. It lands approved changes, by running:"
+            .to_owned();
     for member in &team.members {
         let directory = quote::shell_path(&member.folder);
         watch += &format!("\n       git -C {directory} quorum watch --land{checks}");
     }
     steps.push(watch);
-    steps.push("Start an agent in each of these directories. `git quorum prime` tells it what to do.".to_owned());
+    steps.push(
+        "Start an agent in each of these directories. `git quorum prime` tells it what to do."
+            .to_owned(),
+    );
     steps
 }

@@ -127,19 +127,26 @@ fn watch_for(
     let checker = Some(args.each.checker(&tree, None)?);
     let request = args.each.request(true);
     let context = shell::context();
-    watch_with_requests(&tree, &context, &options, request, checker, |news, requests| {
-        let report = match news {
-            News::Note(note) => Report::Note(Box::new(note)),
-            News::Event(event) => Report::Event(Box::new(TeamEvent {
-                seen: WatchedEvent::new(event, requests),
-                watcher: directory.member.clone(),
-            })),
-        };
-        match sender.send(report) {
-            Ok(()) => ControlFlow::Continue(()),
-            Err(_) => ControlFlow::Break(()),
-        }
-    })?;
+    watch_with_requests(
+        &tree,
+        &context,
+        &options,
+        request,
+        checker,
+        |news, requests| {
+            let report = match news {
+                News::Note(note) => Report::Note(Box::new(note)),
+                News::Event(event) => Report::Event(Box::new(TeamEvent {
+                    seen: WatchedEvent::new(event, requests),
+                    watcher: directory.member.clone(),
+                })),
+            };
+            match sender.send(report) {
+                Ok(()) => ControlFlow::Continue(()),
+                Err(_) => ControlFlow::Break(()),
+            }
+        },
+    )?;
     Ok(())
 }
 
