@@ -6,7 +6,7 @@
 use super::attempt::{Attempt, AttemptOutcome};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::names::examine_clone_names;
-use super::settings::examine_repository;
+use super::settings::{examine_repository, report_silenced};
 use super::sharing::examine_sharing;
 use super::targets::{covered, targets, throw_away};
 use crate::audit::{Backing, Location, audit_ref};
@@ -14,7 +14,7 @@ use crate::charter::Charter;
 use crate::gate::is_protected;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::{EntryId, Oid};
-use crate::install::{is_installed, lacking_refspecs, why_not_run};
+use crate::install::{ForeignHooks, is_installed, lacking_refspecs, why_not_run};
 use crate::quote::shell_word;
 use crate::repo::{RefEdit, RefError, Repo, RepoError, TransportError};
 use crate::store::{Loaded, load_with_incoming};
@@ -26,7 +26,6 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
     let mut findings = Findings::default();
     // The hooks work in a shallow clone too. Only certifying needs the whole history.
     examine_repository(repo, Weight::Advised, &mut findings)?;
-    examine_installation(repo, &mut findings);
     let pinned = repo
         .config(LEDGER_KEY)?
         .and_then(|text| text.parse::<EntryId>().ok());
@@ -34,8 +33,10 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
         holds: "the ledger is pinned",
         missing: "no ledger is pinned, so another ledger could be shown in its place",
     };
-    let mend = "git quorum join --genesis ID";
-    findings.need("pinned", pinned.is_some(), wording, mend);
+    // This comes before the hooks, which cannot be installed without a ledger.
+    findings.need("pinned", pinned.is_some(), wording, "git quorum join");
+    report_silenced(&ForeignHooks::of(repo)?, INSTALL, &mut findings);
+    examine_installation(repo, &mut findings);
     if let Some(ledger) = pinned {
         examine_ledger(repo, ledger, remote, &mut findings)?;
     }

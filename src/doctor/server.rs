@@ -4,7 +4,7 @@ use super::attempt::{Attempt, RECEIVE_PACK, TestPush};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::leftovers::examine_leftovers;
 use super::names::examine_names;
-use super::settings::{examine_permissions, examine_receiving, examine_repository};
+use super::settings::{examine_permissions, examine_receiving, examine_repository, report_silenced};
 use super::sharing::examine_sharing;
 use super::single_hook::{INSTALL, LoneHook, examine_script, lone_script, try_without_push};
 use super::targets::{targets, throw_away};
@@ -13,7 +13,7 @@ use crate::charter::{Charter, RefName};
 use crate::gate::settings::LEDGER_KEY;
 use crate::gate::{freeing_command, held_branches, is_ledger_name, is_protected};
 use crate::id::{EntryId, Oid};
-use crate::install::{Forge, SingleHook, lost_program};
+use crate::install::{ForeignHooks, Forge, SingleHook, lost_program};
 use crate::ledger::LaneRef;
 use crate::quote::shell_word;
 use crate::repo::{Repo, RepoError, is_executable, is_same_directory};
@@ -37,11 +37,18 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
     examine_repository(repo, Weight::Needed, &mut findings)?;
     examine_leftovers(repo, &mut findings);
     let single = SingleHook::find(repo.git_dir());
+    let foreign = ForeignHooks::of(repo)?;
+    let repair = match single {
+        // Shadow mode cannot give the place back, and the fix must not start to refuse pushes.
+        Some(_) => "git quorum uninstall --server --yes",
+        None => INSTALL,
+    };
+    report_silenced(&foreign, repair, &mut findings);
     let pinned = if let Some(gate) = &single {
         examine_script(repo, gate, &mut findings);
         Some(gate.ledger)
     } else {
-        examine_hook(repo, &mut findings)?;
+        examine_hook(repo, &foreign, &mut findings)?;
         repo.config(LEDGER_KEY)?
             .and_then(|text| text.parse::<EntryId>().ok())
     };
@@ -51,7 +58,7 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
     };
     findings.need("pinned", pinned.is_some(), wording, INSTALL);
     if let Some(ledger) = pinned {
-        examine_ledger(repo, ledger, single, &mut findings)?;
+        examine_ledger(repo, ledger, single, &foreign, &mut findings)?;
     }
     examine_receiving(repo, &mut findings)?;
     let hooks = repo.git_dir().join("hooks");
@@ -72,7 +79,7 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
 
 /// Examines the files and settings that Git needs to run the hook. The attempts prove more, but
 /// these findings explain why an attempt fails.
-fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
+fn examine_hook(repo: &Repo, foreign: &ForeignHooks, findings: &mut Findings) -> Result<(), RepoError> {
     let hooks = repo.git_dir().join("hooks");
     let hook = hooks.join("proc-receive");
     let wording = Wording {
@@ -92,10 +99,15 @@ fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
     findings.need("program", program.is_none(), wording, INSTALL);
     let early = hooks.join("pre-receive");
     let wording = Wording {
-        holds: "pre-receive exists and refuses early",
+        holds: if foreign.pre_receive_is_taken {
+            "pre-receive is the server's own hook, so refused pushes leave their objects"
+        } else {
+            "pre-receive exists and is executable"
+        },
         missing: "pre-receive is missing or not executable, so refused pushes leave their objects",
     };
-    findings.want("pre-receive", is_executable(&early), wording, INSTALL);
+    let is_in_place = foreign.pre_receive_is_taken || is_executable(&early);
+    findings.want("pre-receive", is_in_place, wording, INSTALL);
     let wording = Wording {
         holds: "no update hook expects to be asked about protected refs",
         missing: "Git does not ask the update hook about protected refs, because a decision is final",
@@ -134,6 +146,7 @@ fn examine_ledger(
     repo: &Repo,
     ledger: EntryId,
     single: Option<SingleHook>,
+    foreign: &ForeignHooks,
     findings: &mut Findings,
 ) -> Result<(), RepoError> {
     let loaded = match load(repo, ledger, Trust::Cache) {
@@ -174,6 +187,8 @@ fn examine_ledger(
     let stray = dag.entry(genesis).oid;
     let lone = match &single {
         Some(gate) if !gate.shadow => lone_script(repo, gate, findings),
+        // The server's own hook runs first, and could refuse an attempt before the gate sees it.
+        None if foreign.pre_receive_is_taken => LoneHook::copy(&repo.git_dir().join("hooks/proc-receive"), "proc-receive"),
         _ => None,
     };
     let receive_pack = lone.as_ref().map(LoneHook::receive_pack);

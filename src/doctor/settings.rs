@@ -5,6 +5,7 @@ use std::path::Path;
 
 use super::findings::{Findings, Weight, Wording};
 use super::leftovers::examine_stray_files;
+use crate::install::ForeignHooks;
 use crate::repo::{Repo, RepoError};
 
 /// The smallest limit of a push that lets entries through, in bytes. One entry has 1 kB at least.
@@ -73,6 +74,17 @@ pub(super) fn examine_repository(
     let mend = "git repack -a -d && rm objects/info/alternates";
     findings.want("no-alternates", !borrowed, wording, mend);
     Ok(())
+}
+
+/// Reports the hooks that an earlier release has silenced. `install` is the command that repairs them.
+pub(super) fn report_silenced(hooks: &ForeignHooks, install: &str, findings: &mut Findings) {
+    for hook in &hooks.silenced {
+        let found = format!(
+            "an earlier git-quorum moved your own hook to {}, where it may check nothing",
+            hook.display()
+        );
+        findings.missing("silenced-hook", &found, install);
+    }
 }
 
 /// Returns the command that removes replace refs. It names the first three.

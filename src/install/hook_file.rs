@@ -75,18 +75,61 @@ impl HookFile {
         !matches!(look(&self.hook()), HookKind::Nothing | HookKind::Ours)
     }
 
-    /// Whether the hook in the place can run after ours and still see its own name.
+    /// Whether somebody else's hook, if there is one, can run after ours under its own name. Under
+    /// another name, a hook that chooses its checks by its name would accept everything.
     pub fn can_be_chained(&self) -> bool {
-        !matches!(look(&self.hook()), HookKind::Other)
+        !self.is_badly_chained() && look(&self.hook()) != HookKind::Other
     }
 
-    /// Refuses if installing our script would make the hook in the place run under another name.
-    /// A hook that chooses its checks by its name would then accept everything.
-    pub fn require_chainable(&self) -> Result<(), InstallError> {
-        if self.can_be_chained() || self.manager_runs_ours() {
-            return Ok(());
+    /// Whether an earlier release has moved a hook that works only in its own place.
+    fn is_badly_chained(&self) -> bool {
+        look(&self.original()) == HookKind::Other
+    }
+
+    /// Whether somebody else's hook needs the place, so that our script cannot be installed.
+    pub fn is_taken(&self) -> bool {
+        look(&self.hook()) == HookKind::Other && !self.manager_runs_ours()
+    }
+
+    /// Returns the hook that we moved, if it may no longer do its work because of that.
+    pub fn silenced(&self) -> Option<PathBuf> {
+        let original = self.original();
+        if self.is_badly_chained() && is_executable(&original) {
+            return Some(original);
         }
-        Err(InstallError::ForeignHook(self.hook()))
+        None
+    }
+
+    /// Refuses if our script and somebody else's hook cannot both run.
+    pub fn require_chainable(&self) -> Result<(), InstallError> {
+        if let Some(original) = self.silenced() {
+            return Err(InstallError::ForeignHook(original));
+        }
+        if self.is_taken() {
+            return Err(InstallError::ForeignHook(self.hook()));
+        }
+        Ok(())
+    }
+
+    /// Installs a script like [`Self::put`], unless somebody else's hook needs the place. If an
+    /// earlier release has moved such a hook, it gets its place back.
+    pub fn put_unless_taken(&self, template: &str, program: &Path, changes: &mut Vec<String>) -> Result<(), InstallError> {
+        if self.is_badly_chained() {
+            self.restore(changes)?;
+        }
+        if !self.is_taken() {
+            return self.put(template, program, changes);
+        }
+        let original = self.original();
+        if script::exists(&original) {
+            return Err(InstallError::TwoHooks { hook: self.hook(), original });
+        }
+        Ok(())
+    }
+
+    /// Whether somebody else's hook runs for this event, in its place or after ours.
+    pub fn runs_foreign_hook(&self) -> bool {
+        is_executable(&self.original()) || (self.is_foreign() && is_executable(&self.hook()))
     }
 
     /// Returns where our script is. `None` if Git does not run it.
@@ -376,7 +419,7 @@ mod tests {
         symlink(&target, &hook).unwrap();
         assert!(fixture.file.require_chainable().is_err());
         fixture.put();
-        fixture.file.require_chainable().unwrap();
+        assert_eq!(fixture.file.silenced(), Some(fixture.file.original()));
         assert!(fixture.put().is_empty());
         assert_eq!(fixture.run(&hook), ("ours host 2".to_owned(), 3));
         fixture.file.restore(&mut Vec::new()).unwrap();

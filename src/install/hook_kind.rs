@@ -35,13 +35,25 @@ pub(super) fn look(path: &Path) -> HookKind {
     }
 }
 
-/// Whether a script has one of the usual tests for being sourced, or cannot be read.
+/// Whether a script has one of the usual tests for being sourced, uses its own file, or cannot be
+/// read.
 fn may_notice_sourcing(path: &Path) -> bool {
     let Ok(bytes) = fs::read(path) else {
         return true;
     };
     let text = String::from_utf8_lossy(&bytes);
-    text.contains("BASH_SOURCE") || text.contains("(return 0") || text.contains("(return 2>")
+    text.contains("BASH_SOURCE") || text.contains("(return 0") || text.contains("(return 2>") || text.lines().any(uses_own_file)
+}
+
+/// Whether a line may run or read the file `$0`, as in `exec bash "$0"`. It would get our script.
+fn uses_own_file(line: &str) -> bool {
+    const NEED_ONLY_THE_NAME: [&str; 8] =
+        ["basename", "dirname", "readlink", "realpath", "echo", "printf", "case ", "awk"];
+    if line.trim_start().starts_with('#') || NEED_ONLY_THE_NAME.iter().any(|it| line.contains(it)) {
+        return false;
+    }
+    line.split([' ', '\t', ';', '<', '|', ')'])
+        .any(|word| matches!(word.trim_matches('"'), "$0" | "${0}"))
 }
 
 /// Returns the words that start the interpreter, if this is the start of a shell script that can be
@@ -79,6 +91,16 @@ fn shell(start: &[u8]) -> Option<Vec<String>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_script_may_use_its_name_but_not_its_file() {
+        for line in [r#"exec bash "$0" "$@""#, "sed 1,9d <$0|sh", "exec perl -x ${0}"] {
+            assert!(uses_own_file(line), "{line}");
+        }
+        for line in [r#". "$(dirname -- "$0")/_/husky.sh""#, r#"for hook in "$0".d/*"#, "name=${0##*/}", "# Usage: $0"] {
+            assert!(!uses_own_file(line), "{line}");
+        }
+    }
 
     #[test]
     fn the_first_line_tells_shell_scripts_from_programs() {

@@ -174,7 +174,6 @@ pub fn install_server(
     if file.is_foreign() {
         return Err(InstallError::ForeignHook(file.hook()));
     }
-    HookFile::new(&layout, "pre-receive").require_chainable()?;
     let ledger = choose_ledger(repo, options.ledger)?;
     let founded = check_ledger(repo, ledger)?;
 
@@ -243,8 +242,9 @@ impl Installation<'_> {
         founded: bool,
         override_path: bool,
     ) -> Result<(), InstallError> {
+        // Only `pre-receive` can be taken here, and the gate holds without it.
         for (event, text) in HOOKS {
-            HookFile::new(self.layout, event).put(text, &options.program, &mut self.changes)?;
+            HookFile::new(self.layout, event).put_unless_taken(text, &options.program, &mut self.changes)?;
         }
         if override_path {
             self.set(HOOKS_PATH, &text_of(&self.layout.own_hooks())?)?;

@@ -105,27 +105,78 @@ fn a_foreign_proc_receive_hook_is_never_replaced() {
     assert_same(&before, &bench.tree());
 }
 
-#[test]
-fn a_pre_receive_hook_that_would_lose_its_name_is_left_alone() {
+/// Runs the checks in the directory that is named after the hook.
+const DISPATCH: &str = "for check in \"$0\".d/*; do test ! -x \"$check\" || \"$check\" || exit; done\n";
+
+/// A server with a check that refuses the branch `secret`, and a shared script that runs it.
+fn server_with_check() -> Bench {
     let bench = server();
-    let check = || {
+    bench.put("hooks/pre-receive.d/scan", "#!/bin/sh\n! grep refs/heads/secret\n", 0o755);
+    bench.put("../dispatch", &format!("#!/bin/sh\n{DISPATCH}"), 0o755);
+    bench
+}
+
+fn accepts_branch(bench: &Bench, name: &str) -> bool {
+    let refspec = format!("HEAD:refs/heads/{name}");
+    let is_accepted = bench.team.seats[0].try_git(&["push", "origin", &refspec]).ok;
+    if is_accepted {
+        bench.git(&["branch", "-D", name]);
+    }
+    is_accepted
+}
+
+#[test]
+fn a_pre_receive_hook_of_any_kind_still_refuses_what_it_refused() {
+    let bench = server_with_check();
+    let check = |can_be_chained: bool| {
         let before = bench.tree();
-        bench.no(4, "FOREIGN_HOOK", &["install", "--server"]);
-        bench.no(4, "FOREIGN_HOOK", &["install", "--server", "--shadow"]);
+        if can_be_chained {
+            bench.ok(&["install", "--server", "--shadow"]);
+        } else {
+            bench.no(4, "FOREIGN_HOOK", &["install", "--server", "--shadow"]);
+            assert_same(&before, &bench.tree());
+        }
+        assert!(!accepts_branch(&bench, "secret"));
+        let (_, notes) = bench.noted(&["install", "--server"]);
+        assert_eq!(notes.contains("keeps its place"), !can_be_chained);
+        assert!(!accepts_branch(&bench, "secret"));
+        assert!(accepts_branch(&bench, "ordinary"));
+        assert!(refuses(&bench));
+        bench.ok(&["uninstall", "--server", "--yes"]);
         assert_same(&before, &bench.tree());
         std::fs::remove_file(bench.dir.join("hooks/pre-receive")).unwrap();
     };
-    bench.hook("../common/dispatch", "host");
-    bench.link("../../common/dispatch", "hooks/pre-receive");
-    check();
-    for script in [
-        "#!/usr/bin/env python3\n",
-        "#!/bin/bash\nexec \"$BASH_SOURCE.d/scan\"\n",
-        "#!/bin/bash\n(return 0 2>/dev/null) || exit 1\n",
+    bench.link("../../dispatch", "hooks/pre-receive");
+    check(false);
+    for (start, can_be_chained) in [
+        ("#!/bin/sh", true),
+        ("#!/usr/bin/env -S sh -e", false),
+        ("#!/bin/bash\ntest \"$BASH_SOURCE\" = \"$0\" || exit 0", false),
+        ("#!/bin/bash\n(return 0 2>/dev/null) && exit 0", false),
+        ("#!/bin/sh\ntest -n \"$BASH_VERSION\" || exec bash \"$0\"", false),
     ] {
-        bench.put("hooks/pre-receive", script, 0o755);
-        check();
+        bench.put("hooks/pre-receive", &format!("{start}\n{DISPATCH}"), 0o755);
+        check(can_be_chained);
     }
+}
+
+#[test]
+fn doctor_names_a_hook_that_an_earlier_release_silenced_and_install_repairs_it() {
+    let bench = server_with_check();
+    bench.ok(&["install", "--server"]);
+    let moved = "hooks/pre-receive.before-git-quorum";
+    bench.link("../../dispatch", moved);
+    assert!(accepts_branch(&bench, "secret"));
+    let answer = bench.no(7, "NOT_SOUND", &["doctor"]);
+    assert!(answer["data"].to_string().contains(moved), "{answer}");
+    assert_eq!(answer["hint"], "git quorum install --server");
+
+    bench.ok(&["install", "--server"]);
+    assert!(!accepts_branch(&bench, "secret"));
+    assert!(refuses(&bench));
+    // A host's hook may refuse every push that does not come through the host.
+    bench.put("hooks/pre-receive.d/host", "#!/bin/sh\nexit 1\n", 0o755);
+    bench.ok(&["doctor"]);
 }
 
 #[test]

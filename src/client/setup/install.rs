@@ -12,7 +12,7 @@ use crate::client::{Code, NextStep, Note};
 use crate::doctor::{TRIAL_PUSH, try_single_hook};
 use crate::id::EntryId;
 use crate::install::{
-    self, CloneOptions, GateForm, InstallError, InstalledClone, InstalledServer, ServerOptions,
+    self, CloneOptions, ForeignHooks, GateForm, InstallError, InstalledClone, InstalledServer, ServerOptions,
     Uninstalled,
 };
 use crate::repo::Repo;
@@ -97,10 +97,8 @@ pub fn install_gate(
     if !installed.founded {
         notes.push(Note::NothingProtectedYet);
     }
-    if installed.forge.is_none() && !installed.shadow && server.has_server_hook("update")? {
-        let text = "Git does not ask the update hook about protected refs, because a \
-                    decision is final. A check in the charter can take its place.";
-        notes.push(Note::Install(text.to_owned()));
+    if installed.forge.is_none() && !installed.shadow {
+        notes.extend(notes_on_foreign_hooks(server, &installed)?);
     }
     let next = if form.into.is_some() {
         Some("give the files to the forge; for GitLab, pipe a tar of custom_hooks to `gitaly hooks set`".to_owned())
@@ -118,6 +116,31 @@ pub fn install_gate(
     Ok(Answer::yes(Installed::Server(installed))
         .notes(notes)
         .next(next.map(NextStep::Do)))
+}
+
+/// Says what the gate changes for the server's own hooks.
+fn notes_on_foreign_hooks(server: &Repo, gate: &InstalledServer) -> Result<Vec<Note>> {
+    let foreign = ForeignHooks::of(server)?;
+    let mut notes = Vec::new();
+    if foreign.pre_receive_is_taken {
+        notes.push(
+            "Your pre-receive hook keeps its place, and runs before the gate. The objects of a \
+             push that the gate refuses stay on the server until `git gc` removes them.",
+        );
+    }
+    if foreign.has_pre_receive && gate.auto_land {
+        notes.push(
+            "Git does not ask your pre-receive hook when a change lands automatically. To keep its \
+             rules for protected branches, require a check: git quorum charter require-check -h",
+        );
+    }
+    if server.has_server_hook("update")? {
+        notes.push(
+            "Git no longer asks your update hook about protected branches, because the quorum \
+             decides there. To keep its rules, require a check: git quorum charter require-check -h",
+        );
+    }
+    Ok(notes.into_iter().map(|text| Note::Install(text.to_owned())).collect())
 }
 
 fn advice(words: &str) -> NextStep {
@@ -185,13 +208,13 @@ impl From<InstallError> for Error {
             InstallError::Partial => (Code::Incomplete, Some(NextStep::CloneAgain)),
             InstallError::HooksPath(..) => (Code::HooksPath, None),
             InstallError::LinkedHooks(_) => (Code::LinkedHooks, None),
-            InstallError::ForeignHook(hook) if hook.ends_with("pre-receive") => {
-                let step = "only a plain shell script keeps its name when it runs after the gate, \
-                            so this hook could stop working; call it from such a script, test \
-                            that it still refuses what it should, and install again";
+            InstallError::ForeignHook(hook) if hook.ends_with("proc-receive") => (Code::ForeignHook, None),
+            InstallError::ForeignHook(_) => {
+                let step = "shadow mode needs the place of this hook, which may check nothing under another name\n\
+                            the real gate lets it run as pre-receive: git quorum install --server\n\
+                            to have only your own hook: git quorum uninstall --server --yes";
                 (Code::ForeignHook, Some(advice(step)))
             }
-            InstallError::ForeignHook(_) => (Code::ForeignHook, None),
             InstallError::TwoHooks { hook, original } => {
                 let (hook, original) = (hook.clone(), original.clone());
                 (
