@@ -211,12 +211,12 @@ impl Findings {
             LetThrough if may_pass => (Status::Proven, "was allowed".to_owned()),
             LetThrough => (
                 Status::Missing,
-                "got past the gate (nothing moved)".to_owned(),
+                "was not refused (the test moved nothing)".to_owned(),
             ),
             // The attempt ended before the protection was reached.
             Unclear { why, fix } => {
                 mend = fix.unwrap_or(mend);
-                (Status::NotTestable, format!("ended early: {why}"))
+                (Status::NotTestable, format!("could not be completed: {why}"))
             }
         };
         let found = format!("an attempt {} {result}", attempt.what);
@@ -256,7 +256,7 @@ fn fix_for_output(output: &str) -> Option<&'static str> {
         ("dubious ownership", RUN_AS_RECEIVER),
         (
             "bad object refs/",
-            "do what stray-files says, then run again: git quorum doctor",
+            "remove the stray files in refs/, then run again: git quorum doctor",
         ),
         ("GATE_BUSY", FOLLOW_MESSAGE),
         ("GATE_UNAVAILABLE", FOLLOW_MESSAGE),

@@ -30,8 +30,8 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
         .config(LEDGER_KEY)?
         .and_then(|text| text.parse::<EntryId>().ok());
     let wording = Wording {
-        holds: "the ledger is pinned",
-        missing: "no ledger is pinned, so another ledger could be shown in its place",
+        holds: "this clone has joined a ledger, and trusts no other",
+        missing: "this clone has not joined a ledger",
     };
     // This comes before the hooks, which cannot be installed without a ledger.
     findings.need("pinned", pinned.is_some(), wording, "git quorum join");
@@ -70,7 +70,7 @@ fn examine_installation(repo: &Repo, findings: &mut Findings) {
             };
             findings.need(check, here, wording, INSTALL);
         }
-        Ok((_, Some(why))) => findings.missing(check, &why, INSTALL),
+        Ok((_, Some(why))) => findings.missing(check, &format!("the hooks do not run: {why}"), INSTALL),
         Err(error) => findings.not_tested(check, &error.to_string(), INSTALL),
     }
 }
@@ -207,7 +207,7 @@ impl CloneTests<'_> {
             Err(TransportError::Stopped { message, .. }) => AttemptOutcome::of_refusal(&message),
             Err(error) => AttemptOutcome::of_error(&error),
         };
-        let what = format!("to push an undecided commit to {target} past this clone's hook");
+        let what = format!("to push an undecided commit to {target}");
         findings.should_be_refused(&Attempt::in_clone(check, &what), &outcome);
     }
 }
@@ -244,8 +244,8 @@ fn examine_refspec(
     let specs = repo.config_all(&format!("remote.{remote}.fetch"))?;
     let brings = !is_outdated && specs.iter().any(|spec| fetches(spec, refs.prefix()));
     let wording = Wording {
-        holds: "git fetch and git pull bring the lanes",
-        missing: "git fetch and git pull do not bring the lanes",
+        holds: "git fetch and git pull also fetch the ledger",
+        missing: "git fetch and git pull do not fetch the ledger, so a pull can be refused",
     };
     // Without any refspec, `install` adds none: then git would fetch nothing but lanes.
     let mend = if specs.is_empty() {

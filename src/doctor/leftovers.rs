@@ -35,8 +35,8 @@ pub(super) fn examine_stray_files(repo: &Repo, findings: &mut Findings) {
         .map(|path| path.display().to_string())
         .collect();
     let wording = Wording {
-        holds: "all files among the refs are refs",
-        missing: "another program put files among the refs, so Git neither fetches nor receives",
+        holds: "the directory refs/ has no stray files",
+        missing: "stray files in the directory refs/ make fetches and pushes fail",
     };
     let weight = Weight::Needed;
     findings.expect_none("stray-files", weight, &named, wording, &removal(&stray));
@@ -48,7 +48,7 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     let git_dir = repo.git_dir();
     let git_processes = git_processes_in(git_dir);
     let wording = Wording {
-        holds: "no lock file is left, so none holds up pushes",
+        holds: "no stale lock file blocks pushes",
         missing: "lock files hold up pushes",
     };
     report(
@@ -60,8 +60,8 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
         findings,
     );
     let wording = Wording {
-        holds: "killed pushes have left no files",
-        missing: "killed pushes have left files that nobody reads",
+        holds: "interrupted pushes have left no files",
+        missing: "interrupted pushes have left unused files",
     };
     report(
         "left-files",

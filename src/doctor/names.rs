@@ -35,12 +35,12 @@ pub(super) fn examine_names(
     }
     let wording = match remote {
         None => Wording {
-            holds: "Git can take no other ref here for a guarded one",
-            missing: "Git can take refs for others",
+            holds: "no ref here has a name that Git could mistake for a protected one",
+            missing: "Git could mistake these refs for protected ones",
         },
         Some(remote) => Wording {
-            holds: &format!("Git can take no other ref on {remote} for a guarded one"),
-            missing: &format!("Git can take refs on {remote} for others"),
+            holds: &format!("no ref on {remote} has a name that Git could mistake for a protected one"),
+            missing: &format!("Git could mistake these refs on {remote} for protected ones"),
         },
     };
     let mend = removals.join(" && ");

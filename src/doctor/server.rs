@@ -53,8 +53,8 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
             .and_then(|text| text.parse::<EntryId>().ok())
     };
     let wording = Wording {
-        holds: "a ledger is pinned",
-        missing: "no ledger is pinned, so the gate refuses everything or is not installed",
+        holds: "the gate knows which ledger to trust",
+        missing: "no ledger is chosen for the gate (quorum.ledger)",
     };
     findings.need("pinned", pinned.is_some(), wording, INSTALL);
     if let Some(ledger) = pinned {
@@ -84,7 +84,7 @@ fn examine_hook(repo: &Repo, foreign: &ForeignHooks, findings: &mut Findings) ->
     let hook = hooks.join("proc-receive");
     let wording = Wording {
         holds: "proc-receive exists and is executable",
-        missing: "proc-receive is missing or not executable",
+        missing: "the gate's hook, proc-receive, is missing or not executable",
     };
     findings.need("proc-receive", is_executable(&hook), wording, INSTALL);
     let program = lost_program(&hook);
@@ -109,11 +109,11 @@ fn examine_hook(repo: &Repo, foreign: &ForeignHooks, findings: &mut Findings) ->
     let is_in_place = foreign.pre_receive_is_taken || is_executable(&early);
     findings.want("pre-receive", is_in_place, wording, INSTALL);
     let wording = Wording {
-        holds: "no update hook expects to be asked about protected refs",
-        missing: "Git does not ask the update hook about protected refs, because a decision is final",
+        holds: "the server has no update hook that the gate would overrule",
+        missing: "Git does not ask your update hook about protected refs, because the quorum decides there",
     };
     let mend =
-        "let the charter ask for a check in its place: git quorum charter require-check --help";
+        "to keep its rules, require a check: git quorum charter require-check -h";
     findings.want(
         "update-hook",
         !repo.has_server_hook("update")?,
@@ -126,7 +126,7 @@ fn examine_hook(repo: &Repo, foreign: &ForeignHooks, findings: &mut Findings) ->
         .any(|value| value == "refs");
     let wording = Wording {
         holds: "Git asks the gate about every ref",
-        missing: "receive.procReceiveRefs does not name refs, so Git does not ask the gate about every ref",
+        missing: "Git is not set to ask the gate about every ref (receive.procReceiveRefs)",
     };
     findings.need("receive.procReceiveRefs", asks, wording, INSTALL);
     let elsewhere = match repo.config("core.hooksPath")? {
@@ -152,7 +152,7 @@ fn examine_ledger(
     let loaded = match load(repo, ledger, Trust::Cache) {
         Ok(loaded) => loaded,
         Err(error) => {
-            let mend = "push the genesis from the clone that created it: git quorum sync";
+            let mend = "push the ledger from the clone that created it: git quorum sync";
             findings.missing("ledger", &error.to_string(), mend);
             return Ok(());
         }
@@ -163,10 +163,10 @@ fn examine_ledger(
         .map(|p| format!("{}: {}", p.name, p.reject))
         .collect();
     let found = format!(
-        "lanes are damaged, so the gate refuses everything: {}",
+        "the ledger is damaged, so the gate refuses everything: {}",
         damaged.join("; ")
     );
-    let mend = "push the lanes again from a clone that has them: git quorum sync";
+    let mend = "push the ledger again from a clone that has it: git quorum sync";
     let wording = Wording {
         holds: "the ledger is intact",
         missing: &found,
@@ -267,15 +267,15 @@ impl ServerTests<'_> {
             .keys()
             .find(|name| matches!(refs.read(name), Some(LaneRef::Lane(_))));
         if let Some(lane) = lane {
-            let attempt = Attempt::on_server("lane-rewind", "to rewind a lane");
+            let attempt = Attempt::on_server("lane-rewind", "to remove a member's latest entries from the ledger");
             findings.should_be_refused(&attempt, &self.push.send(lane, Some(self.stray)));
-            let attempt = Attempt::on_server("lane-delete", "to delete a lane");
+            let attempt = Attempt::on_server("lane-delete", "to delete all of a member's entries");
             findings.should_be_refused(&attempt, &self.push.send(lane, None));
         }
-        let attempt = Attempt::on_server("genesis-delete", "to delete the genesis");
+        let attempt = Attempt::on_server("genesis-delete", "to delete the ledger's first entry");
         findings.should_be_refused(&attempt, &self.push.send(&refs.genesis(), None));
         let stray = format!("{}{}", refs.prefix(), throw_away());
-        let attempt = Attempt::on_server("stray-name", "to create another name under refs/quorum/");
+        let attempt = Attempt::on_server("stray-name", "to create an unknown ref under refs/quorum/");
         findings.should_be_refused(&attempt, &self.push.send(&stray, Some(self.stray)));
     }
 
@@ -308,8 +308,8 @@ impl ServerTests<'_> {
             }
         }
         let wording = Wording {
-            holds: "protected refs and lanes are ordinary refs",
-            missing: "symbolic refs are at guarded names",
+            holds: "no protected ref and no ref of the ledger is symbolic",
+            missing: "these refs are symbolic, so the gate cannot move them",
         };
         let first = names.first().map_or("", String::as_str);
         let mend = format!("git symbolic-ref --delete {}", shell_word(first));
@@ -326,8 +326,8 @@ impl ServerTests<'_> {
             .map(|(name, directory)| format!("{name} in {}", directory.display()))
             .collect();
         let wording = Wording {
-            holds: "no working tree of this server holds a protected branch",
-            missing: "working trees hold protected branches, so nothing lands there",
+            holds: "no working tree of this server has a protected branch checked out",
+            missing: "nothing can land on branches that are checked out on the server",
         };
         let directory = held.values().next();
         let mend = directory.map_or(String::new(), |directory| freeing_command(directory));
@@ -355,7 +355,7 @@ impl ServerTests<'_> {
         if let Some(branch) = target.strip_prefix("refs/heads/") {
             let name = format!("refs/remotes/origin/{branch}");
             if !self.refs.contains_key(&name) {
-                let what = format!("to create {name}, which stands for {target} in copies,");
+                let what = format!("to create {name}, which mirrors would show as {target},");
                 try_name("remote-branch", &name, what);
             }
         }
@@ -386,7 +386,7 @@ impl ServerTests<'_> {
         };
         let attempt = Attempt::on_server(
             "ordinary-branch",
-            "to create an ordinary ref, as members push,",
+            "to create an unprotected ref",
         );
         let trial = TestPush {
             atomic: true,
@@ -443,7 +443,7 @@ impl ServerTests<'_> {
     /// was installed, or by a way around it.
     fn examine_values(&self, findings: &mut Findings) {
         let tally = &self.loaded.tally;
-        let mut holds = "protected refs hold decided values";
+        let mut holds = "each protected ref points to a commit that a quorum approved";
         let mut names = Vec::new();
         for (name, value) in &self.refs {
             if let Ok(name) = name.parse::<RefName>()
@@ -463,9 +463,9 @@ impl ServerTests<'_> {
         }
         let wording = Wording {
             holds,
-            missing: "protected refs hold values that no decision leads to",
+            missing: "these protected refs point to commits that no quorum approved",
         };
-        let mend = "git quorum verify shows more; move the refs back to a decided value with git update-ref, which drops the undecided commits";
+        let mend = "see how to keep or undo those commits: git quorum verify";
         findings.expect_none("values", Weight::Needed, &names, wording, mend);
     }
 }

@@ -68,7 +68,7 @@ pub(super) fn examine_repository(
         }
     };
     let wording = Wording {
-        holds: "the repository has all its objects itself",
+        holds: "the repository borrows no objects from another one",
         missing: "the repository borrows objects from another repository, which may lose them",
     };
     let mend = "git repack -a -d && rm objects/info/alternates";
@@ -116,7 +116,7 @@ pub(super) fn examine_receiving(repo: &Repo, findings: &mut Findings) -> Result<
 
     let shallow = repo.is_on("receive.shallowUpdate")?;
     let wording = Wording {
-        holds: "pushes keep the history complete",
+        holds: "Git refuses pushes with an incomplete history",
         missing: "receive.shallowUpdate is on, so the gate refuses everything",
     };
     let mend = "git config receive.shallowUpdate false";
@@ -128,7 +128,7 @@ pub(super) fn examine_receiving(repo: &Repo, findings: &mut Findings) -> Result<
     };
     let is_too_small = limit > 0 && limit < SMALLEST_LIMIT;
     let (weight, missing) = if is_too_small {
-        let missing = "receive.maxInputSize is so small that no push of entries gets through";
+        let missing = "receive.maxInputSize is so small that members cannot push to the ledger";
         (Weight::Needed, missing)
     } else {
         let missing = "the size of a push is not limited, so a push can fill the disk";

@@ -83,7 +83,7 @@ pub fn try_single_hook(repo: &Repo) -> Result<Option<Finding>, RepoError> {
             receive_pack: &lone.receive_pack(),
             atomic: false,
         };
-        let attempt = Attempt::on_server("stray-name", "to create another name under refs/quorum/");
+        let attempt = Attempt::on_server("stray-name", "to create an unknown ref under refs/quorum/");
         findings.should_be_refused(&attempt, &trial.send("refs/quorum/trial", genesis));
     }
     let mut all = findings.0.into_iter();
@@ -99,7 +99,7 @@ pub(super) fn examine_script(repo: &Repo, gate: &SingleHook, findings: &mut Find
         INSTALL
     };
     let wording = Wording {
-        holds: "the gate is in pre-receive alone, and its script is executable",
+        holds: "the gate's pre-receive script is executable",
         missing: "the gate's script is not executable, so every push gets past it",
     };
     findings.need("pre-receive", is_executable(&hook), wording, mend);
@@ -120,7 +120,7 @@ pub(super) fn examine_script(repo: &Repo, gate: &SingleHook, findings: &mut Find
     if gate.shadow {
         return report_shadow(repo, findings);
     }
-    let found = "only a push through the forge shows that the forge runs the gate".to_owned();
+    let found = "whether the forge runs the gate".to_owned();
     let trial = format!("in a clone, this must be refused: {TRIAL_PUSH}");
     findings.add(
         "through-forge",

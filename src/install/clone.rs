@@ -25,8 +25,8 @@ use crate::repo::{FileKind, Repo, is_executable};
 use crate::store::{LoadError, Trust, load};
 
 /// What helps with a Git that starts hooks for each fetched ref.
-const MANY_REFS: &str = "This Git starts a hook for each ref that git fetch moves, which takes a few \
-    milliseconds a ref. If many refs have moved, git fetch --atomic starts it once for all.";
+const MANY_REFS: &str = "With this version of Git, hooks add a few milliseconds for each fetched \
+    branch or tag. `git fetch --atomic` avoids that.";
 
 /// Keeps `git fetch` fast in a clone with a long ledger.
 ///
@@ -84,11 +84,11 @@ pub fn install_clone(repo: &Repo, options: &CloneOptions) -> Result<InstalledClo
     let (ledger, patterns) = protected(repo)?;
     let mut notes = Vec::new();
     let plan = plan(repo, options, ledger, &mut notes)?;
+    let is_first_install = !active::is_installed(repo)?;
     // The note is only a tip about speed, so an error here does not fail the installation.
-    if repo.fetch_runs_hook_for_each_ref().unwrap_or(false) {
+    if is_first_install && repo.fetch_runs_hook_for_each_ref().unwrap_or(false) {
         notes.push(MANY_REFS.to_owned());
     }
-    let is_first_install = !active::is_installed(repo)?;
     let mut changes = Vec::new();
     let made = apply_plan(&plan, &patterns, &mut changes).and_then(|()| check_hooks_run(&plan));
     if let Err(error) = made {
@@ -185,14 +185,14 @@ fn refspecs(
     others.retain(|refspec| !block::is_our_refspec(refspec));
     if others.is_empty() {
         notes.push(format!(
-            "git fetch does not bring lanes, because {remote} has no refspec; `git quorum sync` brings them"
+            "git fetch does not fetch the ledger, because {remote} has no refspec; `git quorum sync` fetches it"
         ));
         return Ok(None);
     }
     let prefix = refs.prefix();
     if others.iter().any(|refspec| fetches_into(refspec, prefix)) {
         notes.push(format!(
-            "git fetch already brings the lanes, because {remote} is fetched as a mirror"
+            "git fetch already fetches the ledger, because {remote} is fetched as a mirror"
         ));
         return Ok(None);
     }
@@ -376,10 +376,8 @@ fn add_block(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), Inst
     let sections = block::sections(fetch);
     if plan.repo.edit_config(|text| block::with(text, &sections))? {
         changes.push(format!("include.path = {}", block::INCLUDED));
-        if let Some((remote, refspecs)) = fetch {
-            for refspec in refspecs {
-                changes.push(format!("remote.{remote}.fetch = {refspec}"));
-            }
+        if let Some((remote, _)) = fetch {
+            changes.push(format!("added the ledger's refs to remote.{remote}.fetch"));
         }
     }
     if plan.manner == Manner::Folder {

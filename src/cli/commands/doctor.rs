@@ -3,23 +3,24 @@
 mod forge;
 mod machines;
 mod reviewers;
+mod text;
 
 use serde_json::json;
 
+use self::text::{PANEL_HEALTH, Setting};
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::reply;
-use crate::cli::style::{Role as Colour, Text};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, confining, environment, shell, texts};
-use crate::client::setup::doctor::doctor;
-use crate::client::{Code, Error, Session, has_service};
-use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
-use crate::quote;
+use crate::cli::{CommandResult, Failure, confining, environment, shell};
+use crate::client::setup::doctor::{conclude, doctor};
+use crate::client::{Code, Error, NextStep, Session, has_service};
+use crate::doctor::{Diagnosis, RepositoryKind, Status};
 use crate::service::health::PanelState;
 use crate::setup::note_on_mirror;
-use crate::wording::counted;
 
-/// Test that this repository's gate refuses what it should.
+/// Test that the hooks refuse what they should.
+///
+/// It prints a verdict, what it did not test, and each problem with its fix.
 ///
 /// In a bare repository, it tests the server's gate with pushes from the repository to itself. In a
 /// clone, it tests the hooks with ref transactions and a dry run of a push. No ref moves, because
@@ -30,12 +31,16 @@ use crate::wording::counted;
 /// In pull-request mode, it also tries each read of the forge's API with the panel's token, and
 /// shows whether the forge requires the status "git-quorum".
 #[derive(Debug, clap::Args)]
-pub struct DoctorArgs {}
+pub struct DoctorArgs {
+    /// List every test, also those that passed.
+    #[arg(long)]
+    all: bool,
+}
 
 pub const EXAMPLES: Examples = &[
     (
         "git quorum doctor",
-        "In a clone or on a server: see what holds, what does not, and the command that fixes it.",
+        "In a clone or on a server: see whether the hooks work, and how to fix them.",
     ),
     (
         "git quorum doctor --json",
@@ -45,7 +50,7 @@ pub const EXAMPLES: Examples = &[
 
 pub const DATA: Data = Data::of::<WithPanel<Diagnosis>>();
 
-pub fn run(_: DoctorArgs) -> CommandResult {
+pub fn run(args: DoctorArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let panel = panel_health::read(&repo);
     if let Some(health) = &panel
@@ -56,108 +61,62 @@ pub fn run(_: DoctorArgs) -> CommandResult {
         let error = Error::new(Code::ServiceDown, format!("Nothing was tested. {why}"));
         return Err(error.next(step).details(json!({ "panel": health })).into());
     }
-    let mut answer = doctor(&repo)?;
+    let mut diagnosis = doctor(&repo)?.view;
+    let mut notes = Vec::new();
+    let mut setting = match diagnosis.kind {
+        RepositoryKind::Server => Setting::Server,
+        RepositoryKind::Clone if panel.is_some() => Setting::Panel,
+        RepositoryKind::Clone if repo.has_remotes()? => Setting::Clone,
+        RepositoryKind::Clone => Setting::NoRemote,
+    };
     // The library cannot try this: the helper is this program.
-    if answer.view.kind == RepositoryKind::Clone {
-        answer.view.findings.push(confining::finding(&repo)?);
+    if diagnosis.kind == RepositoryKind::Clone {
+        diagnosis.findings.push(confining::finding(&repo)?);
     }
     if has_service(&repo)
         && let Some(mirror) = panel.as_ref().and_then(|it| it.mirror.as_ref())
     {
-        answer = answer.notes(note_on_mirror(&repo, mirror.branch.as_str(), &mirror.url)?);
+        notes.extend(note_on_mirror(&repo, mirror.branch.as_str(), &mirror.url)?);
     }
     // The findings say why a ledger cannot be opened.
-    if (panel.is_some() || answer.view.kind == RepositoryKind::Clone)
+    if (panel.is_some() || diagnosis.kind == RepositoryKind::Clone)
         && let Ok(session) = Session::open(repo, &shell::context())
     {
         if panel.is_some() {
             let home = environment::home()?.panel(session.ledger());
-            answer.view.findings.extend(reviewers::findings(&home));
-            answer = forge::add_findings(answer, &session)?;
-            answer = answer.notes(session.notes_on_forge()?);
-            answer = answer.notes(panel_health::note_on_update());
+            diagnosis.findings.extend(reviewers::findings(&home));
+            diagnosis.findings.extend(forge::examine(&session)?);
+            notes.extend(session.notes_on_forge()?);
+            notes.extend(panel_health::note_on_update());
+        } else if session.has_panel_elsewhere() {
+            setting = Setting::PanelElsewhere;
         }
         if let Some(roster) = panel_health::roster(&session)? {
-            answer
-                .view
-                .findings
-                .extend(machines::findings(&roster, panel_health::now()));
+            diagnosis.findings.extend(machines::findings(&roster, panel_health::now()));
         }
     }
-    reply(WithPanel::answer(answer, panel), text_with_panel, |it| {
-        refusal(&it.view)
-    })
-}
-
-fn text_with_panel(found: &WithPanel<Diagnosis>) -> Text {
-    let Some(health) = &found.panel else {
-        return text_without_panel(&found.view);
-    };
-    Text::lines([
-        texts::health::lines(health, panel_health::now()),
-        Text::from("The attempts below change nothing."),
-        text(&found.view),
-    ])
-}
-
-fn text_without_panel(diagnosis: &Diagnosis) -> Text {
-    if diagnosis.kind == RepositoryKind::Server {
-        return text(diagnosis);
+    let mut answer = conclude(diagnosis).notes(notes);
+    if answer.view.is_sound() {
+        answer.next = next_step(&answer.view, setting);
     }
-    Text::lines([
-        text(diagnosis),
-        Text::from("The server was not tested. Only it can stop a push that skips these hooks."),
-        Text::from("To test its gate, run `git quorum doctor` on the server."),
-    ])
-}
-
-fn refusal(diagnosis: &Diagnosis) -> String {
-    let (missing, untried): (Vec<_>, Vec<_>) = diagnosis
-        .unproven()
-        .partition(|finding| finding.status == Status::Missing);
-    match (missing.len(), untried.len()) {
-        (missing, 0) => format!("{} {} missing.", protections(missing), is_or_are(missing)),
-        (0, untried) => format!("{} could not be tested.", protections(untried)),
-        (missing, untried) => format!(
-            "{} {} missing, and {untried} could not be tested.",
-            protections(missing),
-            is_or_are(missing)
-        ),
-    }
-}
-
-fn protections(count: usize) -> String {
-    counted(count, "required protection")
-}
-
-fn is_or_are(count: usize) -> &'static str {
-    if count == 1 { "is" } else { "are" }
-}
-
-fn text(diagnosis: &Diagnosis) -> Text {
-    let role = match diagnosis.kind {
-        RepositoryKind::Server => "server",
-        RepositoryKind::Clone => "clone",
-    };
-    let head = Text::from(format!("{role} {}", quote::path(&diagnosis.repository)));
-    Text::lines(std::iter::once(head).chain(diagnosis.findings.iter().map(line)))
-}
-
-fn line(finding: &Finding) -> Text {
-    let (colour, word) = match (finding.status, finding.weight) {
-        (Status::Proven, _) => (Colour::Good, "proven"),
-        (Status::Missing, Weight::Needed) => (Colour::Bad, "missing"),
-        (Status::Missing, Weight::Advised) => (Colour::Pending, "advice"),
-        (Status::NotTestable, Weight::Needed) => (Colour::Bad, "not tried"),
-        (Status::NotTestable, Weight::Advised) => (Colour::Faint, "not tried"),
-    };
-    let mend = if finding.mend.is_empty() {
-        String::new()
-    } else {
-        format!("\n{:13}fix: {}", "", quote::line(&finding.mend))
-    };
-    Text::of(colour, format!("  {word:<10} ")).with(
-        Colour::Plain,
-        format!("{}{mend}", quote::line(&finding.found)),
+    reply(
+        WithPanel::answer(answer, panel),
+        |it| text::report(it, setting, args.all),
+        |it| text::verdict(&it.view, setting),
     )
+    .map_err(Failure::shown_as_result)
+}
+
+/// Returns the step after a run without problems: to start the panel, or to test the rest.
+fn next_step(diagnosis: &Diagnosis, setting: Setting) -> Option<NextStep> {
+    let step = match setting {
+        Setting::Clone => "on the server, run: git quorum doctor",
+        Setting::PanelElsewhere => "on the panel's machine, run: git quorum doctor",
+        Setting::Panel => {
+            let health = diagnosis.findings.iter().find(|it| it.check == PANEL_HEALTH && it.status != Status::Proven)?;
+            health.mend.as_str()
+        }
+        Setting::Server | Setting::NoRemote => return None,
+    };
+    Some(NextStep::Do(step.to_owned()))
 }

@@ -2,23 +2,24 @@
 
 use std::path::PathBuf;
 
-use super::man;
 use super::prime::AGENTS_LINE;
+use crate::charter::RefName;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::setup::install::{Install, Installed, install, install_gate};
 use crate::client::{Code, has_service};
 use crate::id::EntryId;
-use crate::install::{Forge, GateForm, InstalledClone, InstalledServer, Manner, ServerOptions};
+use crate::install::{Forge, GateForm, InstalledClone, InstalledServer, ServerOptions};
 use crate::quote;
-use crate::wording::with_commas;
+use crate::wording::{with_and, with_commas};
 
-/// Install hooks in this repository, beside the hooks that exist.
+/// Install hooks that refuse what no quorum has approved.
 ///
-/// In a clone, Git then refuses to move a protected ref without a decision, and `git fetch` brings
-/// lanes. On a server (--server, in a bare repository), the gate judges every push: protected refs
-/// move by decision only, and lanes only forward. On a forge, the gate runs beside the forge's hooks.
+/// On a server (--server, in a bare repository), these hooks are the gate: only a quorum can move a
+/// protected ref, and nobody can remove entries from the ledger. In a clone, they catch mistakes
+/// such as a commit on a protected branch, and `git fetch` also fetches the ledger. Your own hooks,
+/// and those of a forge, keep running.
 ///
 /// Run it again at any time, and whenever the program or the repository has moved. `git quorum
 /// uninstall` removes the hooks.
@@ -27,7 +28,7 @@ pub struct InstallArgs {
     /// Install the server's gate, in a bare repository.
     #[arg(long)]
     server: bool,
-    /// With --server: the ledger to pin, by its full id (64 hexadecimal digits). Default: the one
+    /// With --server: the ledger to trust, by its full id (64 hexadecimal digits). Default: the one
     /// that is here.
     #[arg(long, value_name = "ID", requires = "server")]
     genesis: Option<EntryId>,
@@ -44,7 +45,7 @@ pub struct InstallArgs {
     /// With --server: refuse nothing, and record what the gate would refuse.
     #[arg(long, requires = "server")]
     shadow: bool,
-    /// In a clone: the remote to fetch lanes from. Default: quorum.remote, or origin, or the only
+    /// In a clone: the remote to fetch the ledger from. Default: quorum.remote, or origin, or the only
     /// one.
     #[arg(long, value_name = "NAME", conflicts_with = "server")]
     remote: Option<String>,
@@ -53,7 +54,7 @@ pub struct InstallArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum install",
-        "Install the hooks in this clone, and make `git fetch` fetch the lanes.",
+        "Install the hooks in this clone, and make `git fetch` fetch the ledger.",
     ),
     (
         "git quorum install --server --auto-land",
@@ -96,8 +97,7 @@ pub fn run(args: InstallArgs) -> CommandResult {
         return reply(answer, render, never);
     }
     let line = format!("For agents, add this line to AGENTS.md:\n  {AGENTS_LINE}\n");
-    let reply = reply(answer, |it| render(it) + &line, never)?;
-    Ok(reply.with_notes(man::advice()))
+    reply(answer, |it| render(it) + &line, never)
 }
 
 fn parse_forge(name: &str) -> Result<Forge, String> {
@@ -138,41 +138,36 @@ fn files_text(installed: &Installed) -> String {
 }
 
 fn clone_text(installed: &InstalledClone) -> String {
-    let how = match installed.manner {
-        Manner::Config => "Git takes them from its settings",
-        Manner::Files => "they are in the hooks directory",
-        Manner::Folder => "core.hooksPath leads to them, and they call the earlier hooks",
-    };
-    let head = format!(
-        "The hooks are in place in {}: ledger {}; {how}.\n",
+    let protected = with_and(installed.protected.iter().map(|it| RefName::shorten(it)));
+    format!(
+        "The hooks are in place in {}: Git now refuses unapproved commits on {}.\n{}\
+         These hooks only catch mistakes. It takes the server's gate to stop a push that skips them.\n",
         quote::path(&installed.repository),
-        installed.ledger
-    );
-    let fetch = match &installed.fetches {
-        Some(remote) => format!("Lanes come from {} with git fetch.\n", quote::line(remote)),
-        None => String::new(),
-    };
-    let tail = "They keep you from mistakes; what others may do is up to the server's gate.\n";
-    format!("{head}{}{fetch}{tail}", change_lines(&installed.changes))
+        quote::line(&protected),
+        change_lines(&installed.changes)
+    )
 }
 
 fn server_text(installed: &InstalledServer) -> String {
-    let (place, ledger) = (quote::path(&installed.repository), installed.ledger);
-    let changes = change_lines(&installed.changes);
+    let place = quote::path(&installed.repository);
+    let details = format!("{}It trusts ledger {}.", change_lines(&installed.changes), installed.ledger);
     if installed.shadow {
-        return format!(
-            "The gate is in shadow mode in {place}: ledger {ledger}.\n{changes}It refuses nothing.\n"
-        );
+        return format!("The gate is in shadow mode in {place}: it only records what it would refuse.\n{details}\n");
     }
-    let landing = if installed.auto_land {
-        "decided refs move by themselves"
+    let effect = if installed.founded {
+        "only a quorum can move a protected branch"
     } else {
-        "decided refs are pushed"
+        "it protects nothing until a member pushes the ledger"
+    };
+    let landing = if installed.auto_land {
+        "automatically"
+    } else {
+        "when a member pushes them, as `git quorum land` does"
     };
     format!(
-        "The gate is in place in {place}: ledger {ledger}, {landing}.\n{changes}\
-         Whoever can write the repository's files or settings gets past it: \
-         give people git push alone.\n"
+        "The gate is in place in {place}: {effect}.\n{details}\n\
+         Approved changes land {landing}.\n\
+         Anyone who can write to this repository's files can get past the gate, so allow only pushes.\n"
     )
 }
 

@@ -18,10 +18,15 @@ pub fn doctor(repo: &Repo) -> Result<Answer<Diagnosis>> {
     } else {
         examine_clone(repo, remote?.as_deref())?
     };
+    Ok(conclude(diagnosis))
+}
+
+/// Returns the result that follows from the findings. The next step fixes the first problem.
+pub(crate) fn conclude(diagnosis: Diagnosis) -> Answer<Diagnosis> {
     if diagnosis.is_sound() {
-        return Ok(Answer::yes(diagnosis));
+        return Answer::yes(diagnosis);
     }
     let first = diagnosis.unproven().find(|it| !it.mend.is_empty());
     let next = first.map(|finding| NextStep::Do(finding.mend.clone()));
-    Ok(Answer::no(Code::NotSound, diagnosis).next(next))
+    Answer::no(Code::NotSound, diagnosis).next(next)
 }

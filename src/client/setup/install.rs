@@ -15,6 +15,7 @@ use crate::install::{
     self, CloneOptions, ForeignHooks, GateForm, InstallError, InstalledClone, InstalledServer, ServerOptions,
     Uninstalled,
 };
+use crate::quote::shell_path;
 use crate::repo::Repo;
 
 /// What to install.
@@ -100,22 +101,25 @@ pub fn install_gate(
     if installed.forge.is_none() && !installed.shadow {
         notes.extend(notes_on_foreign_hooks(server, &installed)?);
     }
+    let doctor = format!("git -C {} quorum doctor", shell_path(server.git_dir()));
     let next = if form.into.is_some() {
-        Some("give the files to the forge; for GitLab, pipe a tar of custom_hooks to `gitaly hooks set`".to_owned())
+        "give the files to the forge; for GitLab, pipe a tar of custom_hooks to `gitaly hooks set`".to_owned()
     } else if installed.shadow {
-        Some("see what the gate would have refused: git quorum doctor".to_owned())
+        format!("see what the gate would have refused: {doctor}")
     } else if installed.forge.is_some() {
         if let Some(finding) = try_single_hook(server)? {
             let message = format!("The gate is installed, but {}.", finding.found);
-            return Err(Error::new(Code::NotSound, message).next(advice("git quorum doctor")));
+            return Err(Error::new(Code::NotSound, message).next(advice(&doctor)));
         }
-        Some(format!("in a clone, this must be refused: {TRIAL_PUSH}"))
+        format!("in a clone, this must be refused: {TRIAL_PUSH}")
+    } else if installed.founded {
+        format!("test it: {doctor}")
     } else {
-        None
+        "in a member's clone, run: git quorum sync".to_owned()
     };
     Ok(Answer::yes(Installed::Server(installed))
         .notes(notes)
-        .next(next.map(NextStep::Do)))
+        .next(NextStep::Do(next)))
 }
 
 /// Says what the gate changes for the server's own hooks.

@@ -200,7 +200,7 @@ fn an_older_installation_pulls_decisions_after_one_exchange() {
         carol
             .run(&["doctor"])
             .out
-            .contains("do not bring the lanes")
+            .contains("do not fetch the ledger")
     );
     carol.sync();
     let proposal = alice.propose("later");

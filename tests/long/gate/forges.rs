@@ -42,9 +42,9 @@ fn doctor_tries_the_gate_of_a_forge_and_uninstall_leaves_the_hooks_of_the_forge(
     site.set("remote.origin.mirror", "false");
     on_server(&site, 0, "install --server");
     assert!(on_server(&site, 0, "install --server").contains("Nothing had to change"));
-    assert!(on_server(&site, 0, "doctor").contains("without a push was refused"));
+    assert!(on_server(&site, 0, "doctor --all").contains("without a push was refused"));
     run_bit(&hooks.join("pre-receive.d/git-quorum"), false);
-    assert!(on_server(&site, 7, "doctor").contains("got past the gate"));
+    assert!(on_server(&site, 7, "doctor").contains("was not refused"));
     on_server(&site, 0, "uninstall --server --yes");
     assert_eq!((files_below(&hooks), site.server_refs()), (files, refs));
 }

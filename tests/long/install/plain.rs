@@ -60,9 +60,9 @@ fn an_interrupted_installation_can_be_completed_or_removed() {
     for bench in Bench::all() {
         bench.hook(".git/hooks/pre-push", "plain");
         let before = bench.tree();
-        let data = bench.install();
+        bench.install();
         let installed = bench.tree();
-        let steps = data["changes"].as_array().unwrap().len();
+        let steps = installed.iter().filter(|(name, what)| before.get(*name) != Some(what)).count();
         assert!(steps > 4);
         for done in 0..=steps {
             for finish in [true, false] {

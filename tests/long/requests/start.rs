@@ -271,7 +271,7 @@ fn a_maintainer_is_a_writer_who_never_shares_the_panels_account() {
     let started = hosted.start(&["--maintainer=@Bob, bob"]);
     assert_eq!(started["pull_requests"]["maintainers"], json!(["bob"]));
     assert!(requirements().contains("forge-maintainer"));
-    let doctor = solo.app.run(&["doctor"]);
+    let doctor = solo.app.run(&["doctor", "--all"]);
     assert!(doctor.out.contains("on the forge: bob"), "{doctor:?}");
     assert!(!doctor.out.contains("`writers`"), "{doctor:?}");
 

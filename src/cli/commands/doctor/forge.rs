@@ -4,8 +4,8 @@ use git_quorum_forge::Answer as Told;
 
 use crate::cli::environment;
 use crate::cli::run_options::host;
-use crate::client::{Answer, Code, NextStep, Outcome, Result, Session};
-use crate::doctor::{Diagnosis, Finding, Status, Weight};
+use crate::client::{Result, Session};
+use crate::doctor::{Finding, Status, Weight};
 use crate::service::forge::requests::STATUS;
 use crate::setup::{
     Access, Advice, CiOverview, ExaminedForge, OWN_ACCOUNT_ADVICE, PLAN_ADVICE, StatusSource,
@@ -13,28 +13,16 @@ use crate::setup::{
 };
 use crate::wording::with_and;
 
-/// Adds the findings about the forge. The result turns negative if a needed one is not proven.
-pub(super) fn add_findings(
-    mut answer: Answer<Diagnosis>,
-    session: &Session,
-) -> Result<Answer<Diagnosis>> {
-    let found = match examine_forge(session, &environment::home()?, &host(false)?) {
-        Ok(None) => return Ok(answer),
+/// Calls the forge, and returns the findings about it. There are none in direct mode.
+pub(super) fn examine(session: &Session) -> Result<Vec<Finding>> {
+    Ok(match examine_forge(session, &environment::home()?, &host(false)?) {
+        Ok(None) => Vec::new(),
         Ok(Some(forge)) => findings(forge),
         Err(error) => {
             let mend = "git quorum start --token-file FILE";
             vec![api(Status::NotTestable, error.message, mend)]
         }
-    };
-    answer.view.findings.extend(found);
-    if answer.outcome != Outcome::Yes {
-        return Ok(answer);
-    }
-    let Some(mend) = answer.view.unproven().next().map(|it| it.mend.clone()) else {
-        return Ok(answer);
-    };
-    let negative = Answer::no(Code::NotSound, answer.view).next(NextStep::Do(mend));
-    Ok(negative.notes(answer.notes))
+    })
 }
 
 fn findings(forge: ExaminedForge) -> Vec<Finding> {
