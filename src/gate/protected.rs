@@ -121,15 +121,20 @@ fn undecided(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
             "{} was decided before the ref's present chain of decisions began",
             scene.titled(id)
         ),
-        State::Stale => format!(
-            "{} is in no slot that can still be decided",
-            scene.titled(id)
-        ),
         State::Rejected => rejected(scene, id),
         State::Withdrawn => withdrawn(scene, id),
-        _ => format!("{} is not decided", scene.titled(id)),
+        State::Stale => hidden_reason(scene, id).unwrap_or_else(|| {
+            format!("{} is out of date: the ref or its rules have changed", scene.titled(id))
+        }),
+        State::Open | State::Approved => format!("{} is not decided", scene.titled(id)),
     };
-    Refusal::new(RefusalCode::NotDecided, reason, scene.approvals(id)).then(status_command(id))
+    let mut help = Vec::new();
+    if matches!(state, State::Open | State::Approved) {
+        help.extend(scene.rejecters(id).map(|members| format!("it was rejected by {members}")));
+    }
+    help.extend(scene.failed_checks(id).map(|checks| format!("it has {checks}")));
+    help.push(scene.approvals(id));
+    Refusal::new(RefusalCode::NotDecided, reason, help.join("\n")).then(status_command(id))
 }
 
 fn no_proposal(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
@@ -154,15 +159,15 @@ fn withdrawn(scene: &Scene<'_>, id: EntryId) -> String {
     format!("{} was withdrawn", scene.titled(id))
 }
 
-/// Returns the withdrawal or the rejections of a superseded proposal, which its state hides.
-/// `None` if there are none, or if a renewal carries the change on.
-fn withdrawal_or_rejection(scene: &Scene<'_>, id: EntryId) -> Option<String> {
+/// Returns the withdrawal, the rejections or the failed checks of a superseded or stale proposal,
+/// which its state hides. `None` if there are none, or if a renewal carries the change on.
+fn hidden_reason(scene: &Scene<'_>, id: EntryId) -> Option<String> {
     let latest = scene.tally.current_version(id);
     match scene.tally.state(latest)? {
         State::Decided | State::Approved | State::Open | State::Queued => None,
         _ if scene.tally.is_withdrawn(id) => Some(withdrawn(scene, id)),
         _ if scene.rejecters(id).is_some() => Some(rejected(scene, id)),
-        _ => None,
+        _ => Some(format!("{} has {}", scene.titled(id), scene.failed_checks(id)?)),
     }
 }
 
@@ -174,7 +179,7 @@ fn superseded(scene: &Scene<'_>, id: EntryId, state: State) -> Refusal {
     } else {
         String::new()
     };
-    if let Some(reason) = withdrawal_or_rejection(scene, id) {
+    if let Some(reason) = hidden_reason(scene, id) {
         let help = format!("proposal {winner} was decided instead");
         return Refusal::new(RefusalCode::Superseded, reason, help).then(status_command(id));
     }

@@ -9,14 +9,14 @@ use super::commands::PushedRef;
 use super::links::Links;
 use super::refusal::{Refusal, RefusalCode};
 use super::settings::MAX_PUSH_KEY;
-use crate::charter::{Charter, MemberName, RefName};
-use crate::consensus::{Admission, Chain, Slot, Subject, Tally};
+use crate::charter::{Charter, RefName};
+use crate::consensus::{Admission, Chain, Need, Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LedgerRefs, RefProposal, Verdict};
 use crate::quote::shell_word;
 use crate::repo::CheckedOut;
 use crate::store::{LaneProblem, charter_in_force};
-use crate::wording::{and_more, approval_count, override_clause, with_commas};
+use crate::wording::{and_more, approval_count, counted, override_clause, with_commas};
 
 /// Everything that a push is judged by.
 pub struct Scene<'a> {
@@ -221,6 +221,16 @@ impl Scene<'_> {
         Some(list(&members))
     }
 
+    /// Names the checks that a member has reported as failed. `None` if there are none.
+    pub(super) fn failed_checks(&self, id: EntryId) -> Option<String> {
+        let results = self.tally.report(id)?.checks;
+        let failed: BTreeSet<_> = results.iter().filter(|it| !it.passed).map(|it| &it.check).collect();
+        if failed.is_empty() {
+            return None;
+        }
+        Some(format!("{}: {}", counted(failed.len(), "failed check"), list(&failed)))
+    }
+
     /// Says how many approvals a proposal has, and which it needs, for people.
     pub(super) fn approvals(&self, id: EntryId) -> String {
         let Some(report) = self.tally.report(id) else {
@@ -236,7 +246,12 @@ impl Scene<'_> {
             return has;
         }
         let missing = list(&report.missing);
-        format!("{has}\nit needs {}, possible from {missing}", report.needs)
+        match report.needs {
+            Need::Prevotes | Need::Precommits => {
+                format!("{has}\nit needs votes, which `git quorum sync` casts, from {missing}")
+            }
+            need => format!("{has}\nit needs {need}, possible from {missing}"),
+        }
     }
 }
 
@@ -247,12 +262,12 @@ pub(super) fn broken_slots(tally: &Tally) -> BTreeSet<Slot> {
 
 /// The most characters of a title that a refusal shows.
 const MAX_TITLE: usize = 40;
-/// The most members that a refusal lists.
-const MAX_MEMBERS: usize = 8;
+/// The most members or checks that a refusal lists.
+const MAX_NAMES: usize = 8;
 
-fn list(members: &BTreeSet<MemberName>) -> String {
-    let shown = with_commas(members.iter().take(MAX_MEMBERS));
-    shown + &and_more(members.len().saturating_sub(MAX_MEMBERS))
+fn list(names: &BTreeSet<impl std::fmt::Display>) -> String {
+    let shown = with_commas(names.iter().take(MAX_NAMES));
+    shown + &and_more(names.len().saturating_sub(MAX_NAMES))
 }
 
 /// Returns the argument of `git quorum propose` that moves a ref to this value.

@@ -48,22 +48,14 @@ fn only_a_decision_moves_the_protected_branch_that_is_checked_out(git: &Git) {
     ][..];
     let reset = &["reset", "-q", "--hard"][..];
     let undo = &["reset", "-q", "--merge"][..];
-    let told = desk.refused(&["merge", "topic"], none, undo);
-    assert!(
-        told.contains("hint: to put the files back: git read-tree -mu "),
-        "{told}"
-    );
-    assert!(
-        told.contains("hint: git switch -c NAME ")
-            && told.contains(" && git quorum propose -m TITLE"),
-        "{told}"
-    );
-    desk.refused(&["merge", "--ff-only", "topic"], none, undo);
+    let merging = &[none[0], none[1], "hint: first undo", none[3]];
+    desk.refused(&["merge", "topic"], merging, undo);
+    desk.refused(&["merge", "--ff-only", "topic"], merging, undo);
     let early = &["a merge made here", "git merge --abort"];
     desk.refused(&["merge", "side"], early, &["merge", "--abort"]);
     desk.refused(&["merge", "--no-ff", "topic"], early, &["merge", "--abort"]);
-    desk.refused(&["merge", "--no-verify", "side"], none, undo);
-    desk.refused(&["merge", "--no-verify", "--no-ff", "topic"], none, undo);
+    desk.refused(&["merge", "--no-verify", "side"], merging, undo);
+    desk.refused(&["merge", "--no-verify", "--no-ff", "topic"], merging, undo);
     desk.refused(&["reset", "--hard", "topic"], none, reset);
     desk.refused(
         &["reset", "--hard", "HEAD~1"],
@@ -71,8 +63,8 @@ fn only_a_decision_moves_the_protected_branch_that_is_checked_out(git: &Git) {
         reset,
     );
     desk.refused(&["reset", "--soft", "topic"], none, reset);
-    desk.refused(&["pull", ".", "topic"], none, undo);
-    desk.refused(&["pull", "--rebase", ".", "topic"], none, undo);
+    desk.refused(&["pull", ".", "topic"], merging, undo);
+    desk.refused(&["pull", "--rebase", ".", "topic"], merging, undo);
     desk.refused(&["rebase", "side"], none, &["rebase", "--abort"]);
     let picking = &[
         none[0],
@@ -133,7 +125,7 @@ fn only_a_decision_moves_the_protected_branch_that_is_checked_out(git: &Git) {
     desk.refused(&["am", &patch], applying, &["am", "--abort"]);
     push_undecided(&team, "wild");
     desk.git(&["fetch", "-q"]);
-    desk.refused(&["pull"], none, undo);
+    desk.refused(&["pull"], merging, undo);
     desk.refused(&["reset", "--hard", "origin/main"], none, reset);
 }
 

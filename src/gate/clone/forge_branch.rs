@@ -2,7 +2,7 @@
 //! The branch follows whatever the forge has, and gets no commits here.
 
 use super::forge;
-use super::recovery::{is_amend, keeping_command};
+use super::recovery::{Stopped, is_amend, with_merge_abort, with_proposal, with_undo};
 use super::state::{tracking, unreadable};
 use crate::gate::commands::PushedRef;
 use crate::gate::forge_branch::REASON;
@@ -35,6 +35,7 @@ pub(super) fn judge_move(
     scene: &Scene<'_>,
     moved: &PushedRef,
     seen: &[Oid],
+    stopped: Stopped,
 ) -> Result<(), Refusal> {
     let name = &moved.name;
     let refuse = |help: &str| Refusal::new(RefusalCode::NoProposal, REASON, help).about(name);
@@ -47,37 +48,27 @@ pub(super) fn judge_move(
         return Ok(());
     }
     if goes_back(repo, moved.old, new) {
-        let mut help = "to undo a change, revert it on another branch".to_owned();
-        if repo.head().map_err(unreadable)?.as_ref() == Some(name) {
-            let commit = new.short();
-            help += "\nafter git reset --hard, to put the files back: ";
-            help += &format!("git read-tree -mu {commit} HEAD");
-        }
-        return Err(refuse(&help));
+        let refusal = refuse("to undo a change, revert it on another branch");
+        return Err(with_undo(repo, refusal, name, new, stopped));
     }
     if matches!(is_amend(repo, moved), Ok(true)) {
         let help = "its commits cannot be amended; make a new one on a branch, and open a pull \
                     request or run git quorum propose --wait";
         return Err(refuse(help).then("git switch -c NAME"));
     }
-    let help = "keep the commit on a branch, and open a pull request or propose it; if the forge \
-                has merged it, run git fetch first";
-    let keep = keeping_command(repo, name, new)?;
-    let propose = scene.propose_command(name, "");
-    Err(refuse(help).then(format!("{keep} && {propose}")))
+    let help = "open a pull request or propose the commit; if the forge has merged it, run git fetch";
+    Err(with_proposal(repo, scene, refuse(help), name, new, stopped)?)
 }
 
 /// Returns the refusal of a merge commit on the branch.
 pub(super) fn merge_refusal(scene: &Scene<'_>, name: &str, forge: &str) -> Refusal {
     let fetched = shell_word(&format!("{forge}/{}", short_name(name)));
     let help = format!(
-        "undo the merge (git merge --abort), merge on a branch (git switch -c NAME), and open a \
-         pull request or propose it\n\
-         if the forge has rewritten the branch, follow it: git reset --keep {fetched}"
+        "if the forge has rewritten the branch, follow it: git reset --keep {fetched}\n\
+         otherwise open a pull request, or propose the other branch"
     );
-    Refusal::new(RefusalCode::NoProposal, REASON, help)
-        .about(name)
-        .then(scene.propose_command(name, ""))
+    let refusal = Refusal::new(RefusalCode::NoProposal, REASON, help).about(name);
+    with_merge_abort(refusal.then(scene.propose_command(name, "BRANCH")))
 }
 
 /// Returns the value of the branch that was last fetched from the forge.

@@ -8,7 +8,7 @@ use git_quorum_forge::GitAddress;
 use super::forge;
 use super::forge_branch;
 use super::protected_list;
-use super::recovery::{is_amend, keeping_command, with_undo_hint};
+use super::recovery::{Stopped, is_amend, with_merge_abort, with_proposal, with_way_back};
 use super::rule;
 use super::state::{
     CloneState, Protected, ledger_remote, may_be_protected, read_and_update_list, read_values,
@@ -23,7 +23,6 @@ use crate::gate::protected::{backing_decisions, not_backed, steps};
 use crate::gate::refusal::{Refusal, RefusalCode};
 use crate::gate::scene::{Scene, proposed, proposed_again, short_value};
 use crate::id::Oid;
-use crate::quote::shell_word;
 use crate::repo::Repo;
 
 /// The repository that a push goes to, as Git names it to `pre-push`.
@@ -74,15 +73,15 @@ pub fn judge_transaction(
         return Ok(());
     }
     let state = state?;
+    let stopped = Stopped::of(repo, reflog_action.unwrap_or_default());
     for update in moves {
-        let mut judged = judge_update(repo, &state, update, &remote, &values);
+        let mut judged = judge_update(repo, &state, update, &remote, &values, stopped);
         if judged.is_err() && forge::is_pulled(repo, update)? {
             judged = forge::judge_pull(repo, &update.name, |state| {
-                judge_update(repo, state, update, &remote, &values)
+                judge_update(repo, state, update, &remote, &values, stopped)
             });
         }
-        let action = reflog_action.unwrap_or_default();
-        judged.map_err(|refusal| with_undo_hint(repo, refusal, update, action))?;
+        judged.map_err(|refusal| with_way_back(repo, refusal, update, stopped))?;
     }
     Ok(())
 }
@@ -112,6 +111,7 @@ fn judge_update(
     update: &Update,
     remote: &str,
     values: &BTreeMap<String, Oid>,
+    stopped: Stopped,
 ) -> Result<(), Refusal> {
     let name = &update.name;
     let new = match update.new {
@@ -131,9 +131,9 @@ fn judge_update(
     let seen = state.seen(remote, name, values);
     state.with_scene(std::slice::from_ref(&moved), values, |scene| {
         if state.is_forge_branch(name) {
-            return forge_branch::judge_move(repo, scene, &moved, &seen);
+            return forge_branch::judge_move(repo, scene, &moved, &seen, stopped);
         }
-        judge_move(repo, scene, &moved, &seen)
+        judge_move(repo, scene, &moved, &seen, stopped)
             .or_else(|refusal| Err(forge::for_owner(repo, refusal, &moved)?))
     })
 }
@@ -144,6 +144,7 @@ fn judge_move(
     scene: &Scene<'_>,
     moved: &PushedRef,
     seen: &[Oid],
+    stopped: Stopped,
 ) -> Result<(), Refusal> {
     let PushedRef { name, old, new } = moved;
     let parsed = name.parse::<RefName>().ok();
@@ -159,7 +160,7 @@ fn judge_move(
     let goes_to_start = steps.first().is_some_and(|first| first.from == *new);
     if goes_to_start && ref_chain.chain.rivals.is_empty() {
         let reason = format!(
-            "{name} only moves forward, and decisions already lead on from {}",
+            "{name} only moves forward, and changes have landed since {}",
             short_value(*new)
         );
         let help = "to return to that value and drop what has landed since, propose it again";
@@ -167,7 +168,7 @@ fn judge_move(
         return Err(Refusal::new(RefusalCode::WentBack, reason, help).then(propose));
     }
     let refusal = not_backed(scene, parsed, &ref_chain, *old, *new);
-    Err(for_a_clone(repo, scene, refusal, moved)?)
+    Err(for_a_clone(repo, scene, refusal, moved, stopped)?)
 }
 
 /// Replaces help that is meant for somebody who pushes with help for somebody who works here.
@@ -176,6 +177,7 @@ fn for_a_clone(
     scene: &Scene<'_>,
     refusal: Refusal,
     moved: &PushedRef,
+    stopped: Stopped,
 ) -> Result<Refusal, Refusal> {
     let PushedRef { name, new, .. } = moved;
     let refusal = match (refusal.code, new) {
@@ -186,11 +188,8 @@ fn for_a_clone(
             .with_help("its commits cannot be amended; make a new one on a branch, and propose it")
             .then("git switch -c NAME"),
         (RefusalCode::NoProposal, Some(commit)) => {
-            let propose = scene.propose_command(name, "");
-            let help =
-                "keep the commit on a branch and propose it; if it is decided, run git quorum sync";
-            let keep = keeping_command(repo, name, *commit)?;
-            refusal.with_help(help).then(format!("{keep} && {propose}"))
+            let help = "if a quorum has approved this commit, `git quorum sync` fetches the approvals";
+            with_proposal(repo, scene, refusal.with_help(help), name, *commit, stopped)?
         }
         _ => refusal,
     };
@@ -214,14 +213,13 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
             Err(forge_branch::merge_refusal(scene, &branch, &forge))
         });
     }
-    let reason =
-        format!("{branch} is protected: a merge made here is a commit that nobody has decided on");
-    let help = "undo it (git merge --abort); get landed commits with git pull --ff-only, or merge on a branch (git switch -c NAME) and propose that";
-    let refusal = Refusal::new(RefusalCode::NoProposal, reason, help);
-    Err(refusal.then(format!(
-        "git quorum propose --onto {} -m TITLE",
-        shell_word(&branch)
-    )))
+    let reason = format!("{branch} is protected, and a merge made here is a commit that nobody has approved");
+    let help = "to ask for approval, propose the other branch";
+    state.with_scene(&[], &BTreeMap::new(), |scene| {
+        let propose = scene.propose_command(&branch, "BRANCH --merge");
+        let refusal = Refusal::new(RefusalCode::NoProposal, reason, help).then(propose);
+        Err(with_merge_abort(refusal))
+    })
 }
 
 /// Refuses a push that the server's gate would refuse, by what is known here. In the clone of a
@@ -322,13 +320,13 @@ fn with_sync_hint(scene: &Scene<'_>, refusal: Refusal, moved: &PushedRef) -> Ref
     let name = &moved.name;
     let refusal = refusal.about(name);
     if refusal.code == RefusalCode::NoProposal {
-        let help = "others may have proposed it: git quorum sync; if not, propose it";
+        let help = "propose the change; if somebody has done so already, `git quorum sync` fetches that";
         return refusal
             .with_help(help)
             .then(scene.propose_command(name, &proposed(moved.new)));
     }
     Refusal {
-        help: format!("{}\nothers may know more: git quorum sync", refusal.help),
+        help: format!("{}\nthis clone may be behind; `git quorum sync` fetches the newest approvals", refusal.help),
         ..refusal
     }
 }

@@ -1,10 +1,12 @@
-//! The commands that save her work after a refusal. Git changes files, the index and other refs before
+//! The commands that save the user's work after a refusal. Git changes files, the index and other refs before
 //! it asks the hook, so they depend on the command that was stopped.
 
 use super::state::unreadable;
 use super::transaction::{NewValue, Update};
+use crate::charter::RefName;
 use crate::gate::commands::PushedRef;
-use crate::gate::refusal::{Refusal, RefusalCode};
+use crate::gate::refusal::{NextCommand, Refusal, RefusalCode};
+use crate::gate::scene::Scene;
 use crate::id::Oid;
 use crate::quote::shell_word;
 use crate::repo::{Repo, RepoError};
@@ -12,14 +14,61 @@ use crate::repo::{Repo, RepoError};
 /// How many paths a command names at most.
 const NAMED_PATHS: usize = 20;
 
+/// The kind of Git command that a hook has stopped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stopped {
+    /// A merge or a pull. Its commits exist elsewhere, so undoing it loses nothing.
+    Merge,
+    /// Any other command. It may have made a commit that no branch has.
+    Other,
+}
+
+impl Stopped {
+    /// Reads the value of `GIT_REFLOG_ACTION`.
+    pub fn of(repo: &Repo, action: &str) -> Self {
+        // The rebase of a pull makes new commits.
+        if (action.starts_with("merge") || action.starts_with("pull")) && !is_rebasing(repo) {
+            Self::Merge
+        } else {
+            Self::Other
+        }
+    }
+}
+
+fn is_rebasing(repo: &Repo) -> bool {
+    repo.is_merging() && matches!(repo.head(), Ok(None))
+}
+
+/// Adds how to propose a refused commit. One that may be new is put on a branch first.
+pub(super) fn with_proposal(repo: &Repo, scene: &Scene<'_>, refusal: Refusal, name: &str, commit: Oid, stopped: Stopped) -> Result<Refusal, Refusal> {
+    if stopped == Stopped::Merge {
+        let propose = scene.propose_command(name, &commit.short());
+        return Ok(with_step(refusal, "to ask for approval", propose));
+    }
+    let keep = keeping_command(repo, name, commit)?;
+    let propose = scene.propose_command(name, "");
+    let words = "nothing is lost; this keeps your work on a new branch, and proposes it";
+    Ok(with_step(refusal, words, format!("{keep} && {propose}")))
+}
+
+/// Makes `command` the one next step. An earlier step moves into the help.
+fn with_step(mut refusal: Refusal, words: &str, command: String) -> Refusal {
+    if let Some(NextCommand::Here(later)) = &refusal.next {
+        refusal.help += &format!(": {later}");
+    }
+    refusal.help += &format!("\n{words}");
+    refusal.then(command)
+}
+
 /// Returns the command that puts a refused commit on a new branch.
-pub(super) fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<String, Refusal> {
+fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<String, Refusal> {
     let (whole, commit) = (commit, commit.short());
     let switch = format!("git switch -c NAME {commit}");
-    match repo.head().map_err(unreadable)? {
-        Some(head) if head == name => {}
-        None if repo.is_merging() => return Ok(format!("git rebase --abort && {switch}")),
-        _ => return Ok(switch),
+    if is_rebasing(repo) {
+        return Ok(format!("git rebase --abort && {switch}"));
+    }
+    if repo.head().map_err(unreadable)?.as_deref() != Some(name) {
+        return Ok(switch);
     }
     if repo.is_applying_patches() {
         return Ok("git checkout -b NAME && git am --continue".to_owned());
@@ -80,45 +129,49 @@ pub(super) fn is_amend(repo: &Repo, moved: &PushedRef) -> Result<bool, RepoError
         && objects.parents(old)? == objects.parents(new)?)
 }
 
-/// Adds how to put the files back, if Git may have changed them already: a fast-forward and a hard
-/// reset change the files before they ask the hook.
-pub(super) fn with_undo_hint(
-    repo: &Repo,
-    refusal: Refusal,
-    update: &Update,
-    action: &str,
-) -> Refusal {
+/// Adds the way back from what Git did before it asked the hook.
+pub(super) fn with_way_back(repo: &Repo, refusal: Refusal, update: &Update, stopped: Stopped) -> Refusal {
     let NewValue::Object(commit) = update.new else {
         return with_rename_hint(repo, refusal, &update.name);
     };
-    let is_checked_out = repo
-        .head()
-        .is_ok_and(|it| it.as_ref() == Some(&update.name));
-    let when = if action.starts_with("merge") || action.starts_with("pull") {
-        ""
-    } else if refusal.code == RefusalCode::WentBack && is_checked_out {
-        "after git reset --hard, "
-    } else {
+    // The commit may be new, so the refusal says how to keep it.
+    if stopped == Stopped::Other && refusal.code == RefusalCode::NoProposal {
         return refusal;
-    };
-    // `git reset --merge` would also throw away what is staged.
-    let mut undo = format!(
-        "{when}to put the files back: git read-tree -mu {} HEAD",
-        commit.short()
-    );
+    }
+    with_undo(repo, refusal, &update.name, commit, stopped)
+}
+
+/// Adds the command that undoes a refused move to `commit`, and keeps uncommitted work.
+pub(super) fn with_undo(repo: &Repo, refusal: Refusal, name: &str, commit: Oid, stopped: Stopped) -> Refusal {
+    if is_rebasing(repo) {
+        return with_step(refusal, "first undo the rebase", "git rebase --abort".to_owned());
+    }
+    if !repo.head().is_ok_and(|it| it.as_deref() == Some(name)) {
+        return refusal;
+    }
+    if matches!(repo.resolve("MERGE_HEAD"), Ok(Some(_))) {
+        return with_merge_abort(refusal);
+    }
+    if stopped == Stopped::Other {
+        // A hook cannot tell the kinds of reset apart. If only the index has changed, `read-tree`
+        // fails without touching a file.
+        let undo = format!("git read-tree -qmu {} HEAD || git reset -q", commit.short());
+        return with_step(refusal, "if Git has changed your files, first put them back", undo);
+    }
+    // The files are those of the commit already, so the first switch only moves HEAD.
+    // `git reset --merge` would throw away what is staged.
+    let branch = shell_word(RefName::shorten(name));
+    let mut undo = format!("git switch --detach {} && git switch {branch}", commit.short());
     if matches!(repo.resolve("MERGE_AUTOSTASH"), Ok(Some(_))) {
-        // Her edits are in no list, and the next pull would overwrite them.
-        undo += " && git merge --quit && git stash pop";
+        // The stashed edits are in no list yet, and the next pull would overwrite them.
+        undo = format!("git merge --quit && {undo} && git stash pop");
     }
-    if refusal.next.is_some() {
-        undo += "\nor, to go on with that commit:";
-    }
-    let help = if refusal.help.is_empty() {
-        undo
-    } else {
-        format!("{}\n{undo}", refusal.help)
-    };
-    Refusal { help, ..refusal }
+    with_step(refusal, "first undo what Git has done to your files; your own edits stay", undo)
+}
+
+/// Adds the command that undoes a merge which Git has not committed.
+pub(super) fn with_merge_abort(refusal: Refusal) -> Refusal {
+    with_step(refusal, "first undo the merge; your own edits stay", "git merge --abort".to_owned())
 }
 
 /// `git branch -M NAME main` deletes the branch NAME before the hook can refuse the new `main`.

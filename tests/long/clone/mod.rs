@@ -4,3 +4,4 @@
 mod allowed;
 mod chained;
 mod closed;
+mod way_back;

@@ -120,6 +120,31 @@ fn a_refused_push_is_proposed_as_the_gate_says() {
 }
 
 #[test]
+fn the_gate_and_the_hook_name_what_holds_a_change_up() {
+    let team = Team::new(&FOUR);
+    let [alice, bob, carol, dave] = team.seats.as_slice() else {
+        panic!()
+    };
+    alice.at(team.server.clone()).ok(&["install", "--server"]);
+    let proposal = alice.propose("a");
+    alice.ok(&["install"]);
+    let both_say = |words: &str| {
+        alice.git(&["fetch", "-q"]);
+        for option in ["--verify", "--no-verify"] {
+            let (succeeded, text) = typed(alice, &format!("git push {option} origin HEAD:main"));
+            assert!(!succeeded && text.contains(words), "{words}: {text}");
+        }
+    };
+    bob.ok(&["reject", &proposal, "-m", "No."]);
+    both_say("it was rejected by bob");
+    bob.run(&["check", &proposal, "--name", "lint", "--fail", "-m", "No."]);
+    both_say("it has 1 failed check: lint");
+    carol.approve(&proposal);
+    dave.approve(&proposal);
+    both_say("it needs votes, which `git quorum sync` casts");
+}
+
+#[test]
 fn a_refused_commit_is_proposed_as_the_hook_says() {
     let team = Team::new(&FOUR);
     let alice = &team.seats[0];
@@ -128,7 +153,7 @@ fn a_refused_commit_is_proposed_as_the_hook_says() {
     alice.git(&["add", "."]);
     let (succeeded, text) = typed(alice, "git commit -q -m a");
     assert!(!succeeded, "{text}");
-    let command = advised(&text, "hint: git switch").to_owned();
+    let command = advised(&text, "next: git switch").to_owned();
     let (succeeded, text) = typed(alice, &format!("git switch {command}"));
     assert!(succeeded, "{command}: {text}");
     assert_eq!(alice.git(&["status", "--porcelain"]), "");

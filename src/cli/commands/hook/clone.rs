@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use crate::cli::hints::Hint;
 use crate::cli::{CommandResult, Failure, Reply};
 use crate::client::{Code, has_service};
 use crate::gate::clone::{
@@ -69,23 +70,23 @@ fn answer(judge: impl Fn(&Repo) -> Result<(), Refusal>) -> CommandResult {
     let Err(refusal) = despite_damage(|| judge(&repo)) else {
         return Reply::new((), "");
     };
-    let next = match refusal.next {
-        Some(NextCommand::Here(command)) if has_service(&repo) => {
-            // This form takes the title from the commit.
-            let waiting = command.replace("quorum propose ", "quorum propose --wait ");
-            waiting.replace(" -m TITLE", "")
-        }
-        Some(NextCommand::Here(command)) => command,
-        Some(next @ NextCommand::OnServer(_)) => next.to_string(),
-        None => String::new(),
-    };
-    let hints: Vec<_> = [refusal.help, next]
-        .into_iter()
-        .filter(|text| !text.is_empty())
-        .collect();
-    Err(Failure::refusal(
-        refusal.code.code(),
-        refusal.reason,
-        hints.join("\n"),
-    ))
+    let mut hint = Hint::words(refusal.help);
+    match refusal.next {
+        Some(NextCommand::Here(command)) => hint.command = Some(command),
+        Some(next @ NextCommand::OnServer(_)) => hint.text += &format!("\n{next}"),
+        None => {}
+    }
+    if has_service(&repo) {
+        hint.text = for_a_panel(&hint.text);
+        hint.command = hint.command.as_deref().map(for_a_panel);
+    }
+    let failure = Failure::refusal(refusal.code.code(), refusal.reason, String::new());
+    Err(failure.with_next(Some(hint)))
+}
+
+/// Gives each `propose` the form that waits for the panel, and takes the title from the commit.
+fn for_a_panel(text: &str) -> String {
+    text.replace("quorum propose --wait", "quorum propose")
+        .replace("quorum propose", "quorum propose --wait")
+        .replace(" -m TITLE", "")
 }

@@ -22,7 +22,7 @@ fn a_refused_pull_returns_what_git_has_stashed_and_wakes_the_mirror() {
     );
     let refusal = solo.sh("echo mine >>readme && git pull");
     assert_has(&refusal.err, "proposes their merge now");
-    solo.works(command_in(&refusal.err, "git read-tree"));
+    solo.works(command_in(&refusal.err, "git merge --quit"));
     assert_eq!(solo.works("git status --short"), " M readme\n");
     // The next poll would come after five minutes, and this waits two.
     solo.wait(|| solo.has("bot"));
@@ -97,7 +97,7 @@ fn the_hint_keeps_staged_work_all_commits_of_a_sequence_and_a_renamed_branch() {
     let solo = started_after("true");
     let follow = |line: &str, name: &str| {
         let refusal = solo.sh(line).err;
-        solo.works(&command_in(&refusal, "hint: git ")["hint: ".len()..].replace("NAME", name));
+        solo.works(&command_in(&refusal, "next: git ")["next: ".len()..].replace("NAME", name));
     };
     solo.works("echo first >>readme && git add readme && echo fix >>readme");
     solo.works("echo staged >new && git add new && echo later >new");
@@ -160,7 +160,7 @@ fn the_hint_after_a_refused_commit_of_a_resolved_merge_lands_the_resolution() {
         let line =
             format!("git switch -q main; git merge side-{name}; echo both >{name} && git {commit}");
         let refusal = solo.sh(&line).err;
-        solo.works(&command_in(&refusal, "hint: git ")["hint: ".len()..].replace("NAME", name));
+        solo.works(&command_in(&refusal, "next: git ")["next: ".len()..].replace("NAME", name));
         assert_eq!(solo.works(&format!("git show main:{name}")), "both\n");
     }
 }
@@ -318,17 +318,14 @@ fn her_pre_push_hook_sees_the_proposed_branch_while_another_is_checked_out() {
 }
 
 #[test]
-fn a_refused_fast_forward_offers_two_ways_and_a_removal_names_a_forge_that_is_behind() {
+fn a_refused_fast_forward_is_undone_and_proposed_and_a_removal_names_a_forge_that_is_behind() {
     let solo = started_after("true");
     solo.wait_for_forge();
     solo.works("git switch -qc topic && touch new && git add new && git commit -qm New");
     let refusal = solo.sh("git switch -q main && git merge topic").err;
-    assert_has(
-        &refusal,
-        "HEAD\nhint: or, to go on with that commit:\nhint: git switch",
-    );
+    solo.works(command_in(&refusal, "git switch --detach"));
     solo.works("mv ../app.git ../away.git");
-    solo.works(&command_in(&refusal, "git switch").replace("NAME", "kept"));
+    solo.works(command_in(&refusal, "git quorum propose"));
     let removal = solo
         .app
         .run(&["stop", "--remove", "--owner-key", &solo.owner_key]);
