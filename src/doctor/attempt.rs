@@ -216,7 +216,10 @@ impl Findings {
             // The attempt ended before the protection was reached.
             Unclear { why, fix } => {
                 mend = fix.unwrap_or(mend);
-                (Status::NotTestable, format!("could not be completed: {why}"))
+                (
+                    Status::NotTestable,
+                    format!("could not be completed: {why}"),
+                )
             }
         };
         let found = format!("an attempt {} {result}", attempt.what);

@@ -70,7 +70,9 @@ fn examine_installation(repo: &Repo, findings: &mut Findings) {
             };
             findings.need(check, here, wording, INSTALL);
         }
-        Ok((_, Some(why))) => findings.missing(check, &format!("the hooks do not run: {why}"), INSTALL),
+        Ok((_, Some(why))) => {
+            findings.missing(check, &format!("the hooks do not run: {why}"), INSTALL)
+        }
         Err(error) => findings.not_tested(check, &error.to_string(), INSTALL),
     }
 }

@@ -39,7 +39,9 @@ pub(super) fn examine_names(
             missing: "Git could mistake these refs for protected ones",
         },
         Some(remote) => Wording {
-            holds: &format!("no ref on {remote} has a name that Git could mistake for a protected one"),
+            holds: &format!(
+                "no ref on {remote} has a name that Git could mistake for a protected one"
+            ),
             missing: &format!("Git could mistake these refs on {remote} for protected ones"),
         },
     };

@@ -4,7 +4,9 @@ use super::attempt::{Attempt, RECEIVE_PACK, TestPush};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::leftovers::examine_leftovers;
 use super::names::examine_names;
-use super::settings::{examine_permissions, examine_receiving, examine_repository, report_silenced};
+use super::settings::{
+    examine_permissions, examine_receiving, examine_repository, report_silenced,
+};
 use super::sharing::examine_sharing;
 use super::single_hook::{INSTALL, LoneHook, examine_script, lone_script, try_without_push};
 use super::targets::{targets, throw_away};
@@ -79,7 +81,11 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
 
 /// Examines the files and settings that Git needs to run the hook. The attempts prove more, but
 /// these findings explain why an attempt fails.
-fn examine_hook(repo: &Repo, foreign: &ForeignHooks, findings: &mut Findings) -> Result<(), RepoError> {
+fn examine_hook(
+    repo: &Repo,
+    foreign: &ForeignHooks,
+    findings: &mut Findings,
+) -> Result<(), RepoError> {
     let hooks = repo.git_dir().join("hooks");
     let hook = hooks.join("proc-receive");
     let wording = Wording {
@@ -112,8 +118,7 @@ fn examine_hook(repo: &Repo, foreign: &ForeignHooks, findings: &mut Findings) ->
         holds: "the server has no update hook that the gate would overrule",
         missing: "Git does not ask your update hook about protected refs, because the quorum decides there",
     };
-    let mend =
-        "to keep its rules, require a check: git quorum charter require-check -h";
+    let mend = "to keep its rules, require a check: git quorum charter require-check -h";
     findings.want(
         "update-hook",
         !repo.has_server_hook("update")?,
@@ -188,7 +193,9 @@ fn examine_ledger(
     let lone = match &single {
         Some(gate) if !gate.shadow => lone_script(repo, gate, findings),
         // The server's own hook runs first, and could refuse an attempt before the gate sees it.
-        None if foreign.pre_receive_is_taken => LoneHook::copy(&repo.git_dir().join("hooks/proc-receive"), "proc-receive"),
+        None if foreign.pre_receive_is_taken => {
+            LoneHook::copy(&repo.git_dir().join("hooks/proc-receive"), "proc-receive")
+        }
         _ => None,
     };
     let receive_pack = lone.as_ref().map(LoneHook::receive_pack);
@@ -267,7 +274,10 @@ impl ServerTests<'_> {
             .keys()
             .find(|name| matches!(refs.read(name), Some(LaneRef::Lane(_))));
         if let Some(lane) = lane {
-            let attempt = Attempt::on_server("lane-rewind", "to remove a member's latest entries from the ledger");
+            let attempt = Attempt::on_server(
+                "lane-rewind",
+                "to remove a member's latest entries from the ledger",
+            );
             findings.should_be_refused(&attempt, &self.push.send(lane, Some(self.stray)));
             let attempt = Attempt::on_server("lane-delete", "to delete all of a member's entries");
             findings.should_be_refused(&attempt, &self.push.send(lane, None));
@@ -275,7 +285,8 @@ impl ServerTests<'_> {
         let attempt = Attempt::on_server("genesis-delete", "to delete the ledger's first entry");
         findings.should_be_refused(&attempt, &self.push.send(&refs.genesis(), None));
         let stray = format!("{}{}", refs.prefix(), throw_away());
-        let attempt = Attempt::on_server("stray-name", "to create an unknown ref under refs/quorum/");
+        let attempt =
+            Attempt::on_server("stray-name", "to create an unknown ref under refs/quorum/");
         findings.should_be_refused(&attempt, &self.push.send(&stray, Some(self.stray)));
     }
 
@@ -384,10 +395,7 @@ impl ServerTests<'_> {
         let Some(name) = names.iter().find(|name| !is_protected(self.charter, name)) else {
             return;
         };
-        let attempt = Attempt::on_server(
-            "ordinary-branch",
-            "to create an unprotected ref",
-        );
+        let attempt = Attempt::on_server("ordinary-branch", "to create an unprotected ref");
         let trial = TestPush {
             atomic: true,
             ..self.push

@@ -83,7 +83,8 @@ pub fn try_single_hook(repo: &Repo) -> Result<Option<Finding>, RepoError> {
             receive_pack: &lone.receive_pack(),
             atomic: false,
         };
-        let attempt = Attempt::on_server("stray-name", "to create an unknown ref under refs/quorum/");
+        let attempt =
+            Attempt::on_server("stray-name", "to create an unknown ref under refs/quorum/");
         findings.should_be_refused(&attempt, &trial.send("refs/quorum/trial", genesis));
     }
     let mut all = findings.0.into_iter();

@@ -124,15 +124,26 @@ fn undecided(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
         State::Rejected => rejected(scene, id),
         State::Withdrawn => withdrawn(scene, id),
         State::Stale => hidden_reason(scene, id).unwrap_or_else(|| {
-            format!("{} is out of date: the ref or its rules have changed", scene.titled(id))
+            format!(
+                "{} is out of date: the ref or its rules have changed",
+                scene.titled(id)
+            )
         }),
         State::Open | State::Approved => format!("{} is not decided", scene.titled(id)),
     };
     let mut help = Vec::new();
     if matches!(state, State::Open | State::Approved) {
-        help.extend(scene.rejecters(id).map(|members| format!("it was rejected by {members}")));
+        help.extend(
+            scene
+                .rejecters(id)
+                .map(|members| format!("it was rejected by {members}")),
+        );
     }
-    help.extend(scene.failed_checks(id).map(|checks| format!("it has {checks}")));
+    help.extend(
+        scene
+            .failed_checks(id)
+            .map(|checks| format!("it has {checks}")),
+    );
     help.push(scene.approvals(id));
     Refusal::new(RefusalCode::NotDecided, reason, help.join("\n")).then(status_command(id))
 }
@@ -167,7 +178,11 @@ fn hidden_reason(scene: &Scene<'_>, id: EntryId) -> Option<String> {
         State::Decided | State::Approved | State::Open | State::Queued => None,
         _ if scene.tally.is_withdrawn(id) => Some(withdrawn(scene, id)),
         _ if scene.rejecters(id).is_some() => Some(rejected(scene, id)),
-        _ => Some(format!("{} has {}", scene.titled(id), scene.failed_checks(id)?)),
+        _ => Some(format!(
+            "{} has {}",
+            scene.titled(id),
+            scene.failed_checks(id)?
+        )),
     }
 }
 

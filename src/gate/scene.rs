@@ -224,11 +224,19 @@ impl Scene<'_> {
     /// Names the checks that a member has reported as failed. `None` if there are none.
     pub(super) fn failed_checks(&self, id: EntryId) -> Option<String> {
         let results = self.tally.report(id)?.checks;
-        let failed: BTreeSet<_> = results.iter().filter(|it| !it.passed).map(|it| &it.check).collect();
+        let failed: BTreeSet<_> = results
+            .iter()
+            .filter(|it| !it.passed)
+            .map(|it| &it.check)
+            .collect();
         if failed.is_empty() {
             return None;
         }
-        Some(format!("{}: {}", counted(failed.len(), "failed check"), list(&failed)))
+        Some(format!(
+            "{}: {}",
+            counted(failed.len(), "failed check"),
+            list(&failed)
+        ))
     }
 
     /// Says how many approvals a proposal has, and which it needs, for people.

@@ -113,7 +113,12 @@ impl HookFile {
 
     /// Installs a script like [`Self::put`], unless somebody else's hook needs the place. If an
     /// earlier release has moved such a hook, it gets its place back.
-    pub fn put_unless_taken(&self, template: &str, program: &Path, changes: &mut Vec<String>) -> Result<(), InstallError> {
+    pub fn put_unless_taken(
+        &self,
+        template: &str,
+        program: &Path,
+        changes: &mut Vec<String>,
+    ) -> Result<(), InstallError> {
         if self.is_badly_chained() {
             self.restore(changes)?;
         }
@@ -122,7 +127,10 @@ impl HookFile {
         }
         let original = self.original();
         if script::exists(&original) {
-            return Err(InstallError::TwoHooks { hook: self.hook(), original });
+            return Err(InstallError::TwoHooks {
+                hook: self.hook(),
+                original,
+            });
         }
         Ok(())
     }

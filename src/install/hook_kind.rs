@@ -42,13 +42,17 @@ fn may_notice_sourcing(path: &Path) -> bool {
         return true;
     };
     let text = String::from_utf8_lossy(&bytes);
-    text.contains("BASH_SOURCE") || text.contains("(return 0") || text.contains("(return 2>") || text.lines().any(uses_own_file)
+    text.contains("BASH_SOURCE")
+        || text.contains("(return 0")
+        || text.contains("(return 2>")
+        || text.lines().any(uses_own_file)
 }
 
 /// Whether a line may run or read the file `$0`, as in `exec bash "$0"`. It would get our script.
 fn uses_own_file(line: &str) -> bool {
-    const NEED_ONLY_THE_NAME: [&str; 8] =
-        ["basename", "dirname", "readlink", "realpath", "echo", "printf", "case ", "awk"];
+    const NEED_ONLY_THE_NAME: [&str; 8] = [
+        "basename", "dirname", "readlink", "realpath", "echo", "printf", "case ", "awk",
+    ];
     if line.trim_start().starts_with('#') || NEED_ONLY_THE_NAME.iter().any(|it| line.contains(it)) {
         return false;
     }
@@ -94,10 +98,19 @@ mod tests {
 
     #[test]
     fn a_script_may_use_its_name_but_not_its_file() {
-        for line in [r#"exec bash "$0" "$@""#, "sed 1,9d <$0|sh", "exec perl -x ${0}"] {
+        for line in [
+            r#"exec bash "$0" "$@""#,
+            "sed 1,9d <$0|sh",
+            "exec perl -x ${0}",
+        ] {
             assert!(uses_own_file(line), "{line}");
         }
-        for line in [r#". "$(dirname -- "$0")/_/husky.sh""#, r#"for hook in "$0".d/*"#, "name=${0##*/}", "# Usage: $0"] {
+        for line in [
+            r#". "$(dirname -- "$0")/_/husky.sh""#,
+            r#"for hook in "$0".d/*"#,
+            "name=${0##*/}",
+            "# Usage: $0",
+        ] {
             assert!(!uses_own_file(line), "{line}");
         }
     }

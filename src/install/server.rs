@@ -244,7 +244,11 @@ impl Installation<'_> {
     ) -> Result<(), InstallError> {
         // Only `pre-receive` can be taken here, and the gate holds without it.
         for (event, text) in HOOKS {
-            HookFile::new(self.layout, event).put_unless_taken(text, &options.program, &mut self.changes)?;
+            HookFile::new(self.layout, event).put_unless_taken(
+                text,
+                &options.program,
+                &mut self.changes,
+            )?;
         }
         if override_path {
             self.set(HOOKS_PATH, &text_of(&self.layout.own_hooks())?)?;

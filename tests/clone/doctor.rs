@@ -107,10 +107,20 @@ fn the_doctor_says_that_it_did_not_test_the_server(git: &Git) {
     assert_eq!(run.code, 0, "{run:?}");
     let verdict = "This clone's hooks work. The server was not tested";
     assert!(run.out.starts_with(verdict), "{run:?}");
-    assert!(run.out.ends_with("next: on the server, run: git quorum doctor\n"), "{run:?}");
+    assert!(
+        run.out
+            .ends_with("next: on the server, run: git quorum doctor\n"),
+        "{run:?}"
+    );
 
     let run = seat.at(team.server.clone()).run(&["doctor"]);
     assert_eq!(run.code, 7, "{run:?}");
-    assert!(run.out.starts_with("This server has no working gate."), "{run:?}");
-    assert!(run.out.ends_with("next: git quorum install --server\n"), "{run:?}");
+    assert!(
+        run.out.starts_with("This server has no working gate."),
+        "{run:?}"
+    );
+    assert!(
+        run.out.ends_with("next: git quorum install --server\n"),
+        "{run:?}"
+    );
 }

@@ -145,7 +145,8 @@ fn a_clone_of_a_server_without_a_ledger_is_told_to_found_one() {
     let seat = world.seat("alice", server.to_str().unwrap());
     let answer = seat.no(3, "NO_LEDGER", &["join"]);
     says(&answer, "message", &["origin"]);
-    says(&answer, "next", &["git quorum init "]);
+    says(&answer, "next", &["git quorum team new "]);
+    says(&answer, "hint", &["git quorum init "]);
 }
 
 #[test]

@@ -199,7 +199,10 @@ fn a_hook_that_an_earlier_release_silenced_in_a_clone_runs_again() {
     bench.install();
     let script = "#!/bin/bash\n(return 0 2>/dev/null) || echo mine >>\"$RAN\"\n";
     bench.put(".git/hooks/pre-push.before-git-quorum", script, 0o755);
-    assert_eq!(bench.no(7, "NOT_SOUND", &["doctor"])["hint"], "git quorum install");
+    assert_eq!(
+        bench.no(7, "NOT_SOUND", &["doctor"])["hint"],
+        "git quorum install"
+    );
     bench.install();
     assert_eq!(bench.work(), ["mine"]);
     bench.assert_gated();

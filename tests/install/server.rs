@@ -106,19 +106,26 @@ fn a_foreign_proc_receive_hook_is_never_replaced() {
 }
 
 /// Runs the checks in the directory that is named after the hook.
-const DISPATCH: &str = "for check in \"$0\".d/*; do test ! -x \"$check\" || \"$check\" || exit; done\n";
+const DISPATCH: &str =
+    "for check in \"$0\".d/*; do test ! -x \"$check\" || \"$check\" || exit; done\n";
 
 /// A server with a check that refuses the branch `secret`, and a shared script that runs it.
 fn server_with_check() -> Bench {
     let bench = server();
-    bench.put("hooks/pre-receive.d/scan", "#!/bin/sh\n! grep refs/heads/secret\n", 0o755);
+    bench.put(
+        "hooks/pre-receive.d/scan",
+        "#!/bin/sh\n! grep refs/heads/secret\n",
+        0o755,
+    );
     bench.put("../dispatch", &format!("#!/bin/sh\n{DISPATCH}"), 0o755);
     bench
 }
 
 fn accepts_branch(bench: &Bench, name: &str) -> bool {
     let refspec = format!("HEAD:refs/heads/{name}");
-    let is_accepted = bench.team.seats[0].try_git(&["push", "origin", &refspec]).ok;
+    let is_accepted = bench.team.seats[0]
+        .try_git(&["push", "origin", &refspec])
+        .ok;
     if is_accepted {
         bench.git(&["branch", "-D", name]);
     }
@@ -151,9 +158,15 @@ fn a_pre_receive_hook_of_any_kind_still_refuses_what_it_refused() {
     for (start, can_be_chained) in [
         ("#!/bin/sh", true),
         ("#!/usr/bin/env -S sh -e", false),
-        ("#!/bin/bash\ntest \"$BASH_SOURCE\" = \"$0\" || exit 0", false),
+        (
+            "#!/bin/bash\ntest \"$BASH_SOURCE\" = \"$0\" || exit 0",
+            false,
+        ),
         ("#!/bin/bash\n(return 0 2>/dev/null) && exit 0", false),
-        ("#!/bin/sh\ntest -n \"$BASH_VERSION\" || exec bash \"$0\"", false),
+        (
+            "#!/bin/sh\ntest -n \"$BASH_VERSION\" || exec bash \"$0\"",
+            false,
+        ),
     ] {
         bench.put("hooks/pre-receive", &format!("{start}\n{DISPATCH}"), 0o755);
         check(can_be_chained);

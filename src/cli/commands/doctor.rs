@@ -92,7 +92,9 @@ pub fn run(args: DoctorArgs) -> CommandResult {
             setting = Setting::PanelElsewhere;
         }
         if let Some(roster) = panel_health::roster(&session)? {
-            diagnosis.findings.extend(machines::findings(&roster, panel_health::now()));
+            diagnosis
+                .findings
+                .extend(machines::findings(&roster, panel_health::now()));
         }
     }
     let mut answer = conclude(diagnosis).notes(notes);
@@ -113,7 +115,10 @@ fn next_step(diagnosis: &Diagnosis, setting: Setting) -> Option<NextStep> {
         Setting::Clone => "on the server, run: git quorum doctor",
         Setting::PanelElsewhere => "on the panel's machine, run: git quorum doctor",
         Setting::Panel => {
-            let health = diagnosis.findings.iter().find(|it| it.check == PANEL_HEALTH && it.status != Status::Proven)?;
+            let health = diagnosis
+                .findings
+                .iter()
+                .find(|it| it.check == PANEL_HEALTH && it.status != Status::Proven)?;
             health.mend.as_str()
         }
         Setting::Server | Setting::NoRemote => return None,

@@ -150,9 +150,15 @@ fn clone_text(installed: &InstalledClone) -> String {
 
 fn server_text(installed: &InstalledServer) -> String {
     let place = quote::path(&installed.repository);
-    let details = format!("{}It trusts ledger {}.", change_lines(&installed.changes), installed.ledger);
+    let details = format!(
+        "{}It trusts ledger {}.",
+        change_lines(&installed.changes),
+        installed.ledger
+    );
     if installed.shadow {
-        return format!("The gate is in shadow mode in {place}: it only records what it would refuse.\n{details}\n");
+        return format!(
+            "The gate is in shadow mode in {place}: it only records what it would refuse.\n{details}\n"
+        );
     }
     let effect = if installed.founded {
         "only a quorum can move a protected branch"

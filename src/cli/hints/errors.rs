@@ -77,7 +77,9 @@ pub fn usual(code: Code) -> Hint {
         Code::LinkedHooks => Hint::words(
             "replace the link by a directory of this repository, with links to the hooks that are needed",
         ),
-        Code::NotBare => Hint::words("run it in the bare repository that people push to"),
+        Code::NotBare => Hint::words(
+            "run it in the bare repository that people push to; `git remote -v` shows where that is",
+        ),
         Code::NotExecutable => Hint::words("the file system must keep executable bits"),
         Code::WriteFailed => Hint::words("run it as the user that owns the repository"),
         Code::Git => Hint::words("do what git asks for, and run the command again"),

@@ -5,6 +5,7 @@ use std::path::Path;
 use super::forge::forge;
 use super::hint::Hint;
 use crate::charter::MemberName;
+use crate::client::session::project::{CREATE_IN_A_CLONE, WAYS_TO_BEGIN};
 use crate::client::{NextStep, Repeat, Replacement, Ruling};
 use crate::id::{EntryId, Oid};
 use crate::quote::{shell_path, shell_word};
@@ -322,10 +323,11 @@ pub fn step(next: &NextStep) -> Hint {
             "commit, move or delete them, and run it again; to see them",
             format!("git -C {} status --ignored", shell_path(folder)),
         ),
+        // `join` needs no key, and says how to begin if the remote has no ledger either.
         NextStep::JoinOrInit => Hint::both(
-            "`git quorum preview` shows what reviewers would say, without setting anything up\n\
-             `git quorum start` protects this repository; if a team has a ledger on the remote, join it",
-            "git quorum join --as NAME --key FILE",
+            "if the project is not protected yet, use `git quorum team new NAME...` or `git quorum start`\n\
+             otherwise fetch its ledger, which git clone leaves out; members add --as NAME --key FILE",
+            "git quorum join",
         ),
         NextStep::TellMembers(ledger) => Hint::both(
             format!(
@@ -367,8 +369,12 @@ pub fn step(next: &NextStep) -> Hint {
             ),
         ),
         NextStep::Found => Hint::both(
-            "if there is one elsewhere, name that remote: git quorum join --remote NAME; otherwise run `git quorum start`, or create one for a team",
-            "git quorum init --as NAME --key FILE --protect main --member NAME=FILE.pub",
+            format!(
+                "{WAYS_TO_BEGIN}\n\
+                 if the members have keys of their own: git quorum init -h\n\
+                 if another remote has the ledger: git quorum join --remote NAME"
+            ),
+            "git quorum team new NAME...",
         ),
         NextStep::Observe => observe("git config --unset quorum.member".to_owned()),
         // Without a value here, the member of the main working tree would count.
@@ -403,10 +409,10 @@ pub fn step(next: &NextStep) -> Hint {
             )
         }
         NextStep::AddMember => Hint::words("add it with --member"),
-        NextStep::ChooseLedger => Hint::words(
-            "if your team has no ledger yet, create one: git quorum team new -h, or git quorum init -h\n\
-             to use an existing ledger in a clone: git quorum join --genesis ID; on a server: git quorum install --server --genesis ID",
-        ),
+        NextStep::ChooseLedger => Hint::words(format!(
+            "{CREATE_IN_A_CLONE}\n\
+             if a ledger exists elsewhere, name it: git quorum install --server --genesis ID"
+        )),
         NextStep::InstallServer => Hint::words(
             "in a repository that people push to: git quorum install --server; otherwise run it in a working tree",
         ),

@@ -91,7 +91,7 @@ pub(crate) fn named_ledger(repo: &Repo) -> Result<Option<EntryId>> {
 }
 
 /// Returns the error for a repository without a ledger, with the step that suits its project.
-pub(super) fn no_ledger(repo: &Repo) -> Error {
+pub(crate) fn no_ledger(repo: &Repo) -> Error {
     // A hint that cannot be read must not hide the error.
     if let Ok(Some(ledger)) = named_ledger(repo) {
         let message = format!(
@@ -102,10 +102,14 @@ pub(super) fn no_ledger(repo: &Repo) -> Error {
         return Error::new(Code::NoLedger, message).next(NextStep::Do(next));
     }
     let error = Error::from(LoadError::NoLedger);
+    if repo.is_bare() {
+        let next = format!(
+            "{CREATE_IN_A_CLONE}\nin a copy of a server, fetch the ledger: git quorum join"
+        );
+        return error.next(NextStep::Do(next));
+    }
     if matches!(repo.has_remotes(), Ok(false)) {
-        let next = "see what reviewers would say, without setting anything up: git quorum preview\n\
-                    protect it: git quorum start; for a team with a server: git quorum init -h";
-        return error.next(NextStep::Do(next.to_owned()));
+        return error.next(NextStep::Do(WAYS_TO_BEGIN.to_owned()));
     }
     error
 }
@@ -118,9 +122,19 @@ pub(super) fn no_ledger_to_audit(repo: &Repo) -> Error {
     }
     let next = "ask a member for the ledger id, then fetch and check the ledger: \
                 git quorum verify --genesis ID\n\
-                if the project is not protected yet: git quorum start, or git quorum team new -h";
+                without the id, trust the ledger that the remote has, if any: git quorum join";
     error.next(NextStep::Do(next.to_owned()))
 }
+
+/// What to do in a project that has no ledger anywhere.
+pub(crate) const WAYS_TO_BEGIN: &str = "\
+    to create a ledger, name the members of your team: git quorum team new NAME...\n\
+    or let reviewer programs judge each change: git quorum start\n\
+    or see what they would say, without setting anything up: git quorum preview";
+
+/// What to do on a server that has no ledger.
+pub(crate) const CREATE_IN_A_CLONE: &str =
+    "in a clone of this repository, create a ledger for your team: git quorum team new NAME...";
 
 /// How somebody takes part whose machine does not run the panel.
 pub(crate) const WAYS_IN: &str = "\

@@ -7,13 +7,14 @@ use serde::Serialize;
 
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result, path_setting};
+use crate::client::session::project::{CREATE_IN_A_CLONE, no_ledger};
 use crate::client::session::usual_remote;
 use crate::client::{Code, NextStep, Note};
 use crate::doctor::{TRIAL_PUSH, try_single_hook};
 use crate::id::EntryId;
 use crate::install::{
-    self, CloneOptions, ForeignHooks, GateForm, InstallError, InstalledClone, InstalledServer, ServerOptions,
-    Uninstalled,
+    self, CloneOptions, ForeignHooks, GateForm, InstallError, InstalledClone, InstalledServer,
+    ServerOptions, Uninstalled,
 };
 use crate::quote::shell_path;
 use crate::repo::Repo;
@@ -63,7 +64,10 @@ pub fn install(repo: &Repo, request: &Install) -> Result<Answer<Installed>> {
                 program: program.clone(),
                 remote: configured_remote(with_command_settings, remote.as_deref())?,
             };
-            let installed = install::install_clone(repo, &options)?;
+            let installed = match install::install_clone(repo, &options) {
+                Err(InstallError::NoLedger) => return Err(no_ledger(repo)),
+                installed => installed?,
+            };
             let mut notes: Vec<_> = installed.notes.iter().cloned().map(Note::Install).collect();
             if options.remote.is_none() && !repo.remotes()?.is_empty() {
                 notes.push(Note::NoRemoteForLanes);
@@ -103,7 +107,8 @@ pub fn install_gate(
     }
     let doctor = format!("git -C {} quorum doctor", shell_path(server.git_dir()));
     let next = if form.into.is_some() {
-        "give the files to the forge; for GitLab, pipe a tar of custom_hooks to `gitaly hooks set`".to_owned()
+        "give the files to the forge; for GitLab, pipe a tar of custom_hooks to `gitaly hooks set`"
+            .to_owned()
     } else if installed.shadow {
         format!("see what the gate would have refused: {doctor}")
     } else if installed.forge.is_some() {
@@ -144,7 +149,10 @@ fn notes_on_foreign_hooks(server: &Repo, gate: &InstalledServer) -> Result<Vec<N
              decides there. To keep its rules, require a check: git quorum charter require-check -h",
         );
     }
-    Ok(notes.into_iter().map(|text| Note::Install(text.to_owned())).collect())
+    Ok(notes
+        .into_iter()
+        .map(|text| Note::Install(text.to_owned()))
+        .collect())
 }
 
 fn advice(words: &str) -> NextStep {
@@ -212,7 +220,9 @@ impl From<InstallError> for Error {
             InstallError::Partial => (Code::Incomplete, Some(NextStep::CloneAgain)),
             InstallError::HooksPath(..) => (Code::HooksPath, None),
             InstallError::LinkedHooks(_) => (Code::LinkedHooks, None),
-            InstallError::ForeignHook(hook) if hook.ends_with("proc-receive") => (Code::ForeignHook, None),
+            InstallError::ForeignHook(hook) if hook.ends_with("proc-receive") => {
+                (Code::ForeignHook, None)
+            }
             InstallError::ForeignHook(_) => {
                 let step = "shadow mode needs the place of this hook, which may check nothing under another name\n\
                             the real gate lets it run as pre-receive: git quorum install --server\n\
@@ -236,7 +246,11 @@ impl From<InstallError> for Error {
             }
             InstallError::NotRun(_) => (Code::HooksNotRun, None),
             InstallError::NoLedger => (Code::NoLedger, Some(NextStep::ChooseLedger)),
-            InstallError::Several(_) => (Code::SeveralLedgers, Some(NextStep::ChooseLedger)),
+            InstallError::Several(_) => {
+                let step = "choose one in a clone: git quorum join --genesis ID\n\
+                            or on a server: git quorum install --server --genesis ID";
+                (Code::SeveralLedgers, Some(advice(step)))
+            }
             InstallError::OtherLedger { .. } => (Code::OtherLedger, Some(NextStep::Unpin)),
             InstallError::Ledger(_) => (Code::BadLedger, None),
             InstallError::Path(_) => (Code::BadPath, None),
@@ -257,10 +271,7 @@ impl From<InstallError> for Error {
                 Code::ForeignHook,
                 Some(advice("move that file away, and install again")),
             ),
-            InstallError::Unfounded => (
-                Code::NoLedger,
-                Some(advice("create and push it in a clone: git quorum init -h")),
-            ),
+            InstallError::Unfounded => (Code::NoLedger, Some(advice(CREATE_IN_A_CLONE))),
             InstallError::Repo(_) => (Code::Git, None),
         };
         if let InstallError::Repo(error) = error {

@@ -56,8 +56,16 @@ pub(super) fn judge_move(
                     request or run git quorum propose --wait";
         return Err(refuse(help).then("git switch -c NAME"));
     }
-    let help = "open a pull request or propose the commit; if the forge has merged it, run git fetch";
-    Err(with_proposal(repo, scene, refuse(help), name, new, stopped)?)
+    let help =
+        "open a pull request or propose the commit; if the forge has merged it, run git fetch";
+    Err(with_proposal(
+        repo,
+        scene,
+        refuse(help),
+        name,
+        new,
+        stopped,
+    )?)
 }
 
 /// Returns the refusal of a merge commit on the branch.

@@ -188,7 +188,8 @@ fn for_a_clone(
             .with_help("its commits cannot be amended; make a new one on a branch, and propose it")
             .then("git switch -c NAME"),
         (RefusalCode::NoProposal, Some(commit)) => {
-            let help = "if a quorum has approved this commit, `git quorum sync` fetches the approvals";
+            let help =
+                "if a quorum has approved this commit, `git quorum sync` fetches the approvals";
             with_proposal(repo, scene, refusal.with_help(help), name, *commit, stopped)?
         }
         _ => refusal,
@@ -213,7 +214,9 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
             Err(forge_branch::merge_refusal(scene, &branch, &forge))
         });
     }
-    let reason = format!("{branch} is protected, and a merge made here is a commit that nobody has approved");
+    let reason = format!(
+        "{branch} is protected, and a merge made here is a commit that nobody has approved"
+    );
     let help = "to ask for approval, propose the other branch";
     state.with_scene(&[], &BTreeMap::new(), |scene| {
         let propose = scene.propose_command(&branch, "BRANCH --merge");
@@ -320,13 +323,17 @@ fn with_sync_hint(scene: &Scene<'_>, refusal: Refusal, moved: &PushedRef) -> Ref
     let name = &moved.name;
     let refusal = refusal.about(name);
     if refusal.code == RefusalCode::NoProposal {
-        let help = "propose the change; if somebody has done so already, `git quorum sync` fetches that";
+        let help =
+            "propose the change; if somebody has done so already, `git quorum sync` fetches that";
         return refusal
             .with_help(help)
             .then(scene.propose_command(name, &proposed(moved.new)));
     }
     Refusal {
-        help: format!("{}\nthis clone may be behind; `git quorum sync` fetches the newest approvals", refusal.help),
+        help: format!(
+            "{}\nthis clone may be behind; `git quorum sync` fetches the newest approvals",
+            refusal.help
+        ),
         ..refusal
     }
 }

@@ -40,7 +40,14 @@ fn is_rebasing(repo: &Repo) -> bool {
 }
 
 /// Adds how to propose a refused commit. One that may be new is put on a branch first.
-pub(super) fn with_proposal(repo: &Repo, scene: &Scene<'_>, refusal: Refusal, name: &str, commit: Oid, stopped: Stopped) -> Result<Refusal, Refusal> {
+pub(super) fn with_proposal(
+    repo: &Repo,
+    scene: &Scene<'_>,
+    refusal: Refusal,
+    name: &str,
+    commit: Oid,
+    stopped: Stopped,
+) -> Result<Refusal, Refusal> {
     if stopped == Stopped::Merge {
         let propose = scene.propose_command(name, &commit.short());
         return Ok(with_step(refusal, "to ask for approval", propose));
@@ -130,7 +137,12 @@ pub(super) fn is_amend(repo: &Repo, moved: &PushedRef) -> Result<bool, RepoError
 }
 
 /// Adds the way back from what Git did before it asked the hook.
-pub(super) fn with_way_back(repo: &Repo, refusal: Refusal, update: &Update, stopped: Stopped) -> Refusal {
+pub(super) fn with_way_back(
+    repo: &Repo,
+    refusal: Refusal,
+    update: &Update,
+    stopped: Stopped,
+) -> Refusal {
     let NewValue::Object(commit) = update.new else {
         return with_rename_hint(repo, refusal, &update.name);
     };
@@ -142,9 +154,19 @@ pub(super) fn with_way_back(repo: &Repo, refusal: Refusal, update: &Update, stop
 }
 
 /// Adds the command that undoes a refused move to `commit`, and keeps uncommitted work.
-pub(super) fn with_undo(repo: &Repo, refusal: Refusal, name: &str, commit: Oid, stopped: Stopped) -> Refusal {
+pub(super) fn with_undo(
+    repo: &Repo,
+    refusal: Refusal,
+    name: &str,
+    commit: Oid,
+    stopped: Stopped,
+) -> Refusal {
     if is_rebasing(repo) {
-        return with_step(refusal, "first undo the rebase", "git rebase --abort".to_owned());
+        return with_step(
+            refusal,
+            "first undo the rebase",
+            "git rebase --abort".to_owned(),
+        );
     }
     if !repo.head().is_ok_and(|it| it.as_deref() == Some(name)) {
         return refusal;
@@ -156,22 +178,37 @@ pub(super) fn with_undo(repo: &Repo, refusal: Refusal, name: &str, commit: Oid, 
         // A hook cannot tell the kinds of reset apart. If only the index has changed, `read-tree`
         // fails without touching a file.
         let undo = format!("git read-tree -qmu {} HEAD || git reset -q", commit.short());
-        return with_step(refusal, "if Git has changed your files, first put them back", undo);
+        return with_step(
+            refusal,
+            "if Git has changed your files, first put them back",
+            undo,
+        );
     }
     // The files are those of the commit already, so the first switch only moves HEAD.
     // `git reset --merge` would throw away what is staged.
     let branch = shell_word(RefName::shorten(name));
-    let mut undo = format!("git switch --detach {} && git switch {branch}", commit.short());
+    let mut undo = format!(
+        "git switch --detach {} && git switch {branch}",
+        commit.short()
+    );
     if matches!(repo.resolve("MERGE_AUTOSTASH"), Ok(Some(_))) {
         // The stashed edits are in no list yet, and the next pull would overwrite them.
         undo = format!("git merge --quit && {undo} && git stash pop");
     }
-    with_step(refusal, "first undo what Git has done to your files; your own edits stay", undo)
+    with_step(
+        refusal,
+        "first undo what Git has done to your files; your own edits stay",
+        undo,
+    )
 }
 
 /// Adds the command that undoes a merge which Git has not committed.
 pub(super) fn with_merge_abort(refusal: Refusal) -> Refusal {
-    with_step(refusal, "first undo the merge; your own edits stay", "git merge --abort".to_owned())
+    with_step(
+        refusal,
+        "first undo the merge; your own edits stay",
+        "git merge --abort".to_owned(),
+    )
 }
 
 /// `git branch -M NAME main` deletes the branch NAME before the hook can refuse the new `main`.

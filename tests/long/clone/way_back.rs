@@ -4,7 +4,10 @@ use crate::fixtures::clone::desk::{Git, MAIN};
 use crate::fixtures::hints::typed;
 use crate::world::{Seat, Team};
 
-with_each_git!(a_refused_merge_is_undone_and_uncommitted_work_stays, a_refused_commit_is_kept_on_a_branch_and_proposed,);
+with_each_git!(
+    a_refused_merge_is_undone_and_uncommitted_work_stays,
+    a_refused_commit_is_kept_on_a_branch_and_proposed,
+);
 
 fn works(seat: &Seat, line: &str) -> String {
     let (succeeded, text) = typed(seat, line);
@@ -67,7 +70,10 @@ fn a_refused_merge_is_undone_and_uncommitted_work_stays(git: &Git) {
 
     for refusal in [true_merge, fast_forward] {
         let propose = &refusal[refusal.find("git quorum propose").unwrap()..];
-        works(seat, &propose.lines().next().unwrap().replace("BRANCH", "side"));
+        works(
+            seat,
+            &propose.lines().next().unwrap().replace("BRANCH", "side"),
+        );
     }
 }
 
@@ -81,14 +87,29 @@ fn a_refused_commit_is_kept_on_a_branch_and_proposed(git: &Git) {
         ("touch new && git add new && git commit -m New", "new"),
         ("git cherry-pick -x topic", "topic.txt"),
         ("git cherry-pick -x side topic", "side.txt\ntopic.txt"),
-        ("git merge --squash side && git commit -m Squash", "side.txt"),
-        ("git merge --no-ff --no-commit side && git commit -m Merge", "side.txt"),
+        (
+            "git merge --squash side && git commit -m Squash",
+            "side.txt",
+        ),
+        (
+            "git merge --no-ff --no-commit side && git commit -m Merge",
+            "side.txt",
+        ),
         ("git rebase --autostash topic", "topic.txt"),
     ] {
         follow_refusal(seat, line);
-        assert_eq!(seat.git(&["diff", "--name-only", "main", "kept"]), files, "{line}");
+        assert_eq!(
+            seat.git(&["diff", "--name-only", "main", "kept"]),
+            files,
+            "{line}"
+        );
         assert_eq!(works(seat, edits), before, "{line}");
-        assert!(seat.ok(&["status"]).to_string().contains(&seat.value("kept")), "{line}");
+        assert!(
+            seat.ok(&["status"])
+                .to_string()
+                .contains(&seat.value("kept")),
+            "{line}"
+        );
         works(seat, "git switch -q main && git branch -D kept");
     }
 }

@@ -16,6 +16,7 @@ pub mod dashboard;
 mod design;
 mod earlier_authors;
 mod equal_edits;
+mod first_commands;
 mod forge_branches;
 mod git_options;
 mod hints;

@@ -62,7 +62,10 @@ fn an_interrupted_installation_can_be_completed_or_removed() {
         let before = bench.tree();
         bench.install();
         let installed = bench.tree();
-        let steps = installed.iter().filter(|(name, what)| before.get(*name) != Some(what)).count();
+        let steps = installed
+            .iter()
+            .filter(|(name, what)| before.get(*name) != Some(what))
+            .count();
         assert!(steps > 4);
         for done in 0..=steps {
             for finish in [true, false] {

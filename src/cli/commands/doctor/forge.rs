@@ -15,14 +15,16 @@ use crate::wording::with_and;
 
 /// Calls the forge, and returns the findings about it. There are none in direct mode.
 pub(super) fn examine(session: &Session) -> Result<Vec<Finding>> {
-    Ok(match examine_forge(session, &environment::home()?, &host(false)?) {
-        Ok(None) => Vec::new(),
-        Ok(Some(forge)) => findings(forge),
-        Err(error) => {
-            let mend = "git quorum start --token-file FILE";
-            vec![api(Status::NotTestable, error.message, mend)]
-        }
-    })
+    Ok(
+        match examine_forge(session, &environment::home()?, &host(false)?) {
+            Ok(None) => Vec::new(),
+            Ok(Some(forge)) => findings(forge),
+            Err(error) => {
+                let mend = "git quorum start --token-file FILE";
+                vec![api(Status::NotTestable, error.message, mend)]
+            }
+        },
+    )
 }
 
 fn findings(forge: ExaminedForge) -> Vec<Finding> {

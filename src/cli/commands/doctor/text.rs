@@ -5,8 +5,8 @@ use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::doctor::{Diagnosis, Finding, Status, Weight};
 use crate::quote;
-use crate::service::health::{PanelHealth, PanelState};
 use crate::service::forge::MirrorCondition;
+use crate::service::health::{PanelHealth, PanelState};
 use crate::wording::counted;
 
 /// The finding that says whether the panel can clear changes. It is a part of the verdict.
@@ -52,7 +52,10 @@ fn problems(diagnosis: &Diagnosis) -> Vec<Problem<'_>> {
     for finding in diagnosis.unproven().filter(|it| it.check != PANEL_HEALTH) {
         match problems.iter_mut().find(|it| it.fix == finding.mend) {
             Some(problem) => problem.symptoms.push(finding),
-            None => problems.push(Problem { symptoms: vec![finding], fix: &finding.mend }),
+            None => problems.push(Problem {
+                symptoms: vec![finding],
+                fix: &finding.mend,
+            }),
         }
     }
     problems
@@ -63,7 +66,9 @@ pub(super) fn verdict(diagnosis: &Diagnosis, setting: Setting) -> String {
     let problems = counted(count, "problem");
     let has_ledger = diagnosis.ledger.is_some();
     let hooks = match setting {
-        Setting::Server if count == 0 => "The gate works: it refused every push that it should refuse.".to_owned(),
+        Setting::Server if count == 0 => {
+            "The gate works: it refused every push that it should refuse.".to_owned()
+        }
         Setting::Server if !has_ledger => "This server has no working gate.".to_owned(),
         Setting::Server => format!("This server has {problems}."),
         _ if count == 0 => "This clone's hooks work.".to_owned(),
@@ -71,7 +76,11 @@ pub(super) fn verdict(diagnosis: &Diagnosis, setting: Setting) -> String {
         Setting::Panel => format!("This clone and its panel have {problems}."),
         _ => format!("This clone has {problems}."),
     };
-    match diagnosis.findings.iter().find(|it| it.check == PANEL_HEALTH) {
+    match diagnosis
+        .findings
+        .iter()
+        .find(|it| it.check == PANEL_HEALTH)
+    {
         Some(health) => format!("{}\n{hooks}", quote::line(&health.found)),
         None => hooks,
     }
@@ -80,8 +89,13 @@ pub(super) fn verdict(diagnosis: &Diagnosis, setting: Setting) -> String {
 /// Returns the whole text. `all` adds the tests that passed, and leaves nothing out.
 pub(super) fn report(found: &WithPanel<Diagnosis>, setting: Setting, all: bool) -> Text {
     let diagnosis = &found.view;
-    let role = if diagnosis.is_sound() { Role::Good } else { Role::Bad };
-    let mut lines = vec![Text::of(role, verdict(diagnosis, setting)).with(Role::Plain, setting.untested())];
+    let role = if diagnosis.is_sound() {
+        Role::Good
+    } else {
+        Role::Bad
+    };
+    let mut lines =
+        vec![Text::of(role, verdict(diagnosis, setting)).with(Role::Plain, setting.untested())];
     if let Some(health) = &found.panel
         && (all || has_trouble(health))
     {
@@ -101,7 +115,11 @@ pub(super) fn report(found: &WithPanel<Diagnosis>, setting: Setting, all: bool) 
         lines.extend(fix_line("  fix:", fix));
     }
     let mut passed = Vec::new();
-    for finding in diagnosis.findings.iter().filter(|it| it.check != PANEL_HEALTH) {
+    for finding in diagnosis
+        .findings
+        .iter()
+        .filter(|it| it.check != PANEL_HEALTH)
+    {
         let is_fixed_above = problems.iter().any(|it| it.fix == finding.mend);
         if finding.status == Status::Proven {
             passed.push(labelled(Role::Good, "ok:", &finding.found));
@@ -123,7 +141,10 @@ fn has_trouble(health: &PanelHealth) -> bool {
         || health.work.unpublished.is_some()
         || health.work.main.iter().any(|it| !it.passed)
         || health.work.reviewers.values().any(|it| it.cause.is_some())
-        || !matches!(mirror, None | Some(MirrorCondition::Current | MirrorCondition::Pending))
+        || !matches!(
+            mirror,
+            None | Some(MirrorCondition::Current | MirrorCondition::Pending)
+        )
 }
 
 fn advice(finding: &Finding) -> Vec<Text> {
@@ -155,7 +176,13 @@ mod tests {
     use crate::id::EntryId;
 
     fn finding(check: &'static str, status: Status, weight: Weight, fix: &str) -> Finding {
-        Finding { check, status, weight, found: check.to_owned(), mend: fix.to_owned() }
+        Finding {
+            check,
+            status,
+            weight,
+            found: check.to_owned(),
+            mend: fix.to_owned(),
+        }
     }
 
     fn printed(findings: &[Finding], setting: Setting, all: bool) -> String {
@@ -174,7 +201,10 @@ mod tests {
         let findings = [finding("fine", Status::Proven, Weight::Needed, "")];
         for setting in [Server, Clone, NoRemote, Panel, PanelElsewhere] {
             let short = printed(&findings, setting, false);
-            assert!(short.contains(" work") && short.contains(" tested"), "{short}");
+            assert!(
+                short.contains(" work") && short.contains(" tested"),
+                "{short}"
+            );
             assert_eq!(printed(&findings, setting, true), short + "\nok: fine");
         }
     }
@@ -202,14 +232,25 @@ advice: slow
   fix: tune";
         assert_eq!(printed(&findings, Setting::Clone, false), expected);
         let all = printed(&findings, Setting::Clone, true);
-        assert!(all.contains("also: d") && all.contains("advice: late"), "{all}");
+        assert!(
+            all.contains("also: d") && all.contains("advice: late"),
+            "{all}"
+        );
     }
 
     #[test]
     fn the_health_of_a_panel_comes_first_and_is_no_problem_of_the_hooks() {
-        let findings = [finding(PANEL_HEALTH, Status::Missing, Weight::Needed, "start")];
+        let findings = [finding(
+            PANEL_HEALTH,
+            Status::Missing,
+            Weight::Needed,
+            "start",
+        )];
         let text = printed(&findings, Setting::Panel, false);
-        assert!(text.starts_with("panel-health\nThis clone's hooks work."), "{text}");
+        assert!(
+            text.starts_with("panel-health\nThis clone's hooks work."),
+            "{text}"
+        );
         assert_eq!(text.lines().count(), 2);
     }
 }

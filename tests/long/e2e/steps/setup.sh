@@ -116,7 +116,7 @@ SaveWork() {
 JoinOrInit() {
     invited
     reach status
-    bob_joins
+    changes 'git quorum status'
 }
 
 TellMembers() {
@@ -167,12 +167,8 @@ GiveUpOwnLedger() {
 
 Found() {
     clone alice
-    key alice
     reach join
-    fill NAME alice
-    fill FILE ../keys/alice
-    fill NAME alice
-    fill FILE ../keys/alice
+    fill NAME... alice
     changes 'git quorum join'
 }
 
@@ -194,15 +190,10 @@ ObserveHere() {
 
 ChooseLedger() {
     invited
-    reach install
-    says 'in a clone: git quorum join --genesis ID'
-    NEXT="git quorum join --genesis $LEDGER"
-    changes 'git quorum install'
-
     git init -q --bare ../empty.git
     cd ../empty.git
     reach install --server
-    says 'on a server: git quorum install --server --genesis ID'
+    says 'name it: git quorum install --server --genesis ID'
     NEXT="git quorum install --server --genesis $LEDGER"
     changes has_gate
 }
