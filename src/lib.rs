@@ -151,6 +151,7 @@ pub use crate::{
     client::changes::response::ProposalAnswer,
     client::changes::review::{ReviewOptions, review, review_with},
     client::changes::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn},
+    client::evidence::records,
     client::evidence::verify::{Verified, Verify, verify},
     client::runtime::sync::{Synced, sync},
     client::runtime::wait::{Wait, Waited, wait},

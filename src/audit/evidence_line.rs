@@ -274,7 +274,8 @@ impl fmt::Display for MaintainerAct {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum NoCi {
+#[non_exhaustive]
+pub enum NoCi {
     /// The path filters of the workflows exclude the change.
     Filtered,
     /// The project has shown no CI for requests so far.
@@ -287,7 +288,7 @@ impl NoCi {
     const ALL: [Self; 3] = [Self::Filtered, Self::NoneSoFar, Self::NotAwaited];
 
     /// Reads the evidence of a report. Returns `None` if it does not say that nothing ran.
-    pub fn of(evidence: &[String]) -> Option<Self> {
+    pub(crate) fn of(evidence: &[String]) -> Option<Self> {
         Self::ALL
             .into_iter()
             .find(|why| evidence.contains(&EvidenceLine::NoCi(*why).text()))

@@ -144,6 +144,10 @@ impl<'a> DecidingVotes<'a> {
         Self { tally, entries }
     }
 
+    pub fn into_entries(self) -> Vec<EntryIndex> {
+        self.entries
+    }
+
     /// Returns whether one of the votes builds on an entry.
     pub fn know(&self, entry: &Entry) -> bool {
         let dag = self.tally.dag();

@@ -11,7 +11,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::evidence::merges::origins::ForgeOrigin;
-use crate::client::evidence::records::record::MergeRecord;
+use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::evidence::why::{
     LineRange, Origin, OriginState, Why, WhyView, WhyWithMerges, why_with_merges,
 };
@@ -230,7 +230,7 @@ fn origin_lines(path: Option<&str>, origin: &Origin) -> Vec<Text> {
 }
 
 /// The merge or the gap that brought a commit.
-fn forge_lines(origin: &ForgeOrigin, records: &[MergeRecord]) -> Vec<Text> {
+fn forge_lines(origin: &ForgeOrigin, records: &[ChangeRecord]) -> Vec<Text> {
     let mut lines = Vec::new();
     if let Some(record) = records.iter().find(|it| it.commit == origin.carrier()) {
         let mut text = Text::from(if origin.gap.is_some() {

@@ -8,7 +8,7 @@ use crate::client::evidence::audit::table::MergeTable;
 use crate::client::evidence::records::approvers::ApprovalBasis;
 use crate::client::evidence::records::checks::CheckOutcome;
 use crate::client::evidence::records::defects::{KnownDefect, LineNow};
-use crate::client::evidence::records::record::{MergeException, MergeRecord, Route};
+use crate::client::evidence::records::record::{ChangeException, ChangeRecord, ForgeCommit};
 use crate::quote;
 use crate::wording::{counted, with_and, with_commas};
 
@@ -24,8 +24,8 @@ pub const COLUMNS: [&str; 5] = [
 const NOT_RECORDED: &str = "not recorded";
 
 /// Returns what every table says about a merge, beside its date, its title and its exceptions.
-pub fn cells(record: &MergeRecord) -> [String; COLUMNS.len()] {
-    let is_landed = matches!(record.route, Route::Landed);
+pub fn cells(record: &ChangeRecord) -> [String; COLUMNS.len()] {
+    let is_landed = record.forge.is_none();
     let merged_by = match &record.merged_by {
         Some(login) => login,
         None if is_landed => "the quorum",
@@ -57,7 +57,7 @@ fn list_or(items: &[String], otherwise: &str) -> String {
     quote::line(&with_commas(items))
 }
 
-fn models(record: &MergeRecord) -> Vec<String> {
+fn models(record: &ChangeRecord) -> Vec<String> {
     let words = record.approvers.models.iter().map(|it| match &it.model {
         Some(model) => format!("{} ({model})", it.member),
         None => it.member.to_string(),
@@ -65,7 +65,7 @@ fn models(record: &MergeRecord) -> Vec<String> {
     words.collect()
 }
 
-fn people(record: &MergeRecord) -> Vec<String> {
+fn people(record: &ChangeRecord) -> Vec<String> {
     let words = record.approvers.people.iter().map(|person| {
         let basis = match person.basis {
             ApprovalBasis::Signed => "signed",
@@ -78,7 +78,7 @@ fn people(record: &MergeRecord) -> Vec<String> {
     words.collect()
 }
 
-fn checks(record: &MergeRecord) -> Vec<String> {
+fn checks(record: &ChangeRecord) -> Vec<String> {
     let words = record.checks.iter().map(|check| {
         let outcome = match check.outcome {
             CheckOutcome::Passed => "passed",
@@ -92,19 +92,19 @@ fn checks(record: &MergeRecord) -> Vec<String> {
     words.collect()
 }
 
-pub fn date(record: &MergeRecord) -> &str {
+pub fn date(record: &ChangeRecord) -> &str {
     record
         .time
         .split_once('T')
         .map_or("no date", |(day, _)| day)
 }
 
-pub fn commit(record: &MergeRecord) -> String {
+pub fn commit(record: &ChangeRecord) -> String {
     record.commit.map_or("deletion".to_owned(), |it| it.short())
 }
 
 /// Returns the title, after the number of the request if there is one.
-pub fn title(record: &MergeRecord) -> String {
+pub fn title(record: &ChangeRecord) -> String {
     let title = quote::line(&record.title);
     match &record.request {
         Some(request) => format!("#{} {title}", request.number),
@@ -113,22 +113,22 @@ pub fn title(record: &MergeRecord) -> String {
 }
 
 /// Says what backs a merge. A tree counts as checked only if its checks really ran.
-pub fn result(record: &MergeRecord) -> String {
+pub fn result(record: &ChangeRecord) -> String {
     let is_checked = !record.checks.is_empty()
         && record
             .checks
             .iter()
             .all(|it| matches!(it.outcome, CheckOutcome::Passed));
-    match &record.route {
-        Route::Landed => "decided".to_owned(),
-        Route::Merged(merge) => merges::merge_result(merge, is_checked),
-        Route::Gap(gap) if gap.acknowledged.is_some() => "acknowledged gap".to_owned(),
-        Route::Gap(_) => "OPEN GAP".to_owned(),
+    match &record.forge {
+        None => "decided".to_owned(),
+        Some(ForgeCommit::Merge(merge)) => merges::merge_result(merge, is_checked),
+        Some(ForgeCommit::Gap(gap)) if gap.acknowledged.is_some() => "acknowledged gap".to_owned(),
+        Some(ForgeCommit::Gap(_)) => "OPEN GAP".to_owned(),
     }
 }
 
 /// Returns the cause, the commit, the files and the acknowledgement of a gap. Empty for a merge.
-pub fn gap_details(record: &MergeRecord) -> Vec<String> {
+pub fn gap_details(record: &ChangeRecord) -> Vec<String> {
     let Some(gap) = record.gap() else {
         return Vec::new();
     };
@@ -140,7 +140,7 @@ pub fn gap_details(record: &MergeRecord) -> Vec<String> {
     lines
 }
 
-pub fn responsible(record: &MergeRecord, exception: &MergeException) -> String {
+pub fn responsible(record: &ChangeRecord, exception: &ChangeException) -> String {
     if !exception.responsible.is_empty() {
         quote::line(&with_and(&exception.responsible))
     } else if exception.kind.follows_from_rules() {
@@ -156,7 +156,7 @@ pub fn responsible(record: &MergeRecord, exception: &MergeException) -> String {
 }
 
 /// Says what happened, and which reason was given.
-pub fn what_happened(exception: &MergeException) -> String {
+pub fn what_happened(exception: &ChangeException) -> String {
     with_reason(exception.text.trim_end_matches('.'), &exception.reason)
 }
 
@@ -168,7 +168,7 @@ fn with_reason(text: &str, reason: &str) -> String {
 }
 
 /// Returns a line for each exception.
-pub fn exceptions(record: &MergeRecord) -> impl Iterator<Item = String> {
+pub fn exceptions(record: &ChangeRecord) -> impl Iterator<Item = String> {
     record.exceptions.iter().map(|it| {
         format!(
             "{}: {} Responsible: {}",
@@ -180,7 +180,7 @@ pub fn exceptions(record: &MergeRecord) -> impl Iterator<Item = String> {
 }
 
 /// Describes a merge in one line, with further ones for its exceptions. `indent` comes before those.
-pub fn lines(record: &MergeRecord, indent: &str) -> Text {
+pub fn lines(record: &ChangeRecord, indent: &str) -> Text {
     let [author, merged_by, _, _, checks] = cells(record);
     let mut parts = vec![format!(
         "  {}  {} (by {author})",

@@ -56,7 +56,7 @@ pub(crate) mod rivals;
 pub mod show;
 pub mod since;
 mod squash;
-mod squash_text;
+pub(crate) mod squash_text;
 mod stack;
 mod stack_files;
 pub(crate) mod stacking;

@@ -51,6 +51,10 @@ pub(crate) enum Notice<'a> {
     Overrules(OverrulingReason),
     /// An owner sets what all machines share.
     TeamSettings(TeamSettings),
+    /// An owner names the maintainers of a single panel.
+    Maintainers(Vec<Account>),
+    /// The author names the branch of her change.
+    FromBranch(&'a str),
 }
 
 /// A merged request. Its texts are untrusted, and ledgers hold the names of its fields.
@@ -59,6 +63,9 @@ pub(crate) struct Observation {
     pub number: u64,
     pub url: String,
     pub author: Account,
+    /// The branch from which the request came. Older panels do not record it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub branch: Option<String>,
     pub head: Oid,
     /// The commit that the merge left on the branch.
     pub commit: Oid,
@@ -116,10 +123,12 @@ pub(crate) enum NoticeKind {
     GoesOnWithout,
     Overrules,
     TeamSettings,
+    Maintainers,
+    FromBranch,
 }
 
 impl NoticeKind {
-    const ALL: [Self; 14] = [
+    const ALL: [Self; 16] = [
         Self::NeedsPerson,
         Self::CouldNotReview,
         Self::CouldNotCheck,
@@ -134,6 +143,8 @@ impl NoticeKind {
         Self::GoesOnWithout,
         Self::Overrules,
         Self::TeamSettings,
+        Self::Maintainers,
+        Self::FromBranch,
     ];
 
     /// Returns the words with which the comment begins. Ledgers hold them, so they cannot change.
@@ -153,6 +164,8 @@ impl NoticeKind {
             Self::GoesOnWithout => "goes on without: ",
             Self::Overrules => "overrules: ",
             Self::TeamSettings => "team settings: ",
+            Self::Maintainers => "maintainers are: ",
+            Self::FromBranch => "proposed from branch: ",
         }
     }
 
@@ -194,6 +207,8 @@ impl<'a> Notice<'a> {
                 Self::GoesOnWithout(rest.split(' ').filter_map(|it| it.parse().ok()).collect())
             }
             NoticeKind::Overrules => Self::Overrules(serde_json::from_str(rest).ok()?),
+            NoticeKind::Maintainers => Self::Maintainers(serde_json::from_str(rest).ok()?),
+            NoticeKind::FromBranch => Self::FromBranch(rest),
             NoticeKind::TeamSettings => {
                 let (version, toml) = rest.split_once('\n')?;
                 toml.parse::<DocumentMut>().ok()?;
@@ -227,9 +242,10 @@ impl<'a> Notice<'a> {
     /// Returns the text of the comment.
     pub fn text(&self) -> String {
         let rest = match self {
-            Self::NeedsPerson(text) | Self::CouldNotReview(text) | Self::HoldsApproval(text) => {
-                (*text).to_owned()
-            }
+            Self::NeedsPerson(text)
+            | Self::CouldNotReview(text)
+            | Self::HoldsApproval(text)
+            | Self::FromBranch(text) => (*text).to_owned(),
             Self::CouldNotCheck {
                 check,
                 cause,
@@ -247,6 +263,7 @@ impl<'a> Notice<'a> {
                 Vec::from_iter(names.iter().map(MemberName::as_str)).join(" ")
             }
             Self::Overrules(reason) => json_of(reason),
+            Self::Maintainers(accounts) => json_of(accounts),
             Self::TeamSettings(TeamSettings { version, text }) => format!("{version}\n{text}"),
         };
         format!("{}{rest}", self.kind().label())
@@ -274,6 +291,8 @@ impl<'a> Notice<'a> {
             Self::GoesOnWithout(_) => NoticeKind::GoesOnWithout,
             Self::Overrules(_) => NoticeKind::Overrules,
             Self::TeamSettings(_) => NoticeKind::TeamSettings,
+            Self::Maintainers(_) => NoticeKind::Maintainers,
+            Self::FromBranch(_) => NoticeKind::FromBranch,
         }
     }
 }

@@ -40,7 +40,12 @@ pub(crate) fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec
         .filter(|text| {
             !matches!(
                 NoticeKind::of(text),
-                Some(NoticeKind::Retry | NoticeKind::SawMerge | NoticeKind::GoesOnWithout)
+                Some(
+                    NoticeKind::Retry
+                        | NoticeKind::SawMerge
+                        | NoticeKind::GoesOnWithout
+                        | NoticeKind::FromBranch
+                )
             )
         })
         .collect()
@@ -85,12 +90,17 @@ pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
     Some(format!("{member}: {}", start_of(why, REASON_CHARS)))
 }
 
-/// Returns whether one of several machines has signed a comment only for tools. The same words by
-/// another member are an ordinary comment.
+/// Returns whether an author, or one of several machines, has signed a comment only for tools. The
+/// same words by another member are an ordinary comment.
 pub(crate) fn is_bookkeeping(tally: &Tally, entry: &Entry, comment: &Comment) -> bool {
     let Some(kind) = NoticeKind::of(&comment.text) else {
         return false;
     };
+    if kind == NoticeKind::FromBranch {
+        return tally
+            .proposal(comment.proposal)
+            .is_some_and(|it| it.author == entry.member);
+    }
     let machines = Witnesses::under(tally, entry.charter).machines;
     machines.iter().any(|it| it.has_member(&entry.member))
         && (kind.is_about_attendance()

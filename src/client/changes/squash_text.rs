@@ -129,7 +129,7 @@ fn paragraphs<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
 }
 
 /// Splits off the last paragraph if it consists of trailers, or has a sign-off.
-fn split_trailers(body: &str) -> (&str, Vec<String>) {
+pub(crate) fn split_trailers(body: &str) -> (&str, Vec<String>) {
     let whole = body.trim_end();
     let (prose, last) = whole.rsplit_once("\n\n").unwrap_or(("", whole));
     let mut trailers: Vec<String> = Vec::new();

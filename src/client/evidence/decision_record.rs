@@ -321,6 +321,16 @@ pub struct VoteFact {
 
 /// The decision record of a valid proposal. `None` if there is no such proposal.
 pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<Dossier> {
+    let picks = cherry_picks(tally, objects, checked_as(tally, id));
+    Some(Dossier {
+        cherry_pick: picks.get(&tally.first_version(id)).map(|pick| pick.commit),
+        merges: merges(tally, objects, id),
+        ..signed_dossier(tally, id)?
+    })
+}
+
+/// The same without `cherry_pick` and `merges`, which only the commits show.
+pub(crate) fn signed_dossier(tally: &Tally, id: EntryId) -> Option<Dossier> {
     let proposal = tally.proposal(id)?;
     let content = tally.content(proposal);
     let change = content.as_ref_change();
@@ -350,9 +360,7 @@ pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<D
         text: content.text().to_owned(),
         proposer: author,
         renewed_by: renewer(proposal),
-        cherry_pick: cherry_picks(tally, objects, checked)
-            .get(&first.id)
-            .map(|pick| pick.commit),
+        cherry_pick: None,
         proposed: rfc3339(entry.time),
         from: change.and_then(|change| change.from),
         to: change.and_then(|change| change.to),
@@ -360,7 +368,7 @@ pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<D
         reviews: Vec::new(),
         checks: Vec::new(),
         conditions,
-        merges: merges(tally, objects, id),
+        merges: Vec::new(),
         overrides: amendments.overrides(charter),
         overrulings: amendments.overrulings(),
         objections: match decision {

@@ -80,7 +80,7 @@ impl Predecessor {
     }
 
     /// Reads the ledgers before `latest` that this clone has, the latest first.
-    fn all(latest: &Session) -> Result<Vec<Self>> {
+    pub fn all(latest: &Session) -> Result<Vec<Self>> {
         let mut all: Vec<Self> = Vec::new();
         loop {
             let later = all.last().map_or(latest, |it| &it.session);

@@ -16,7 +16,7 @@ pub mod faults;
 pub mod log;
 pub(crate) mod merges;
 pub mod proof;
-pub(crate) mod records;
+pub mod records;
 pub mod spot_checks;
 pub mod unexplained;
 pub mod verify;

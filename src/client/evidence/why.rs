@@ -11,8 +11,8 @@ use super::decision_record::{Dossier, dossier};
 use super::merges::commits::RequestFact;
 use super::merges::origins::{ForgeOrigin, Periods};
 use super::records::defects::{KnownDefect, LineNow};
-use super::records::record::MergeRecord;
-use super::records::recorder::Recorder;
+use super::records::record::ChangeRecord;
+use super::records::search::Search;
 use crate::audit::cherry_picks::cherry_picks;
 use crate::audit::{Arrival, RefHistory, arrivals, decisions_about, known_values};
 use crate::charter::{RefName, RefPattern};
@@ -65,7 +65,7 @@ pub(crate) struct WhyWithMerges {
     pub forge: Vec<ForgeOrigin>,
     /// The rows that the audit has for these merges and decisions. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub records: Vec<MergeRecord>,
+    pub records: Vec<ChangeRecord>,
     /// The known defects at the lines, in the file, or of the change that was asked about. Absent if
     /// there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -191,7 +191,7 @@ pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer
             quote::shell_word(name.as_str())
         )));
     }
-    let recorder = Recorder::new(session, &name, Some(value));
+    let recorder = Search::new(session, &name, Some(value));
     let records = recorder.records(&forge, &answer.view.decisions.shown)?;
     let known_defects = match &query {
         Query::Commit(_) => defects_of(&records),
@@ -227,7 +227,7 @@ fn earlier_origin(session: &Session, value: Oid, path: &str, line: usize) -> Opt
     repo.origin_before_ignored(value, path, number).ok()?
 }
 
-fn defects_of(records: &[MergeRecord]) -> Vec<KnownDefect> {
+fn defects_of(records: &[ChangeRecord]) -> Vec<KnownDefect> {
     records
         .iter()
         .flat_map(|it| it.known_defects.clone())
@@ -323,7 +323,7 @@ fn add_merge(
     }
     let mut records = Vec::new();
     if let Some(change) = tally.ref_change(id) {
-        let recorder = Recorder::new(session, &change.name, present_value(session, &change.name)?);
+        let recorder = Search::new(session, &change.name, present_value(session, &change.name)?);
         records = recorder.records(&forge, &answer.view.decisions.shown)?;
     }
     let known_defects = defects_of(&records);

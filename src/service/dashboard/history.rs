@@ -13,9 +13,9 @@ use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::notices::is_disputed;
 use crate::client::changes::status::{ProposalState, Status};
 use crate::client::evidence::decision_record::{Dossier, dossier};
-use crate::client::evidence::records::defects::{
-    KnownDefect, blocking_findings, known_defects, may_have_defects,
-};
+use crate::client::evidence::records::defects::{KnownDefect, may_have_defects};
+use crate::client::evidence::records::record::ChangeState;
+use crate::client::evidence::records::recorder::Recorder;
 use crate::consensus::{State, Subject};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
@@ -58,14 +58,11 @@ impl Reader {
             .take(SEARCHED_FOR_DEFECTS)
         {
             if may_have_defects(tally, id, |_| true)
-                && let Some(record) = dossier(tally, objects, id)
-                && let Some(value) = record.subject.ref_name().and_then(|it| values.get(it))
+                && let Some(change) = tally.ref_change(id)
+                && let Some(value) = values.get(&change.name)
             {
-                let findings = blocking_findings(&self.session, &record)?;
-                for mut defect in known_defects(tally, &record, &findings) {
-                    defect.now = defect.line_in(objects, *value, &defect.finding.file)?;
-                    defects.push(defect);
-                }
+                let recorder = Recorder::new(tally, objects, &change.name, Some(*value));
+                defects.extend(recorder.of_proposal(id, ChangeState::Landed)?.known_defects);
             }
         }
         Ok(defects)

@@ -11,7 +11,7 @@ use crate::client::evidence::audit::table::MergeTable;
 use crate::client::evidence::decision_record::Signer;
 use crate::client::evidence::merges::commits::{GapView, RequestFact};
 use crate::client::evidence::merges::report::ForgeReport;
-use crate::client::evidence::records::record::{MergeRecord, Route};
+use crate::client::evidence::records::record::{ChangeRecord, ForgeCommit};
 use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::quote;
@@ -114,17 +114,17 @@ pub fn table(report: &Report, forge: &ForgeReport, table: &MergeTable) -> String
         let is_listed = record
             .proposal
             .is_some_and(|id| clearances.contains_key(&id));
-        let result = match &record.route {
-            Route::Gap(_) => CommitResult::Gap,
-            Route::Merged(merge) if !is_listed => merge.result,
-            Route::Merged(_) | Route::Landed => continue,
+        let result = match &record.forge {
+            Some(ForgeCommit::Gap(_)) => CommitResult::Gap,
+            Some(ForgeCommit::Merge(merge)) if !is_listed => merge.result,
+            Some(ForgeCommit::Merge(_)) | None => continue,
         };
         lines += &line(&cells_without_decision(record, result));
     }
     lines
 }
 
-fn cells_without_decision(record: &MergeRecord, result: CommitResult) -> Vec<Cell> {
+fn cells_without_decision(record: &ChangeRecord, result: CommitResult) -> Vec<Cell> {
     let mut all = Vec::from(COLUMNS.map(|name| match name {
         "subject" => text(&record.name),
         "title" => text(&record.title),
@@ -136,7 +136,7 @@ fn cells_without_decision(record: &MergeRecord, result: CommitResult) -> Vec<Cel
     all
 }
 
-fn record_cells(record: &MergeRecord) -> [Cell; RECORD_COLUMNS.len()] {
+fn record_cells(record: &ChangeRecord) -> [Cell; RECORD_COLUMNS.len()] {
     let [author, merger, models, people, checks] = records::cells(record).map(Cell::Text);
     [
         text(&record.time),

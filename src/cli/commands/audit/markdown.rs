@@ -10,7 +10,7 @@ use crate::client::evidence::audit::table::MergeTable;
 use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
-use crate::client::evidence::records::record::MergeRecord;
+use crate::client::evidence::records::record::ChangeRecord;
 use crate::wording::with_commas;
 
 /// The characters that have a meaning in Markdown or HTML.
@@ -185,7 +185,7 @@ fn add_merges(page: &mut Page, table: &MergeTable) {
     }
 }
 
-fn merge(record: &MergeRecord) -> [String; 10] {
+fn merge(record: &ChangeRecord) -> [String; 10] {
     let [author, merger, models, people, checks] = records::cells(record);
     let mut change = vec![records::title(record)];
     change.extend(record.request.as_ref().and_then(|it| it.url.clone()));

@@ -18,7 +18,7 @@ use crate::client::evidence::audit::table::{ApprovalCount, MergeTable};
 use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
-use crate::client::evidence::records::record::MergeRecord;
+use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::session::witnesses::is_witness_name;
 use crate::consensus::Subject;
 use crate::id::EntryId;
@@ -128,7 +128,7 @@ fn add_branch(lines: &mut Vec<Text>, branch: &BranchView) {
 }
 
 /// Adds the gaps and the merges of a ref. Long lists are cut, so the irregular ones come first.
-fn add_records(lines: &mut Vec<Text>, name: &str, records: Vec<&MergeRecord>) {
+fn add_records(lines: &mut Vec<Text>, name: &str, records: Vec<&ChangeRecord>) {
     let (mut gaps, mut merges): (Vec<_>, Vec<_>) =
         records.into_iter().partition(|it| it.gap().is_some());
     gaps.sort_by_key(|it| it.gap().is_some_and(|gap| gap.acknowledged.is_some()));

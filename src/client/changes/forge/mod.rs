@@ -16,4 +16,4 @@ pub(crate) mod repeated;
 pub mod request;
 pub(crate) mod roster;
 mod status;
-mod team_settings;
+pub(crate) mod team_settings;

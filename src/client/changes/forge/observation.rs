@@ -53,6 +53,7 @@ mod tests {
             number: 1,
             url: String::new(),
             author: Account::default(),
+            branch: None,
             head: commit,
             commit,
             merged_by: None,

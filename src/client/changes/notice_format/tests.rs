@@ -21,6 +21,7 @@ fn observation() -> Observation {
         number: 7,
         url: "u".to_owned(),
         author: ann.clone(),
+        branch: None,
         head: "1".repeat(40).parse().unwrap(),
         commit: "2".repeat(40).parse().unwrap(),
         merged_by: None,
@@ -76,6 +77,14 @@ fn every_notice_keeps_its_bytes() {
             r#"overrules: {"act":"accepted","maintainers":["ann"],"member":"r1","reason":"ok"}"#,
         ),
         (Notice::TeamSettings(settings), "team settings: 2\na = 1\n"),
+        (
+            Notice::Maintainers(vec![observation().author]),
+            r#"maintainers are: [{"id":"5","login":"ann"}]"#,
+        ),
+        (
+            Notice::FromBranch("fix/cart"),
+            "proposed from branch: fix/cart",
+        ),
     ];
     assert_eq!(table.each_ref().map(|row| row.0.kind()), NoticeKind::ALL);
     for (notice, text) in table {

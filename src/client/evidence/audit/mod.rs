@@ -48,7 +48,7 @@ use report::{
     Undecided, UnexplainedMove, changes,
 };
 use rows::{RowMaker, carrying_batch, decided, was_brought};
-use table::MergeTable;
+use table::{MergeTable, Selection};
 
 /// What to report.
 #[derive(Debug, Clone, Default)]
@@ -245,7 +245,12 @@ fn report_on(
     forge.keep_decisions(session, &listed, |merge| {
         moment_of_merge(session, &moments, merge).is_some_and(|it| period.contains(it))
     });
-    let table = MergeTable::of(session, &rows, &verified.refs, &forge)?;
+    let selection = Selection {
+        period: &period,
+        moments: &moments,
+        name: name.as_ref(),
+    };
+    let table = MergeTable::of(session, &rows, &verified.refs, &forge, &selection)?;
     table.excuse_unmerged(tally, &mut rows);
 
     let undecided = undecided(session, |id, subject| {

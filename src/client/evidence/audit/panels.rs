@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::report::DecisionRow;
-use crate::audit::provenance::panel_of;
+use crate::client::evidence::records::testimony::Testimony;
 use crate::consensus::Tally;
 
 /// What the reviews of voters say about the machines that hold their keys.
@@ -28,17 +28,18 @@ impl PanelCounts {
     pub(super) fn of(tally: &Tally, rows: &[DecisionRow]) -> Self {
         let mut counts = Self::default();
         for dossier in rows.iter().map(|row| &row.dossier) {
-            let decision = dossier.decision.as_ref();
-            let Some(node) = decision.and_then(|it| tally.dag().charter(it.charter)) else {
+            let Some(testimony) = Testimony::of(tally, dossier) else {
                 continue;
             };
-            let voters = BTreeSet::from_iter(node.charter.voters().map(|it| it.name.as_str()));
-            let mut reviews = Vec::from_iter(&dossier.reviews);
-            reviews.retain(|it| voters.contains(it.member.name.as_str()));
-            if reviews.is_empty() {
+            let voters = BTreeSet::from_iter(testimony.charter.voters().map(|it| &it.name));
+            if dossier
+                .reviews
+                .iter()
+                .all(|it| !voters.contains(&it.member.name))
+            {
                 continue;
             }
-            let panels = distinct(reviews.iter().filter_map(|it| panel_of(&it.evidence)));
+            let panels = testimony.panels();
             counts.decisions += 1;
             counts.most = counts.most.max(panels.len());
             match panels
@@ -48,36 +49,10 @@ impl PanelCounts {
             {
                 None => counts.unknown += 1,
                 Some(keys) if keys == voters.len() => counts.all_keys += 1,
-                Some(keys) if keys >= node.charter.threshold().q => counts.quorum_of_keys += 1,
+                Some(keys) if keys >= testimony.charter.threshold().q => counts.quorum_of_keys += 1,
                 Some(_) => {}
             }
         }
         counts
-    }
-}
-
-/// Joins the lists of members that share a name.
-fn distinct<'a>(lists: impl Iterator<Item = BTreeSet<&'a str>>) -> Vec<BTreeSet<&'a str>> {
-    let mut panels: Vec<BTreeSet<&str>> = Vec::new();
-    for mut members in lists {
-        let (others, same): (Vec<_>, Vec<_>) =
-            panels.into_iter().partition(|it| it.is_disjoint(&members));
-        members.extend(same.into_iter().flatten());
-        panels = others;
-        panels.push(members);
-    }
-    panels
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn panels_that_share_a_key_are_one() {
-        let count = |lists: &[&str]| distinct(lists.iter().map(|it| it.split(' ').collect())).len();
-        assert_eq!(count(&["a b", "a b", "a b c"]), 1);
-        assert_eq!(count(&["a b", "c d"]), 2);
-        assert_eq!(count(&["a b", "c d", "b c"]), 1);
     }
 }

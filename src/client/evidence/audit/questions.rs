@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::report::{ApprovalPair, DecisionRow, Delays, Exception, Question, changes};
-use crate::audit::provenance::panel_of;
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::evidence::decision_record::{Dossier, ReviewFact, Signer};
+use crate::client::evidence::records::testimony::Testimony;
 use crate::consensus::Tally;
 use crate::ledger::Verdict;
 
@@ -48,7 +48,7 @@ pub(super) fn questions_about(
                 && approvals.iter().all(|s| s.kind != Some(MemberKind::Human))
                 && dossier.approving_maintainers(tally).is_empty()
         }
-        Question::OneDomainOnly => domains.len() == 1 || share_panel(dossier, &approvals),
+        Question::OneDomainOnly => domains.len() == 1 || share_panel(tally, dossier, &approvals),
         Question::NoReviewText => has_no_text,
         Question::Objection => dossier.last_reviews().into_iter().any(is_objection),
         Question::TakenBack => !dossier.taken_back_by().is_empty(),
@@ -89,13 +89,12 @@ fn is_objection(review: &ReviewFact) -> bool {
 }
 
 /// Returns whether one panel holds the keys of all these members, whatever their declared domains.
-fn share_panel(dossier: &Dossier, members: &[&Signer]) -> bool {
-    let mut panels = dossier
-        .reviews
-        .iter()
-        .filter_map(|it| panel_of(&it.evidence));
+fn share_panel(tally: &Tally, dossier: &Dossier, members: &[&Signer]) -> bool {
+    let panels = Testimony::of(tally, dossier).map_or(Vec::new(), |it| it.panels());
     !members.is_empty()
-        && panels.any(|panel| members.iter().all(|it| panel.contains(it.name.as_str())))
+        && panels
+            .iter()
+            .any(|panel| members.iter().all(|it| panel.contains(&it.name)))
 }
 
 /// Returns the members that approved a proposal, and for each whether it did so without a word.

@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use super::period::{Moment, Moments};
 use super::questions::{Suspects, questions_about};
 use super::report::{DecisionRow, Question, UnexplainedMove};
-use crate::audit::left_out::is_left_out;
 use crate::audit::weakening::{weakenings, weakens_policy};
-use crate::audit::{DecisionAudit, ObjectCheck, RefAudit, Verification, commits_let_in};
+use crate::audit::{DecisionAudit, ObjectCheck, Verification, commits_let_in};
 use crate::charter::{Charter, MemberName};
 use crate::client::evidence::certificate::certificate_text;
 use crate::client::evidence::decision_record::dossier;
 use crate::client::evidence::fault::convicted;
+use crate::client::evidence::records::landings::landings;
+use crate::client::evidence::records::record::ChangeState;
 use crate::client::evidence::verify::problem_of;
 use crate::client::session::Session;
 use crate::consensus::Tally;
@@ -77,9 +78,7 @@ pub(super) struct RowMaker<'a> {
     tally: &'a Tally,
     objects: &'a Objects,
     suspects: Suspects,
-    refs: &'a [RefAudit],
-    /// The place of each decision on the present chain of its ref, from 0.
-    places: HashMap<EntryId, usize>,
+    states: HashMap<EntryId, ChangeState>,
     commits: BTreeMap<EntryId, usize>,
     unexplained: BTreeSet<EntryId>,
     with_certificates: bool,
@@ -93,14 +92,14 @@ impl<'a> RowMaker<'a> {
         with_certificates: bool,
     ) -> Self {
         let tally = &session.loaded.tally;
-        let mut places = HashMap::new();
-        for subject in tally.subjects() {
-            if subject.ref_name().is_none() {
-                continue;
-            }
-            let chain = tally.chain(subject).map(|chain| chain.decided);
-            let numbered = chain.into_iter().flatten().enumerate();
-            places.extend(numbered.map(|(place, id)| (id, place)));
+        let mut states = HashMap::new();
+        for name in tally.proposed_refs() {
+            states.extend(landings(
+                tally,
+                session.loaded.objects(),
+                name,
+                &verified.refs,
+            ));
         }
         Self {
             tally,
@@ -109,8 +108,7 @@ impl<'a> RowMaker<'a> {
                 removed: removed_members(tally),
                 convicted: convicted(&verified.faults),
             },
-            refs: &verified.refs,
-            places,
+            states,
             commits: commits_let_in(tally, session.loaded.objects()),
             unexplained: unexplained.iter().map(|moved| moved.before).collect(),
             with_certificates,
@@ -156,25 +154,16 @@ impl<'a> RowMaker<'a> {
         };
         Some(DecisionRow {
             number,
-            landed: self.has_landed(found.decision.proposal),
+            landed: self
+                .states
+                .get(&found.decision.proposal)
+                .map(|it| *it == ChangeState::Landed),
             commits: self.commits.get(&id).copied().unwrap_or_default(),
             problem,
             exceptions,
             certificate,
             dossier,
         })
-    }
-
-    /// Whether a known value of the ref contains the decision.
-    fn has_landed(&self, id: EntryId) -> Option<bool> {
-        let name = &self.tally.ref_change(id)?.name;
-        let place = self.places.get(&id)?;
-        let mut values = self.refs.iter().filter(|value| value.name == *name);
-        let has_gaps = !self.unexplained.is_empty();
-        Some(values.any(|audit| {
-            audit.landed > *place
-                && !(has_gaps && is_left_out(self.tally, self.objects, id, audit.value))
-        }))
     }
 }
 

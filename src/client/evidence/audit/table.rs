@@ -6,27 +6,40 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::panels::PanelCounts;
+use super::period::{Moment, Moments, Period};
 use super::questions::approvers_of;
-use super::report::{ApprovalPair, DecisionRow, Question, Undecided, changes};
+use super::report::{ApprovalPair, DecisionRow, Question, Undecided};
 use crate::audit::RefAudit;
+use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::evidence::merges::report::ForgeReport;
 use crate::client::evidence::records::approvers::ApprovalBasis;
 use crate::client::evidence::records::defects::KnownDefect;
-use crate::client::evidence::records::record::MergeRecord;
-use crate::client::evidence::records::recorder::Recorder;
+use crate::client::evidence::records::maintainers::{MaintainerList, maintainer_lists};
+use crate::client::evidence::records::reader::read_records;
+use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::session::Session;
 use crate::client::session::witnesses::is_witness_name;
 use crate::consensus::Tally;
 use crate::id::EntryId;
+use crate::time::parse_date;
 
 /// What came into the protected refs, and who is behind it.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
 pub(crate) struct MergeTable {
     /// The changes that landed in direct mode, and then the merges and gaps of each forge branch,
     /// the earliest first.
-    pub records: Vec<MergeRecord>,
+    pub records: Vec<ChangeRecord>,
+    /// The decided changes that have yet to land in direct mode. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waiting: Vec<ChangeRecord>,
+    /// The changes that a member has rejected, and that never came in. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rejected: Vec<ChangeRecord>,
+    /// The lists of maintainers that owners have signed, the earliest first. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub maintainers: Vec<MaintainerList>,
     /// Who approved whose changes. Unlike `matrix`, it names people on the forge, and leaves out
     /// requests that were never merged.
     pub approvals: Vec<ApprovalCount>,
@@ -38,6 +51,23 @@ pub(crate) struct MergeTable {
     /// The logins behind the undecided proposals that the panel has made for requests.
     #[serde(skip)]
     pub logins: HashMap<EntryId, String>,
+}
+
+/// The period and the ref that a report is about.
+pub(super) struct Selection<'a> {
+    pub period: &'a Period,
+    pub moments: &'a Moments<'a>,
+    pub name: Option<&'a RefName>,
+}
+
+impl Selection<'_> {
+    /// The changes of an earlier ledger come before all entries of this one.
+    fn has_time_of(&self, record: &ChangeRecord) -> bool {
+        let proposed = record.proposal.and_then(|id| self.moments.of_entry(id));
+        let place = proposed.map_or(0, |it| it.place);
+        parse_date(&record.time)
+            .is_none_or(|(time, _)| self.period.contains(Moment { place, time }))
+    }
 }
 
 /// How often somebody approved the changes of an author. Both names are untrusted text.
@@ -71,40 +101,32 @@ impl MergeTable {
         rows: &[DecisionRow],
         values: &[RefAudit],
         forge: &ForgeReport,
+        selection: &Selection<'_>,
     ) -> Result<Self> {
         let tally = &session.loaded.tally;
-        let mut records = Vec::new();
-        let mut newest = Vec::from_iter(values);
-        newest.sort_by_key(|it| it.landed);
-        let mut value_of: BTreeMap<_, _> = newest.iter().map(|it| (&it.name, it.value)).collect();
-        value_of.extend(forge.forge_branches.iter().map(|it| (&it.name, it.value)));
-        for row in changes(rows) {
-            if let Some(name) = row.dossier.subject.ref_name()
-                && row.landed != Some(false)
-                && !tally.is_for_forge(row.dossier.proposal)
-            {
-                let value = value_of.get(name).copied().flatten();
-                records.push(Recorder::new(session, name, value).landing(&row.dossier)?);
-            }
-        }
-        for branch in &forge.forge_branches {
-            let recorder = Recorder::new(session, &branch.name, branch.value);
-            let mut by_position = BTreeMap::new();
-            for merge in &branch.merges.shown {
-                by_position.insert(merge.position, recorder.merge(merge)?);
-            }
-            for gap in branch
-                .open_gaps
-                .shown
-                .iter()
-                .chain(&branch.acknowledged_gaps.shown)
-            {
-                by_position.insert(gap.position, recorder.gap(gap)?);
-            }
-            records.extend(by_position.into_values());
-        }
+        let numbers: HashMap<_, _> = rows
+            .iter()
+            .map(|row| (row.dossier.proposal, row.number))
+            .collect();
+        let number_of = |record: &ChangeRecord| numbers.get(&record.proposal?);
+        let mut all = read_records(session, values, &forge.forge_branches)?;
+        all.retain(|record| match record.state {
+            _ if selection.name.is_some_and(|it| *it != record.name) => false,
+            ChangeState::Gap => true,
+            ChangeState::Rejected => selection.has_time_of(record),
+            _ if record.ledger != session.ledger() => selection.has_time_of(record),
+            ChangeState::Merged => true,
+            _ => number_of(record).is_some(),
+        });
+        all.records.sort_by_cached_key(|record| match record.forge {
+            Some(_) => usize::MAX,
+            None => number_of(record).copied().unwrap_or(0),
+        });
         let mut table = Self {
-            records,
+            records: all.records,
+            waiting: all.waiting,
+            rejected: all.rejected,
+            maintainers: maintainer_lists(tally),
             approvals: Vec::new(),
             panels: PanelCounts::of(tally, rows),
             machines: MachineRoster::of(tally, session.charter()?.1, None),
@@ -121,7 +143,7 @@ impl MergeTable {
     }
 
     /// Returns the record of each proposal. Its merge takes precedence over a gap that names it.
-    pub fn by_proposal(&self) -> HashMap<EntryId, &MergeRecord> {
+    pub fn by_proposal(&self) -> HashMap<EntryId, &ChangeRecord> {
         let (gaps, merges): (Vec<_>, Vec<_>) =
             self.records.iter().partition(|it| it.gap().is_some());
         gaps.into_iter()
@@ -131,7 +153,7 @@ impl MergeTable {
     }
 
     /// Returns the records of each ref, by its short name.
-    pub fn by_ref(&self) -> BTreeMap<&str, Vec<&MergeRecord>> {
+    pub fn by_ref(&self) -> BTreeMap<&str, Vec<&ChangeRecord>> {
         let mut refs: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for record in &self.records {
             refs.entry(record.name.short()).or_default().push(record);
@@ -139,7 +161,7 @@ impl MergeTable {
         refs
     }
 
-    pub fn known_defects(&self) -> Vec<(&MergeRecord, &KnownDefect)> {
+    pub fn known_defects(&self) -> Vec<(&ChangeRecord, &KnownDefect)> {
         self.records
             .iter()
             .flat_map(|record| record.known_defects.iter().map(move |it| (record, it)))

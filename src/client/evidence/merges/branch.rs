@@ -102,6 +102,13 @@ pub(crate) struct StartingPointView {
     pub lost: Bounded<Oid>,
 }
 
+/// Returns the branches that a forge merges, or did under an earlier charter.
+pub(super) fn forge_branch_names(tally: &Tally) -> BTreeSet<&RefName> {
+    let lineage = tally.dag().lineage(tally.charter_in_force());
+    let listed = lineage.flat_map(|(_, node)| &node.charter.forge().branches);
+    listed.map(|branch| &branch.name).collect()
+}
+
 /// Walks a period from a value, without a cache.
 pub(crate) fn walk_afresh(session: &Session, period: &Period, value: Option<Oid>) -> Result<Walk> {
     let loaded = &session.loaded;

@@ -17,7 +17,8 @@ use crate::ledger::Acknowledge;
 
 /// A pull request, as the ledger names it. `author` and `url` are untrusted text.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct RequestFact {
+#[non_exhaustive]
+pub struct RequestFact {
     /// Its number on the forge.
     pub number: u64,
     /// The login of the account that opened it. For a member's own change, that member.
@@ -29,7 +30,7 @@ pub(crate) struct RequestFact {
 
 impl RequestFact {
     /// Returns `None` if the proposal has no request.
-    pub fn of(tally: &Tally, id: EntryId) -> Option<Self> {
+    pub(crate) fn of(tally: &Tally, id: EntryId) -> Option<Self> {
         let request = tally.request_of(id)?;
         let author = match tally.named_request(id) {
             Some(named) => named.login.clone(),

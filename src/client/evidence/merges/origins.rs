@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::branch::walk_failed;
+use super::branch::{forge_branch_names, walk_failed};
 use super::commits::{GapView, MergeView, view_gaps};
 use crate::audit::walk::{CommitResult, Merge, Walk, WalkCache, WalkedCommit, earlier_walks};
 use crate::charter::RefName;
@@ -59,6 +59,16 @@ impl<'a> Periods<'a> {
             walks.push((walk.clone(), usize::MAX));
         }
         walks.reverse();
+        // A renamed branch has merges under its former name. After the last of them, a commit may
+        // belong to the new name, so it is no gap of the old one.
+        for former in forge_branch_names(tally) {
+            if former != name && value.is_some() && !session.covers(former.as_str())? {
+                for earlier in earlier_walks(tally, objects, former, value).map_err(failed)? {
+                    let last = earlier.walk.merges().last().map_or(0, |it| it.after);
+                    walks.push((earlier.walk, last));
+                }
+            }
+        }
         Ok(Self { session, walks })
     }
 

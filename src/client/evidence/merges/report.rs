@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::branch::{BranchView, walk_afresh, walk_failed};
+use super::branch::{BranchView, forge_branch_names, walk_afresh, walk_failed};
 use super::commits::{MergeView, RequestFact};
 use crate::audit::walk::earlier_walks;
 use crate::charter::RefName;
@@ -43,9 +43,7 @@ impl ForgeReport {
     /// Walks each period of one ref, or of all refs.
     pub fn of(session: &Session, asked: Option<&RefName>) -> Result<Self> {
         let tally = &session.loaded.tally;
-        let lineage = tally.dag().lineage(tally.charter_in_force());
-        let listed = lineage.flat_map(|(_, node)| &node.charter.forge().branches);
-        let mut names: BTreeSet<_> = listed.map(|branch| &branch.name).collect();
+        let mut names = forge_branch_names(tally);
         names.retain(|name| asked.is_none_or(|asked| asked == *name));
         let mut report = Self::default();
         for name in names {

@@ -1,4 +1,4 @@
-//! How each check of a merged change ended.
+//! How each check of a change ended.
 
 use std::collections::BTreeMap;
 
@@ -13,9 +13,10 @@ use crate::consensus::{ConditionKind, Tally, head_of_report};
 use crate::id::Oid;
 use crate::ledger::Statement;
 
-/// A check of a merged change.
+/// A check of a change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct CheckRecord {
+#[non_exhaustive]
+pub struct CheckRecord {
     /// The name of the check.
     pub name: MemberName,
     /// How it ended.
@@ -25,15 +26,18 @@ pub(crate) struct CheckRecord {
 /// How a check ended.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 #[serde(tag = "state", rename_all = "kebab-case")]
-pub(crate) enum CheckOutcome {
+#[non_exhaustive]
+pub enum CheckOutcome {
     /// It ran and passed.
     Passed,
     /// It failed, and nobody waived it.
+    #[non_exhaustive]
     Failed {
         /// The first line of the report.
         failure: String,
     },
     /// Somebody let it pass without a successful run.
+    #[non_exhaustive]
     Waived {
         /// Logins of maintainers, or a member.
         by: Vec<String>,
@@ -43,6 +47,7 @@ pub(crate) enum CheckOutcome {
         failure: Option<String>,
     },
     /// No run was needed.
+    #[non_exhaustive]
     NotRun {
         /// Why not.
         cause: NoCi,

@@ -1,41 +1,48 @@
 //! The blocking findings that came in with a change (`ledger-spec/records.md`, section 3).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::commits::Commits;
 use super::moved_line::follow;
+use super::testimony::Testimony;
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::finding_state::{
     FindingState, TrackedFinding, apply_overrulings, findings_of, findings_without_maintainers,
+    held_approvals,
 };
 use crate::client::changes::findings::{Finding, latest_reviews};
-use crate::client::changes::forge::relayed::{Relayed, reason_in};
+use crate::client::changes::forge::relayed::reason_in;
 use crate::client::changes::notice_format::OverrulingReason;
-use crate::client::changes::request_versions::rejections_of_version;
+use crate::client::changes::request_versions::{
+    equal_proposals, rejections_of_version, reviews_of_version,
+};
 use crate::client::changes::successor::replaced_changes;
-use crate::client::evidence::decision_record::Dossier;
-use crate::client::session::Session;
-use crate::client::session::witnesses::Witnesses;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
-use crate::repo::{FileLines, ObjectKind, Objects};
+use crate::store::charter_in_force;
 
 /// A blocking finding that nobody has fixed, retracted or dismissed before its change came in.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct KnownDefect {
+#[non_exhaustive]
+pub struct KnownDefect {
     /// The id of the finding.
     pub id: String,
     /// The reviewer that objects.
     pub member: MemberName,
+    /// What the reviewer says. No other member vouches for it.
     #[serde(flatten)]
     pub finding: Finding,
     /// The change id of the proposal that has the finding.
     pub change_id: EntryId,
     /// Whether the change was revised afterwards, without another review by that member.
     pub is_from_earlier_version: bool,
+    /// Whether no deciding vote knew it. Absent if one did.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_late: bool,
     /// The maintainers, or the members that overrode or overruled. Empty if nobody accepted it.
     pub accepted_by: Vec<String>,
     /// The reason that they gave.
@@ -50,7 +57,8 @@ pub(crate) struct KnownDefect {
 /// What has become of a finding's line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(tag = "state", rename_all = "kebab-case")]
-pub(crate) enum LineNow {
+#[non_exhaustive]
+pub enum LineNow {
     /// The file still has it.
     Present {
         /// Its number now.
@@ -64,41 +72,54 @@ pub(crate) enum LineNow {
 
 impl KnownDefect {
     /// Looks for the finding's line in a file of a commit.
-    pub fn line_in(&self, objects: &Objects, commit: Oid, path: &str) -> Result<LineNow> {
+    pub(crate) fn line_in(
+        &self,
+        commits: &dyn Commits,
+        commit: Oid,
+        path: &str,
+    ) -> Result<LineNow> {
         let Some(Ok(number)) = self.finding.line.map(usize::try_from) else {
             return Ok(LineNow::Unknown);
         };
-        let old = self.reviewed_text(objects)?;
-        if number > old.split_inclusive(|it| *it == b'\n').count() || !objects.contains(commit)? {
+        let old = self.reviewed_text(commits)?;
+        if number > old.split_inclusive(|it| *it == b'\n').count() {
             return Ok(LineNow::Unknown);
         }
-        Ok(
-            match follow(&old, number, &text_of(objects, commit, path)?) {
-                Some(line) => LineNow::Present { line },
-                None => LineNow::Changed,
-            },
-        )
+        let Some(new) = commits.text(commit, path)? else {
+            return Ok(LineNow::Unknown);
+        };
+        Ok(match follow(&old, number, &new) {
+            Some(line) => LineNow::Present { line },
+            None => LineNow::Changed,
+        })
     }
 
-    fn reviewed_text(&self, objects: &Objects) -> Result<Vec<u8>> {
+    fn reviewed_text(&self, commits: &dyn Commits) -> Result<Vec<u8>> {
         for commit in &self.commits {
-            if objects.contains(*commit)? {
-                return text_of(objects, *commit, &self.finding.file);
+            if let Some(text) = commits.text(*commit, &self.finding.file)? {
+                return Ok(text);
             }
         }
         Ok(Vec::new())
     }
 }
 
-/// Returns no bytes unless the commit has a text file at this path.
-fn text_of(objects: &Objects, commit: Oid, path: &str) -> Result<Vec<u8>> {
-    match (
-        objects.file_lines(commit, path)?,
-        objects.entry_at(commit, path.as_bytes())?,
-    ) {
-        (FileLines::Lines(_), Some(file)) => Ok(objects.expect(file.oid, ObjectKind::Blob)?),
-        _ => Ok(Vec::new()),
+/// Groups the findings at one line of one version. Those without a line must have the same text.
+pub(crate) fn by_line(findings: &[KnownDefect]) -> Vec<Vec<&KnownDefect>> {
+    let mut indices = HashMap::new();
+    let mut defects: Vec<Vec<&KnownDefect>> = Vec::new();
+    for known in findings {
+        let Finding {
+            file, line, what, ..
+        } = &known.finding;
+        let key = (known.change_id, file, line.ok_or(what));
+        let index = *indices.entry(key).or_insert(defects.len());
+        match defects.get_mut(index) {
+            Some(defect) => defect.push(known),
+            None => defects.push(vec![known]),
+        }
     }
+    defects
 }
 
 /// Returns whether a change, or one that it replaces, has a blocking finding in a wanted file. That
@@ -127,12 +148,9 @@ pub(crate) fn may_have_defects(
 }
 
 /// Returns the blocking findings of a change that came in, whatever has become of them.
-pub(crate) fn blocking_findings(
-    session: &Session,
-    dossier: &Dossier,
-) -> Result<Vec<TrackedFinding>> {
-    let tally = &session.loaded.tally;
-    let (_, charter) = session.charter()?;
+pub(super) fn blocking_findings(testimony: &Testimony<'_>) -> Vec<TrackedFinding> {
+    let Testimony { tally, dossier, .. } = *testimony;
+    let charter = charter_in_force(tally).unwrap_or(testimony.charter);
     let first = tally.first_version(dossier.proposal);
     let mut changes = vec![first];
     if dossier.decision.is_none() || !dossier.overrides.is_empty() {
@@ -143,7 +161,10 @@ pub(crate) fn blocking_findings(
     for change in changes {
         let mut found = findings_of(tally, charter, change);
         found.retain(|it| it.finding.blocking && !heard.contains(&it.member));
-        heard.extend(tally.opinions(change).into_iter().map(|it| it.member));
+        for equal in equal_proposals(tally, change) {
+            heard.extend(tally.opinions(equal).into_iter().map(|it| it.member));
+            heard.extend(held_approvals(tally, equal).into_iter().cloned());
+        }
         heard.extend(found.iter().map(|it| it.member.clone()));
         all.extend(found);
     }
@@ -157,7 +178,7 @@ pub(crate) fn blocking_findings(
             all.extend(found);
         }
     }
-    Ok(all)
+    all
 }
 
 /// Returns the proposal of the same request that a member has rejected last.
@@ -172,11 +193,11 @@ fn last_rejected_by(tally: &Tally, id: EntryId, member: &MemberName) -> Option<E
 }
 
 /// Returns the known defects among the [`blocking_findings`] of a change, without locating them.
-pub(crate) fn known_defects(
-    tally: &Tally,
-    dossier: &Dossier,
+pub(super) fn known_defects(
+    testimony: &Testimony<'_>,
     findings: &[TrackedFinding],
 ) -> Vec<KnownDefect> {
+    let Testimony { tally, dossier, .. } = *testimony;
     let merged = tally.ref_change(tally.first_version(dossier.proposal));
     let mut defects = Vec::new();
     for tracked in findings {
@@ -186,7 +207,7 @@ pub(crate) fn known_defects(
         let reviewed = tally.ref_change(tracked.change);
         let (accepted_by, reason) = match tracked.overruling_on(tally, dossier.proposal) {
             Some(OverrulingReason { ruling, reason }) => (ruling.maintainers, reason),
-            None => acceptance(tally, dossier, &tracked.member).unwrap_or_default(),
+            None => acceptance(testimony, &tracked.member).unwrap_or_default(),
         };
         defects.push(KnownDefect {
             id: tracked.id.clone(),
@@ -194,6 +215,7 @@ pub(crate) fn known_defects(
             finding: tracked.finding.clone(),
             change_id: tracked.change,
             is_from_earlier_version: reviewed.map(|it| it.change) != merged.map(|it| it.change),
+            is_late: is_late(testimony, tracked),
             accepted_by,
             reason,
             now: LineNow::Unknown,
@@ -203,12 +225,26 @@ pub(crate) fn known_defects(
     defects
 }
 
+fn is_late(testimony: &Testimony<'_>, tracked: &TrackedFinding) -> bool {
+    let mut reviews = reviews_of_version(testimony.tally, tracked.change);
+    reviews.retain(|signed| {
+        signed.entry.member == tracked.member
+            && signed
+                .review
+                .text
+                .lines()
+                .filter_map(Finding::parse)
+                .any(|it| it == tracked.finding)
+    });
+    !reviews.is_empty() && reviews.iter().all(|it| testimony.is_late(it.entry.id))
+}
+
 /// Returns who let a change in over a member's objection, and why. `None` if nobody has.
 pub(super) fn acceptance(
-    tally: &Tally,
-    dossier: &Dossier,
+    testimony: &Testimony<'_>,
     objector: &MemberName,
 ) -> Option<(Vec<String>, String)> {
+    let Testimony { tally, dossier, .. } = *testimony;
     let last = dossier
         .reviews
         .iter()
@@ -217,31 +253,25 @@ pub(super) fn acceptance(
         && let Some(relayed) = review.relayed()
     {
         return Some((
-            maintainers_in(tally, dossier, &relayed),
+            testimony.maintainers_in(&relayed),
             reason_in(&review.text).to_owned(),
         ));
     }
     let mut amendments = Vec::from_iter(&dossier.overrides);
-    amendments.extend(
-        dossier
-            .overrulings
-            .iter()
-            .filter(|it| it.over.contains(objector)),
-    );
+    // Too few overrulings leave an objection standing.
+    let standing = tally.objections_under(testimony.charter_id, dossier.proposal);
+    if standing.iter().all(|it| it.member != *objector) {
+        amendments.extend(
+            dossier
+                .overrulings
+                .iter()
+                .filter(|it| it.over.contains(objector)),
+        );
+    }
     // Nobody has accepted a finding that was reported only after the override.
     amendments.retain(|it| !last.is_some_and(|review| follows(tally, review.entry, it.entry)));
     let members = BTreeSet::from_iter(amendments.iter().map(|it| it.member.to_string()));
     Some((Vec::from_iter(members), amendments.first()?.reason.clone()))
-}
-
-/// Returns the maintainers that an objector names. No other machine confirms these names.
-pub(super) fn maintainers_in(tally: &Tally, dossier: &Dossier, relayed: &Relayed) -> Vec<String> {
-    let witnesses = Witnesses::for_proposal(tally, dossier.proposal);
-    relayed
-        .maintainers
-        .iter()
-        .map(|it| witnesses.attribute(it, &[&relayed.member]))
-        .collect()
 }
 
 fn follows(tally: &Tally, later: EntryId, earlier: EntryId) -> bool {

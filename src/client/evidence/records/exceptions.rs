@@ -1,30 +1,50 @@
-//! Finds what was irregular about a merge, and who is responsible for it.
+//! Finds what was irregular about a change, and who is responsible for it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::approvers::ApprovalBasis;
 use super::checks::CheckOutcome;
-use super::defects::{acceptance, maintainers_in};
-use super::record::{ExceptionKind as Kind, MergeException, MergeRecord, Route};
-use crate::audit::grounds::DecidingVotes;
+use super::defects::acceptance;
+use super::record::{ChangeException, ChangeRecord, ExceptionKind as Kind, ForgeCommit, Weight};
+use super::testimony::Testimony;
 use crate::audit::provenance::Provenance;
+use crate::charter::MemberName;
 use crate::client::changes::finding_state::{Mark, TrackedFinding};
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct, reason_in};
 use crate::client::changes::notice_format::{Notice, Observation, OverrulingReason};
-use crate::client::evidence::decision_record::{Dossier, ReviewFact};
+use crate::client::evidence::decision_record::Dossier;
 use crate::client::evidence::merges::cause::GapCause;
-use crate::client::session::witnesses::Witnesses;
-use crate::consensus::Tally;
 use crate::ledger::Verdict;
 use crate::wording::{with_and, with_commas};
 
-impl MergeException {
+impl ChangeException {
     fn new(kind: Kind, text: impl ToString) -> Self {
         Self {
             kind,
+            weight: match kind {
+                Kind::UnreadFiles | Kind::AbsentReviewer | Kind::NoCi => Weight::Fact,
+                _ => Weight::Attention,
+            },
             text: text.to_string(),
             responsible: Vec::new(),
             reason: String::new(),
+            claimed_by: Vec::new(),
+        }
+    }
+
+    /// Returns what some members say about an absent reviewer, as their claim unless it is believed.
+    fn absence(
+        testimony: &Testimony<'_>,
+        text: &str,
+        signers: &[&MemberName],
+        is_believed: bool,
+    ) -> Self {
+        if is_believed {
+            return Self::new(Kind::AbsentReviewer, text);
+        }
+        Self {
+            claimed_by: signers.iter().copied().cloned().collect(),
+            ..Self::new(Kind::AbsentReviewer, testimony.attribute(text, signers))
         }
     }
 
@@ -41,33 +61,33 @@ impl MergeException {
 
 /// Returns the exceptions that the walk and the forge show.
 pub(super) fn of_merge(
-    record: &MergeRecord,
+    record: &ChangeRecord,
     observation: Option<&Observation>,
-) -> Vec<MergeException> {
+) -> Vec<ChangeException> {
     let mut found = Vec::new();
-    match &record.route {
+    match &record.forge {
         // Missing evidence accuses nobody.
-        Route::Gap(gap) if gap.cause == GapCause::MissingObjects => {}
-        Route::Gap(_) if record.request.is_some() => {
-            found.push(MergeException::new(
+        Some(ForgeCommit::Gap(gap)) if gap.cause == GapCause::MissingObjects => {}
+        Some(ForgeCommit::Gap(_)) if record.request.is_some() => {
+            found.push(ChangeException::new(
                 Kind::Gap,
                 "no clearance backs this merge",
             ));
         }
-        Route::Gap(_) => {
+        Some(ForgeCommit::Gap(_)) => {
             let text = "no clearance backs this commit, and no request is known for it";
-            found.push(MergeException::new(Kind::Gap, text));
+            found.push(ChangeException::new(Kind::Gap, text));
         }
-        Route::Merged(merge) if merge.follow_up.is_some() => {
+        Some(ForgeCommit::Merge(merge)) if merge.follow_up.is_some() => {
             let text = "the merged content was cleared only afterwards";
-            found.push(MergeException::new(Kind::MergedDifferently, text));
+            found.push(ChangeException::new(Kind::MergedDifferently, text));
         }
-        Route::Merged(_) | Route::Landed => {}
+        Some(ForgeCommit::Merge(_)) | None => {}
     }
     for review in observation.iter().flat_map(|it| &it.reviews).flatten() {
         if !review.approves {
             let text = format!("{} had requested changes on the forge", review.by.login);
-            found.push(MergeException::new(Kind::OverRequestedChanges, text));
+            found.push(ChangeException::new(Kind::OverRequestedChanges, text));
         }
     }
     found
@@ -78,32 +98,34 @@ pub(super) fn of_merge(
 
 /// Returns the exceptions that the reviews and checks of the merged proposal show.
 pub(super) fn of_proposal(
-    tally: &Tally,
-    record: &MergeRecord,
-    dossier: &Dossier,
+    testimony: &Testimony<'_>,
+    record: &ChangeRecord,
     findings: &[TrackedFinding],
-) -> Vec<MergeException> {
-    let mut found = amendments(tally, dossier);
+) -> Vec<ChangeException> {
+    let dossier = testimony.dossier;
+    let mut found = amendments(testimony);
     found.extend(dismissals_by_owners(findings));
-    found.extend(objections(tally, record, dossier));
+    found.extend(objections(testimony, record));
     found.extend(checks(record));
     found.extend(self_approvals(record, dossier));
-    found.extend(unread(record, dossier));
-    found.extend(absent_machines(tally, dossier));
+    found.extend(unread_files(testimony, record));
+    found.extend(absent_reviewers(testimony));
+    found.extend(absent_machines(testimony));
     if dossier.rewrite {
         let text = "the ref lost commits that it had";
-        found.push(MergeException::new(Kind::Rewrite, text).by([&record.author]));
+        found.push(ChangeException::new(Kind::Rewrite, text).by([&record.author]));
     }
     found
 }
 
 /// Returns the acts with which owners, voters and maintainers set reviews aside.
-fn amendments(tally: &Tally, dossier: &Dossier) -> Vec<MergeException> {
+fn amendments(testimony: &Testimony<'_>) -> Vec<ChangeException> {
+    let Testimony { tally, dossier, .. } = *testimony;
     let mut found = Vec::new();
     for fact in &dossier.overrides {
         let text = format!("{} approved in place of the reviewers", fact.member);
         found.push(
-            MergeException::new(Kind::Override, text)
+            ChangeException::new(Kind::Override, text)
                 .by([&fact.member])
                 .because(&fact.reason),
         );
@@ -118,7 +140,7 @@ fn amendments(tally: &Tally, dossier: &Dossier) -> Vec<MergeException> {
         }
         let text = format!("{} overruled {}", fact.member, with_and(&fact.over));
         found.push(
-            MergeException::new(Kind::Overruled, text)
+            ChangeException::new(Kind::Overruled, text)
                 .by([&fact.member])
                 .because(&fact.reason),
         );
@@ -129,33 +151,40 @@ fn amendments(tally: &Tally, dossier: &Dossier) -> Vec<MergeException> {
     for review in dossier.last_reviews() {
         if let Some(relayed) = review.relayed()
             && commands.iter().all(|it| it.ruling != relayed)
+            && let Some(mut exception) = of_ruling(
+                &relayed,
+                &testimony.maintainers_in(&relayed),
+                reason_in(&review.text),
+            )
         {
-            let maintainers = maintainers_in(tally, dossier, &relayed);
-            found.extend(of_ruling(&relayed, &maintainers, reason_in(&review.text)));
+            if !testimony.speaks_for_forge(&relayed.member) {
+                exception.claimed_by.push(relayed.member);
+            }
+            found.push(exception);
         }
     }
     found
 }
 
-fn of_ruling(ruling: &Relayed, responsible: &[String], reason: &str) -> Option<MergeException> {
+fn of_ruling(ruling: &Relayed, responsible: &[String], reason: &str) -> Option<ChangeException> {
     let kind = match ruling.act {
         RelayedAct::Accepted => Kind::Accepted,
         RelayedAct::Dismissed => Kind::Dismissed,
         RelayedAct::Approved => return None,
     };
     Some(
-        MergeException::new(kind, ruling)
+        ChangeException::new(kind, ruling)
             .by(responsible)
             .because(reason),
     )
 }
 
-fn dismissals_by_owners(findings: &[TrackedFinding]) -> impl Iterator<Item = MergeException> {
+fn dismissals_by_owners(findings: &[TrackedFinding]) -> impl Iterator<Item = ChangeException> {
     findings.iter().filter_map(|tracked| {
         let mark = tracked.marks.iter().find(|it| it.mark == Mark::Dismiss)?;
         let text = format!("{} had found: {}", tracked.member, tracked.finding.what);
         Some(
-            MergeException::new(Kind::Dismissed, text)
+            ChangeException::new(Kind::Dismissed, text)
                 .by([&mark.member])
                 .because(&mark.why),
         )
@@ -163,45 +192,62 @@ fn dismissals_by_owners(findings: &[TrackedFinding]) -> impl Iterator<Item = Mer
 }
 
 /// Returns the objections that nobody has accepted, overruled or overridden.
-fn objections(tally: &Tally, record: &MergeRecord, dossier: &Dossier) -> Vec<MergeException> {
-    let mut rejections = dossier.last_reviews();
-    rejections.retain(|it| it.verdict == Verdict::Reject);
-    let mut objectors = BTreeSet::from_iter(rejections.iter().map(|it| &it.member.name));
+fn objections(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<ChangeException> {
+    let dossier = testimony.dossier;
+    let mut objectors = BTreeSet::from_iter(record.rejections.iter().map(|it| &it.member));
     objectors.extend(record.known_defects.iter().map(|it| &it.member));
     objectors.extend(dossier.objections.iter().map(|it| &it.member));
-    objectors.retain(|it| acceptance(tally, dossier, it).is_none());
+    objectors.retain(|it| acceptance(testimony, it).is_none());
     let mut found = Vec::new();
     for member in objectors {
-        let rejection = rejections.iter().find(|it| it.member.name == *member);
-        let ignored = MergeException::new(Kind::OverObjection, format!("{member} had rejected it"));
-        found.push(if record.gap().is_some() {
+        let ignored =
+            ChangeException::new(Kind::OverObjection, format!("{member} had rejected it"));
+        found.push(if objects_late(testimony, record, member) {
+            let text = match record.gap() {
+                Some(_) => format!("{member} rejected it after the merge"),
+                None => format!("{member} rejected it, but no deciding vote knew that"),
+            };
+            ChangeException::new(Kind::LateObjection, text)
+        } else if record.gap().is_some() {
             ignored.by(&record.merged_by)
-        } else if rejection.is_some_and(|it| is_late(tally, dossier, it)) {
-            let text = format!("{member} rejected it, but no deciding vote knew that");
-            MergeException::new(Kind::LateObjection, text)
-        } else {
+        } else if dossier.objections.iter().any(|it| it.member == *member) {
+            // This charter lets no quorum outvote an objection.
             let approvers = dossier.decision.iter().flat_map(|it| &it.approvals);
             ignored.by(approvers.map(|it| &it.name).filter(|it| *it != member))
+        } else {
+            ChangeException {
+                weight: Weight::Outvoted,
+                ..ignored
+            }
         });
     }
     found
 }
 
-fn is_late(tally: &Tally, dossier: &Dossier, review: &ReviewFact) -> bool {
-    let votes = DecidingVotes::of(tally, dossier.proposal);
-    let dag = tally.dag();
-    dag.find(review.entry)
-        .is_some_and(|it| !votes.know(dag.entry(it)))
+/// Returns whether a member rejected too late, or did so again after its objection was answered.
+fn objects_late(testimony: &Testimony<'_>, record: &ChangeRecord, member: &MemberName) -> bool {
+    let dossier = testimony.dossier;
+    let was_answered = dossier
+        .overrides
+        .iter()
+        .chain(&dossier.overrulings)
+        .any(|it| it.over.contains(member));
+    let last = dossier.reviews.iter().rfind(|it| it.member.name == *member);
+    record
+        .rejections
+        .iter()
+        .any(|it| it.member == *member && it.is_late)
+        || (was_answered && last.is_some_and(|it| testimony.is_late(it.entry)))
 }
 
-fn checks(record: &MergeRecord) -> impl Iterator<Item = MergeException> {
+fn checks(record: &ChangeRecord) -> impl Iterator<Item = ChangeException> {
     record.checks.iter().filter_map(|check| {
         let name = &check.name;
         Some(match &check.outcome {
             CheckOutcome::Passed | CheckOutcome::NoResult => return None,
             CheckOutcome::Failed { failure } => {
                 let text = format!("{name} had failed: {failure}");
-                MergeException::new(Kind::OverFailedCheck, text).by(&record.merged_by)
+                ChangeException::new(Kind::OverFailedCheck, text).by(&record.merged_by)
             }
             CheckOutcome::Waived {
                 by,
@@ -212,17 +258,17 @@ fn checks(record: &MergeRecord) -> impl Iterator<Item = MergeException> {
                     Some(failure) => format!("{name} had failed: {failure}"),
                     None => format!("{name} was counted as passed without a run"),
                 };
-                MergeException::new(Kind::Waiver, text)
+                ChangeException::new(Kind::Waiver, text)
                     .by(by)
                     .because(reason)
             }
-            CheckOutcome::NotRun { cause } => MergeException::new(Kind::NoCi, cause.reason()),
+            CheckOutcome::NotRun { cause } => ChangeException::new(Kind::NoCi, cause.reason()),
         })
     })
 }
 
 /// A voter approves each of its own proposals, and the quorum allows for that. That is no exception.
-fn self_approvals(record: &MergeRecord, dossier: &Dossier) -> Vec<MergeException> {
+fn self_approvals(record: &ChangeRecord, dossier: &Dossier) -> Vec<ChangeException> {
     let voters = Vec::from_iter(dossier.decision.iter().flat_map(|it| &it.approvals));
     let mut found = Vec::new();
     for person in &record.approvers.people {
@@ -233,49 +279,69 @@ fn self_approvals(record: &MergeRecord, dossier: &Dossier) -> Vec<MergeException
                 "the approver {} is the author {}",
                 person.name, record.author
             );
-            found.push(MergeException::new(Kind::SelfApproval, text).by([&person.name]));
+            found.push(ChangeException::new(Kind::SelfApproval, text).by([&person.name]));
         }
     }
     found
 }
 
-/// Returns the files that no program has read, and the programs that have read nothing.
-fn unread(record: &MergeRecord, dossier: &Dossier) -> Vec<MergeException> {
-    let mut reviews = dossier.last_reviews();
-    // A member without a vote could claim to have read anything.
-    if let Some(decision) = &dossier.decision {
-        let voters = Vec::from_iter(
-            decision
-                .votes
-                .iter()
-                .map(|it| &it.member)
-                .chain(&decision.approvals),
-        );
-        reviews.retain(|review| voters.iter().any(|it| it.name == review.member.name));
+/// Returns what the voters' programs said in time. A member without a vote could claim anything.
+fn programs<'a>(testimony: &Testimony<'a>) -> Vec<(&'a MemberName, Provenance)> {
+    let mut reviews = testimony.timely_reviews();
+    reviews.retain(|it| testimony.charter.votes(&it.member.name));
+    reviews
+        .into_iter()
+        .filter_map(|it| Some((&it.member.name, Provenance::of(&it.evidence)?)))
+        .collect()
+}
+
+fn unread_files(testimony: &Testimony<'_>, record: &ChangeRecord) -> Option<ChangeException> {
+    let programs = programs(testimony);
+    let mut files = BTreeSet::from_iter(programs.iter().flat_map(|(_, it)| &it.not_read));
+    files.retain(|file| programs.iter().all(|(_, it)| it.not_read.contains(file)));
+    if files.is_empty() {
+        return None;
     }
-    let programs = Vec::from_iter(reviews.iter().filter_map(|it| Provenance::of(&it.evidence)));
+    let text = format!(
+        "the author changed files that no model read: {}",
+        with_commas(files)
+    );
+    Some(ChangeException::new(Kind::UnreadFiles, text).by([&record.author]))
+}
+
+/// Returns the reviewers that gave no result, unless their own signatures show one.
+fn absent_reviewers(testimony: &Testimony<'_>) -> Vec<ChangeException> {
+    let mut claims: BTreeMap<String, Vec<&MemberName>> = BTreeMap::new();
+    for (signer, program) in programs(testimony) {
+        for item in BTreeSet::from_iter(program.not_read_by) {
+            claims.entry(item).or_default().push(signer);
+        }
+    }
     let mut found = Vec::new();
-    let mut files = BTreeSet::from_iter(programs.iter().flat_map(|it| &it.not_read));
-    files.retain(|file| programs.iter().all(|it| it.not_read.contains(file)));
-    if !files.is_empty() {
-        let text = format!(
-            "the author changed files that no model read: {}",
-            with_commas(files)
-        );
-        found.push(MergeException::new(Kind::UnreadFiles, text).by([&record.author]));
-    }
-    for absent in BTreeSet::from_iter(programs.iter().flat_map(|it| &it.not_read_by)) {
-        found.push(MergeException::new(
-            Kind::AbsentReviewer,
-            format!("not read by {absent}"),
+    for (item, signers) in claims {
+        let mut is_believed = testimony.are_enough(&signers);
+        if let Some(Ok(absent)) = item.split(' ').next().map(str::parse::<MemberName>) {
+            if testimony.said_in_time(&absent, Verdict::Approve)
+                || testimony.said_in_time(&absent, Verdict::Reject)
+            {
+                continue;
+            }
+            is_believed |= signers.iter().any(|it| testimony.shares_panel(it, &absent));
+        }
+        found.push(ChangeException::absence(
+            testimony,
+            &format!("not read by {item}"),
+            &signers,
+            is_believed,
         ));
     }
     found
 }
 
 /// Returns the machines for whose verdicts others have stopped waiting.
-fn absent_machines(tally: &Tally, dossier: &Dossier) -> Vec<MergeException> {
-    let witnesses = Witnesses::for_proposal(tally, dossier.proposal);
+fn absent_machines(testimony: &Testimony<'_>) -> Vec<ChangeException> {
+    let Testimony { tally, dossier, .. } = *testimony;
+    let witnesses = &testimony.witnesses;
     let mut found = Vec::new();
     for machine in &witnesses.machines {
         let mut signers = Vec::new();
@@ -287,10 +353,16 @@ fn absent_machines(tally: &Tally, dossier: &Dossier) -> Vec<MergeException> {
                 signers.push(&entry.member);
             }
         }
+        signers.sort();
+        signers.dedup();
         if !signers.is_empty() {
             let claim = format!("the vote went on without the machine {}", machine.name);
-            let text = witnesses.attribute(&claim, &signers);
-            found.push(MergeException::new(Kind::AbsentReviewer, text));
+            found.push(ChangeException::absence(
+                testimony,
+                &claim,
+                &signers,
+                witnesses.confirm(&signers),
+            ));
         }
     }
     found

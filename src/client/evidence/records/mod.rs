@@ -1,14 +1,30 @@
-//! The record of each merge: who wrote, approved and merged it, and what was irregular about it
-//! (`ledger-spec/records.md`). Every format of the audit shows these records, and so does `why`.
+//! The record of each change: who wrote, approved, rejected and merged it, and what was irregular
+//! about it. `verify`, `why` and every format of the audit show these records.
 //!
-//! In direct mode, each landed change counts as a merge. All texts here are untrusted.
+//! All texts here are untrusted. `ledger-spec/records.md` says whose word a record believes.
 
 pub(crate) mod approvers;
+mod authors;
 pub(crate) mod checks;
+pub(crate) mod commits;
 pub(crate) mod defects;
 mod exceptions;
+pub(crate) mod history;
+pub(crate) mod landings;
+pub(crate) mod maintainers;
 mod moved_line;
 mod observations;
+pub(crate) mod reader;
 pub(crate) mod record;
 pub(crate) mod recorder;
-mod search;
+pub(crate) mod search;
+pub(crate) mod testimony;
+
+pub use super::merges::commits::RequestFact;
+pub use crate::audit::evidence_line::NoCi;
+pub use crate::client::changes::findings::Finding;
+pub use approvers::{ApprovalBasis, Approvers, ModelApproval, PersonApproval, Rejection};
+pub use checks::{CheckOutcome, CheckRecord};
+pub use defects::{KnownDefect, LineNow};
+pub use maintainers::{Maintainer, MaintainerList};
+pub use record::{ChangeException, ChangeRecord, ChangeState, ExceptionKind, Quorum, Weight};

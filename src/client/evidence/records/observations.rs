@@ -2,14 +2,24 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use git_quorum_forge::Account;
+
 use crate::client::changes::notice_format::Observation;
 use crate::client::session::witnesses::Witnesses;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
-use crate::ledger::Entry;
+use crate::ledger::{Entry, EntryIndex};
 
-/// Observations by the commits of their merges, each with the proposal that it is about.
-pub(super) type Observations = HashMap<Oid, (EntryId, Observation)>;
+/// Observations by the commits of their merges.
+pub(super) type Observations = HashMap<Oid, Observed>;
+
+/// What the witnesses establish about one merge.
+pub(super) struct Observed {
+    pub proposal: EntryId,
+    pub seen: Observation,
+    /// The entries in which they report it.
+    pub entries: Vec<EntryIndex>,
+}
 
 struct SignedObservation<'a> {
     entry: &'a Entry,
@@ -44,10 +54,7 @@ pub(super) fn observations_on(
 }
 
 /// Returns what the observations of one commit establish.
-fn believed(
-    tally: &Tally,
-    mut signed: Vec<SignedObservation<'_>>,
-) -> Option<(EntryId, Observation)> {
+fn believed(tally: &Tally, mut signed: Vec<SignedObservation<'_>>) -> Option<Observed> {
     signed.sort_by_key(|it| (it.entry.seq, it.entry.id, it.proposal));
     let mut heard = BTreeSet::new();
     signed.retain(|it| heard.insert(&it.entry.member));
@@ -66,10 +73,8 @@ fn combined(
     tally: &Tally,
     witnesses: &Witnesses<'_>,
     signed: &[SignedObservation<'_>],
-) -> Option<(EntryId, Observation)> {
-    let (number, author, head) = confirmed(witnesses, signed, |it| {
-        Some((it.seen.number, it.seen.author.clone(), it.seen.head))
-    })?;
+) -> Option<Observed> {
+    let (number, head) = confirmed(witnesses, signed, |it| Some((it.seen.number, it.seen.head)))?;
     let of_request = signed
         .iter()
         .map(|it| it.proposal)
@@ -79,17 +84,40 @@ fn combined(
         Some((it.seen.reviews.clone()?, it.seen.omitted))
     })
     .unzip();
-    let observation = Observation {
+    let seen = Observation {
         number,
         url: confirmed(witnesses, signed, |it| Some(it.seen.url.clone())).unwrap_or_default(),
-        author,
+        author: account(witnesses, signed, |it| Some(&it.author))?,
+        branch: confirmed(witnesses, signed, |it| it.seen.branch.clone()),
         head,
         commit: signed.first()?.seen.commit,
-        merged_by: confirmed(witnesses, signed, |it| it.seen.merged_by.clone()),
+        merged_by: account(witnesses, signed, |it| it.merged_by.as_ref()),
         reviews,
         omitted: omitted.unwrap_or(0),
     };
-    Some((proposal, observation))
+    let entries = signed
+        .iter()
+        .filter_map(|it| tally.dag().find(it.entry.id))
+        .collect();
+    Some(Observed {
+        proposal,
+        seen,
+        entries,
+    })
+}
+
+/// Confirms an account by its id, because its login can change between two witnesses' polls.
+fn account(
+    witnesses: &Witnesses<'_>,
+    signed: &[SignedObservation<'_>],
+    field: fn(&Observation) -> Option<&Account>,
+) -> Option<Account> {
+    if let Some(account) = confirmed(witnesses, signed, |it| field(&it.seen).cloned()) {
+        return Some(account);
+    }
+    let id = confirmed(witnesses, signed, |it| Some(field(&it.seen)?.id.clone()))?;
+    let login = format!("account {id}");
+    Some(Account { id, login })
 }
 
 /// `fact` returns `None` if a witness could not read it.

@@ -1,75 +1,151 @@
-//! One row of the table of merges, as plain data.
+//! The record of one change, as plain data.
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::approvers::Approvers;
+use super::approvers::{Approvers, Rejection};
 use super::checks::CheckRecord;
-use super::defects::KnownDefect;
-use crate::charter::RefName;
+use super::defects::{KnownDefect, by_line};
+use crate::charter::{MemberName, RefName};
 use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
 use crate::id::{EntryId, Oid};
 
-/// A merge, a gap, or a change that landed in direct mode. Its texts are untrusted.
+/// A change of a protected ref, in either mode. Its texts are untrusted.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct MergeRecord {
+#[non_exhaustive]
+pub struct ChangeRecord {
     /// The protected ref.
     #[serde(rename = "ref")]
     pub name: RefName,
-    /// The commit that it left on the ref. `None` if it deleted the ref.
+    /// The ledger that has judged it. That can be one which the present ledger continues.
+    pub ledger: EntryId,
+    /// What has become of it.
+    pub state: ChangeState,
+    /// The commit that it left on the ref, or else the proposed one. `None` for a deletion.
     pub commit: Option<Oid>,
-    /// The time that the commit claims, or in direct mode that of the decision. Empty if unknown.
+    /// The time that its merge claims, or else its decision or its proposal. Empty if unknown.
     pub time: String,
     /// The title of the proposal, or else of the commit.
     pub title: String,
     /// The proposal. For a gap, it is the last one of the request, and may differ from the merge.
     pub proposal: Option<EntryId>,
+    /// The first version of that proposal, by which commands name the change.
+    pub change_id: Option<EntryId>,
+    /// What the votes were for: the proposal or its batch. `None` if it is not decided.
+    pub decision: Option<EntryId>,
     /// The pull request. `None` if the ledger names none.
     pub request: Option<RequestFact>,
     /// A login or a member. Without a proposal, it is the author that the commit claims.
     pub author: String,
+    /// The id of the author's account on the forge. Absent unless it is confirmed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub author_account: Option<String>,
+    /// The author's branch, as she names it. Absent if the ledger names none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub branch: Option<String>,
+    /// The agents and people that the commits' trailers name. Nothing proves them. Absent if empty.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub co_authors: Vec<String>,
     /// Who merged it, as the panel saw it on the forge. `None` if unknown, and in direct mode.
     pub merged_by: Option<String>,
+    /// The id of that account. Absent if unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub merger_account: Option<String>,
     /// Whether the panel has recorded all of people's reviews on the forge.
     pub has_forge_reviews: bool,
+    /// How many approvals it needed. `None` without a proposal.
+    pub quorum: Option<Quorum>,
+    /// Who approved it.
     #[serde(flatten)]
     pub approvers: Approvers,
+    /// The members whose own last verdict is a rejection, whatever their tools have voted.
+    pub rejections: Vec<Rejection>,
     /// The checks that the charter asked for. The forge's CI is the check `ci`.
     pub checks: Vec<CheckRecord>,
     /// What was irregular, the most serious first.
-    pub exceptions: Vec<MergeException>,
-    /// The blocking findings that came in with it.
+    pub exceptions: Vec<ChangeException>,
+    /// The blocking findings that came in with it. Several can be one defect.
     pub known_defects: Vec<KnownDefect>,
     /// JSON has this in `forge_branches`.
     #[serde(skip)]
-    pub route: Route,
+    pub(crate) forge: Option<ForgeCommit>,
 }
 
-/// How a change came into its ref.
-#[derive(Debug, Clone)]
-pub(crate) enum Route {
+/// What has become of a change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ChangeState {
+    /// A decision let it in, in direct mode.
     Landed,
-    Merged(Box<MergeView>),
+    /// The forge merged it with a clearance.
+    Merged,
+    /// It came into a forge's branch without a clearance.
+    Gap,
+    /// It was decided, but somebody moved the ref without a decision, and the ref lacks it.
+    Missing,
+    /// It is decided, and has not come in.
+    Decided,
+    /// A member rejects it, and it has not come in.
+    Rejected,
+    /// It is neither decided nor rejected.
+    Undecided,
+}
+
+/// The size of a quorum.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Quorum {
+    /// How many voters had to approve.
+    pub needed: usize,
+    /// How many members could vote.
+    pub voters: usize,
+}
+
+/// What the walk of a forge branch says about a commit.
+#[derive(Debug, Clone)]
+pub(crate) enum ForgeCommit {
+    Merge(Box<MergeView>),
     Gap(Box<GapView>),
 }
 
-/// Something irregular about a merge.
+/// Something irregular about a change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct MergeException {
+#[non_exhaustive]
+pub struct ChangeException {
     /// The kind.
     pub kind: ExceptionKind,
+    /// Whether a reader should look at it.
+    pub weight: Weight,
     /// What happened.
     pub text: String,
     /// The logins or members that chose this. Empty if they are unknown, or if a rule allowed it.
     pub responsible: Vec<String>,
     /// The reason that they gave. Empty if they gave none.
     pub reason: String,
+    /// The members on whose unconfirmed word it rests. Absent if it is established.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub claimed_by: Vec<MemberName>,
+}
+
+/// How much an exception matters to a reader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Weight {
+    /// Somebody should look at it.
+    Attention,
+    /// A quorum approved although a member rejected. That blames nobody.
+    Outvoted,
+    /// It is a part of ordinary work, such as a lock file that no model read.
+    Fact,
 }
 
 /// The kinds of exception, the most serious first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum ExceptionKind {
+#[non_exhaustive]
+pub enum ExceptionKind {
     /// No clearance backs the commit.
     Gap,
     /// It came in although a member had rejected it.
@@ -105,6 +181,7 @@ pub(crate) enum ExceptionKind {
 }
 
 impl ExceptionKind {
+    /// Returns a heading for people.
     pub fn label(self) -> &'static str {
         match self {
             Self::Gap => "Gap",
@@ -127,7 +204,7 @@ impl ExceptionKind {
     }
 
     /// Returns whether this can happen without anybody's choice.
-    pub fn follows_from_rules(self) -> bool {
+    pub(crate) fn follows_from_rules(self) -> bool {
         matches!(
             self,
             Self::LateObjection | Self::AbsentReviewer | Self::NoCi
@@ -135,11 +212,37 @@ impl ExceptionKind {
     }
 }
 
-impl MergeRecord {
-    pub fn gap(&self) -> Option<&GapView> {
-        match &self.route {
-            Route::Gap(gap) => Some(gap),
-            Route::Landed | Route::Merged(_) => None,
+impl ChangeRecord {
+    /// Returns whether one of its exceptions has the weight [`Weight::Attention`].
+    pub fn needs_attention(&self) -> bool {
+        self.exceptions
+            .iter()
+            .any(|it| it.weight == Weight::Attention)
+    }
+
+    /// Returns whether a quorum approved it although a member had rejected it.
+    pub fn is_outvoted(&self) -> bool {
+        self.exceptions
+            .iter()
+            .any(|it| it.weight == Weight::Outvoted)
+    }
+
+    /// Returns its defects, each with the findings of all reviewers at that line.
+    pub fn defects(&self) -> Vec<Vec<&KnownDefect>> {
+        by_line(&self.known_defects)
+    }
+
+    pub(crate) fn merge(&self) -> Option<&MergeView> {
+        match self.forge.as_ref()? {
+            ForgeCommit::Merge(merge) => Some(merge),
+            ForgeCommit::Gap(_) => None,
+        }
+    }
+
+    pub(crate) fn gap(&self) -> Option<&GapView> {
+        match self.forge.as_ref()? {
+            ForgeCommit::Gap(gap) => Some(gap),
+            ForgeCommit::Merge(_) => None,
         }
     }
 }

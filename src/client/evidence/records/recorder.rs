@@ -1,110 +1,104 @@
-//! Makes the record of a merge, a gap or a landed change.
+//! Makes the record of one change, from the tally and plain facts about commits.
 
 use std::cell::OnceCell;
 
-use super::approvers::Approvers;
+use super::approvers::{Approvers, rejections};
+use super::authors::{add_author, co_authors};
 use super::checks::checks_of;
+use super::commits::Commits;
 use super::defects::{blocking_findings, known_defects};
 use super::exceptions;
-use super::observations::{Observations, observations_on};
-use super::record::{MergeRecord, Route};
+use super::observations::{Observations, Observed, observations_on};
+use super::record::{ChangeRecord, ChangeState, ForgeCommit, Quorum};
+use super::testimony::Testimony;
 use crate::charter::RefName;
-use crate::client::Result;
-use crate::client::changes::forge::request::is_web_address;
-use crate::client::changes::notice_format::Observation;
-use crate::client::evidence::decision_record::{Dossier, dossier};
-use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
-use crate::client::session::Session;
-use crate::client::session::witnesses::Witnesses;
+use crate::client::evidence::decision_record::{Dossier, signed_dossier};
+use crate::client::{Error, Result};
+use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
-use crate::repo::RepoError;
 use crate::time::rfc3339;
 
-/// Makes the records of one ref.
+/// Makes the records of one ref in one ledger.
 pub(crate) struct Recorder<'a> {
-    pub(super) session: &'a Session,
+    pub(super) tally: &'a Tally,
+    pub(super) commits: &'a dyn Commits,
     pub(super) name: &'a RefName,
     /// The value of the ref, in which the lines of known defects are looked for.
-    value: Option<Oid>,
+    pub(super) value: Option<Oid>,
     /// Nothing leads from a gap to its proposal, so the first gap reads all observations.
     observations: OnceCell<Observations>,
 }
 
 impl<'a> Recorder<'a> {
-    pub fn new(session: &'a Session, name: &'a RefName, value: Option<Oid>) -> Self {
+    pub fn new(
+        tally: &'a Tally,
+        commits: &'a dyn Commits,
+        name: &'a RefName,
+        value: Option<Oid>,
+    ) -> Self {
         Self {
-            session,
+            tally,
+            commits,
             name,
             value,
             observations: OnceCell::new(),
         }
     }
 
-    pub fn merge(&self, merge: &MergeView) -> Result<MergeRecord> {
-        let tally = &self.session.loaded.tally;
-        let observations = observations_on(tally, tally.proposals_of_same_request(merge.proposal));
-        self.of_commit(
-            merge.commit,
-            Route::Merged(Box::new(merge.clone())),
-            Some(merge.follow_up.unwrap_or(merge.proposal)),
-            observations.get(&merge.commit).map(|(_, it)| it),
-        )
-    }
-
-    pub fn gap(&self, gap: &GapView) -> Result<MergeRecord> {
-        let observed = self.observed(gap.commit);
-        self.of_commit(
-            gap.commit,
-            Route::Gap(Box::new(gap.clone())),
-            observed.map(|(id, _)| *id).or(gap.proposal),
-            observed.map(|(_, it)| it),
-        )
-    }
-
-    /// Makes the record of a change that was decided in direct mode.
-    pub fn landing(&self, dossier: &Dossier) -> Result<MergeRecord> {
-        let mut record = self.empty(dossier.cherry_pick.or(dossier.to), Route::Landed);
+    /// Makes the record of a proposal for the ref, without regard to what a forge has merged.
+    pub fn of_proposal(&self, id: EntryId, state: ChangeState) -> Result<ChangeRecord> {
+        let dossier = signed_dossier(self.tally, id).ok_or_else(|| unknown(id))?;
+        let mut record = self.empty(dossier.to, state);
+        record.time.clone_from(&dossier.proposed);
         if let Some(decision) = &dossier.decision {
+            let pick = self.commits.cherry_pick(
+                self.tally,
+                decision.batch.unwrap_or(id),
+                self.tally.first_version(id),
+            );
+            record.commit = pick.or(dossier.to);
             record.time.clone_from(&decision.time);
         }
-        self.add_proposal(&mut record, dossier, None)?;
-        record.exceptions.sort_by_key(|it| it.kind);
-        Ok(record)
+        self.add_proposal(&mut record, &dossier, None)?;
+        Ok(self.finish(record))
     }
 
-    /// Returns the observation of the merge that made a commit, with its proposal.
-    pub(super) fn observed(&self, commit: Oid) -> Option<&(EntryId, Observation)> {
-        let tally = &self.session.loaded.tally;
-        let all = self.observations.get_or_init(|| {
-            let own = tally
-                .proposals()
-                .filter(|it| it.slot.subject.ref_name() == Some(self.name));
-            observations_on(tally, own.map(|it| it.id))
-        });
-        all.get(&commit)
-    }
-
-    fn of_commit(
-        &self,
-        commit: Oid,
-        route: Route,
-        proposal: Option<EntryId>,
-        observation: Option<&Observation>,
-    ) -> Result<MergeRecord> {
-        let objects = self.session.loaded.objects();
-        let mut record = self.empty(Some(commit), route);
-        record.time = match objects.commit_time(commit) {
-            Err(RepoError::Malformed { .. }) => String::new(),
-            time => rfc3339(time?),
+    /// Makes the record of a merge or a gap.
+    pub(super) fn of_commit(&self, forge: ForgeCommit) -> Result<ChangeRecord> {
+        let of_request;
+        let (commit, state, proposal, observed) = match &forge {
+            ForgeCommit::Merge(merge) => {
+                of_request = observations_on(
+                    self.tally,
+                    self.tally.proposals_of_same_request(merge.proposal),
+                );
+                let proposal = merge.follow_up.unwrap_or(merge.proposal);
+                (
+                    merge.commit,
+                    ChangeState::Merged,
+                    Some(proposal),
+                    of_request.get(&merge.commit),
+                )
+            }
+            ForgeCommit::Gap(gap) => {
+                let observed = self.observed(gap.commit);
+                let proposal = observed.map(|it| it.proposal).or(gap.proposal);
+                (gap.commit, ChangeState::Gap, proposal, observed)
+            }
         };
+        let mut record = self.empty(Some(commit), state);
+        record.forge = Some(forge);
+        record.time = self.commits.time(commit)?.map(rfc3339).unwrap_or_default();
+        let observation = observed.map(|it| &it.seen);
         if let Some(seen) = observation {
             record.merged_by = seen.merged_by.as_ref().map(|it| it.login.clone());
+            record.merger_account = seen.merged_by.as_ref().map(|it| it.id.clone());
             record.has_forge_reviews = seen.reviews.is_some() && seen.omitted == 0;
         }
-        match proposal.and_then(|id| dossier(&self.session.loaded.tally, objects, id)) {
-            Some(dossier) => self.add_proposal(&mut record, &dossier, observation)?,
+        match proposal.and_then(|id| signed_dossier(self.tally, id)) {
+            Some(dossier) => self.add_proposal(&mut record, &dossier, observed)?,
             None => {
-                let head = objects.commit_head(commit)?;
+                let head = self.commits.head(commit)?;
                 record.title = head.title;
                 record.author = head.author;
             }
@@ -112,72 +106,107 @@ impl<'a> Recorder<'a> {
         record
             .exceptions
             .extend(exceptions::of_merge(&record, observation));
-        record.exceptions.sort_by_key(|it| it.kind);
-        Ok(record)
+        Ok(self.finish(record))
+    }
+
+    /// Returns whether this ledger has the clearance of a merge, or an observation of a gap.
+    pub(super) fn knows(&self, commit: &ForgeCommit) -> bool {
+        match commit {
+            ForgeCommit::Merge(merge) => self.tally.proposal(merge.proposal).is_some(),
+            ForgeCommit::Gap(gap) => self.observed(gap.commit).is_some(),
+        }
+    }
+
+    /// Returns the observation of the merge that made a commit.
+    pub(super) fn observed(&self, commit: Oid) -> Option<&Observed> {
+        let all = self.observations.get_or_init(|| {
+            let own = self
+                .tally
+                .proposals()
+                .filter(|it| it.slot.subject.ref_name() == Some(self.name));
+            observations_on(self.tally, own.map(|it| it.id))
+        });
+        all.get(&commit)
     }
 
     fn add_proposal(
         &self,
-        record: &mut MergeRecord,
+        record: &mut ChangeRecord,
         dossier: &Dossier,
-        observation: Option<&Observation>,
+        observed: Option<&Observed>,
     ) -> Result<()> {
-        let tally = &self.session.loaded.tally;
-        record.proposal = Some(dossier.proposal);
+        let id = dossier.proposal;
+        let observation = observed.map(|it| &it.seen);
+        let mut testimony = Testimony::of(self.tally, dossier).ok_or_else(|| unknown(id))?;
+        if matches!(record.state, ChangeState::Gap | ChangeState::Rejected) {
+            // No vote has let it in, so only a merge can make a review late.
+            testimony.set_deadline(observed.map_or(Vec::new(), |it| it.entries.clone()));
+        }
+        let threshold = testimony.charter.threshold();
+        record.name = dossier.subject.ref_name().unwrap_or(self.name).clone();
+        record.proposal = Some(id);
+        record.change_id = Some(self.tally.first_version(id));
+        record.decision = dossier.decision.as_ref().map(|it| it.batch.unwrap_or(id));
+        record.quorum = Some(Quorum {
+            needed: threshold.q,
+            voters: threshold.n,
+        });
         record.title.clone_from(&dossier.title);
-        record.author = self.author(dossier, observation);
-        // Any member can bind a local change to a request, so the observation comes first.
-        record.request = match observation {
-            Some(seen) => Some(RequestFact {
-                number: seen.number,
-                author: record.author.clone(),
-                url: is_web_address(&seen.url).then(|| seen.url.clone()),
-            }),
-            None => RequestFact::of(tally, dossier.proposal),
-        };
-        record.approvers = Approvers::of(tally, dossier, observation);
-        record.checks = checks_of(tally, dossier, observation.map(|it| it.head));
-        let findings = blocking_findings(self.session, dossier)?;
-        record.known_defects = known_defects(tally, dossier, &findings);
+        add_author(record, &testimony, observation);
+        record.approvers = Approvers::of(&testimony, observation);
+        record.rejections = rejections(&testimony);
+        record.checks = checks_of(self.tally, dossier, observation.map(|it| it.head));
+        if matches!(record.state, ChangeState::Rejected | ChangeState::Undecided) {
+            return Ok(());
+        }
+        let findings = blocking_findings(&testimony);
+        record.known_defects = known_defects(&testimony, &findings);
         for defect in &mut record.known_defects {
             defect.commits.extend(record.commit);
             if let Some(value) = self.value {
-                defect.now =
-                    defect.line_in(self.session.loaded.objects(), value, &defect.finding.file)?;
+                defect.now = defect.line_in(self.commits, value, &defect.finding.file)?;
             }
         }
-        record.exceptions = exceptions::of_proposal(tally, record, dossier, &findings);
+        record.exceptions = exceptions::of_proposal(&testimony, record, &findings);
         Ok(())
     }
 
-    fn author(&self, dossier: &Dossier, observation: Option<&Observation>) -> String {
-        let proposer = &dossier.proposer.name;
-        let tally = &self.session.loaded.tally;
-        let is_believed = Witnesses::for_proposal(tally, dossier.proposal).confirm(&[proposer]);
-        match (tally.named_request(dossier.proposal), observation) {
-            (None, _) => proposer.to_string(),
-            (Some(_), Some(seen)) => seen.author.login.clone(),
-            (Some(named), None) if is_believed => named.login.clone(),
-            (Some(named), None) => format!("{} (according to {proposer})", named.login),
-        }
+    fn finish(&self, mut record: ChangeRecord) -> ChangeRecord {
+        record.co_authors = co_authors(self.tally, self.commits, &record);
+        record.exceptions.sort_by_key(|it| it.kind);
+        record
     }
 
-    fn empty(&self, commit: Option<Oid>, route: Route) -> MergeRecord {
-        MergeRecord {
+    fn empty(&self, commit: Option<Oid>, state: ChangeState) -> ChangeRecord {
+        ChangeRecord {
             name: self.name.clone(),
+            ledger: self.tally.dag().ledger(),
+            state,
             commit,
             time: String::new(),
             title: String::new(),
             proposal: None,
+            change_id: None,
+            decision: None,
             request: None,
             author: String::new(),
+            author_account: None,
+            branch: None,
+            co_authors: Vec::new(),
             merged_by: None,
+            merger_account: None,
             has_forge_reviews: false,
+            quorum: None,
             approvers: Approvers::default(),
+            rejections: Vec::new(),
             checks: Vec::new(),
             exceptions: Vec::new(),
             known_defects: Vec::new(),
-            route,
+            forge: None,
         }
     }
+}
+
+fn unknown(id: EntryId) -> Error {
+    Error::internal(format!("Proposal {id} is not known."))
 }

@@ -3,39 +3,121 @@
 use std::collections::BTreeSet;
 
 use super::defects::{KnownDefect, may_have_defects};
-use super::record::MergeRecord;
+use super::landings::landings;
+use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
+use crate::audit::left_out::is_left_out;
+use crate::audit::{Location, audit_ref};
+use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::changes::comments::statements_of_owners;
-use crate::client::evidence::decision_record::{Dossier, dossier};
+use crate::client::changes::request_versions::rejections_of_version;
+use crate::client::evidence::decision_record::{Dossier, signed_dossier};
+use crate::client::evidence::earlier::Predecessor;
 use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
+use crate::client::session::Session;
+use crate::id::{EntryId, Oid};
 use crate::ledger::Statement;
 
-impl Recorder<'_> {
+/// Makes single records, without reading the whole history.
+pub(crate) struct Search<'a> {
+    session: &'a Session,
+    recorder: Recorder<'a>,
+}
+
+impl<'a> Search<'a> {
+    /// `value` is the present value of the ref.
+    pub fn new(session: &'a Session, name: &'a RefName, value: Option<Oid>) -> Self {
+        let recorder = Recorder::new(&session.loaded.tally, session.loaded.objects(), name, value);
+        Self { session, recorder }
+    }
+
     /// Returns the records of these merges and gaps, and of these decisions in direct mode.
     pub fn records(
         &self,
         forge: &[ForgeOrigin],
         decisions: &[Dossier],
-    ) -> Result<Vec<MergeRecord>> {
-        let tally = &self.session.loaded.tally;
-        let mut records = Vec::new();
-        let mut seen = BTreeSet::new();
-        for origin in forge {
-            let is_new = seen.insert(origin.carrier());
-            match (&origin.merge, &origin.gap) {
-                (Some(merge), _) if is_new => records.push(self.merge(merge)?),
-                (_, Some(gap)) if is_new => records.push(self.gap(gap)?),
-                _ => {}
+    ) -> Result<Vec<ChangeRecord>> {
+        let mut records = self.of_origins(forge)?;
+        for dossier in decisions {
+            if dossier.decision.is_some() && !self.recorder.tally.is_for_forge(dossier.proposal) {
+                records.extend(self.of_proposal(dossier.proposal)?);
             }
         }
-        for dossier in decisions {
-            if dossier.decision.is_some()
-                && dossier.subject.ref_name() == Some(self.name)
-                && !tally.is_for_forge(dossier.proposal)
-            {
-                records.push(self.landing(dossier)?);
+        Ok(records)
+    }
+
+    /// Returns the record of a proposal that no forge has merged. `None` unless it is about a ref.
+    pub fn of_proposal(&self, id: EntryId) -> Result<Option<ChangeRecord>> {
+        let tally = self.recorder.tally;
+        if tally.ref_change(id).is_none() {
+            return Ok(None);
+        }
+        let decision = tally.deciding_batch(id).unwrap_or(id);
+        let state = if tally.is_decided(decision) {
+            self.state_of(decision)
+        } else if rejections_of_version(tally, id).is_empty() {
+            ChangeState::Undecided
+        } else {
+            ChangeState::Rejected
+        };
+        self.recorder.of_proposal(id, state).map(Some)
+    }
+
+    fn state_of(&self, decision: EntryId) -> ChangeState {
+        let Recorder {
+            tally,
+            commits,
+            name,
+            value,
+            ..
+        } = self.recorder;
+        if tally.is_for_forge(decision) {
+            return ChangeState::Decided;
+        }
+        let Some(audit) = audit_ref(tally, name, Location::Here, value) else {
+            return ChangeState::Landed;
+        };
+        // The usual case must not cost a pass over the whole chain.
+        let is_passed = tally
+            .proposal(decision)
+            .is_some_and(|it| it.height < audit.landed);
+        if is_passed && !is_left_out(tally, self.session.loaded.objects(), decision, value) {
+            return ChangeState::Landed;
+        }
+        landings(tally, commits, name, &[audit])
+            .remove(&decision)
+            .unwrap_or(ChangeState::Landed)
+    }
+
+    fn of_origins(&self, origins: &[ForgeOrigin]) -> Result<Vec<ChangeRecord>> {
+        let mut seen = BTreeSet::new();
+        let mut found = Vec::new();
+        for origin in origins {
+            if seen.insert(origin.carrier()) {
+                found.extend(origin.merge.clone().map(Box::new).map(ForgeCommit::Merge));
+                found.extend(origin.gap.clone().map(Box::new).map(ForgeCommit::Gap));
             }
+        }
+        let mut predecessors = Vec::new();
+        if found.iter().any(|it| !self.recorder.knows(it)) {
+            predecessors = Predecessor::all(self.session)?;
+        }
+        let Recorder {
+            commits,
+            name,
+            value,
+            ..
+        } = self.recorder;
+        let earlier = Vec::from_iter(
+            predecessors
+                .iter()
+                .map(|it| Recorder::new(&it.session.loaded.tally, commits, name, value)),
+        );
+        let mut records = Vec::new();
+        for commit in found {
+            let informed = earlier.iter().rfind(|it| it.knows(&commit));
+            records.push(informed.unwrap_or(&self.recorder).of_commit(commit)?);
         }
         Ok(records)
     }
@@ -46,14 +128,13 @@ impl Recorder<'_> {
         &self,
         paths: &BTreeSet<&str>,
         periods: &Periods<'_>,
-        known: &[MergeRecord],
+        known: &[ChangeRecord],
     ) -> Result<Vec<KnownDefect>> {
-        let loaded = &self.session.loaded;
-        let tally = &loaded.tally;
+        let tally = self.recorder.tally;
         let is_candidate = |id| may_have_defects(tally, id, |file| paths.contains(file));
         let mut forge = Vec::new();
         for (commit, clearance) in periods.commits() {
-            let proposal = clearance.or_else(|| Some(self.observed(commit)?.0));
+            let proposal = clearance.or_else(|| Some(self.recorder.observed(commit)?.proposal));
             if proposal.is_some_and(is_candidate) {
                 forge.extend(periods.origin_of(commit)?);
             }
@@ -61,14 +142,13 @@ impl Recorder<'_> {
         let mut overridden = Vec::new();
         for (_, statement) in statements_of_owners(tally, self.session.charter()?.1) {
             if let Statement::Override(it) = statement
+                && tally
+                    .ref_change(it.proposal)
+                    .is_some_and(|change| change.name == *self.recorder.name)
                 && is_candidate(it.proposal)
             {
                 let decided = tally.versions(it.proposal).find(|id| tally.is_decided(*id));
-                overridden.extend(dossier(
-                    tally,
-                    loaded.objects(),
-                    decided.unwrap_or(it.proposal),
-                ));
+                overridden.extend(signed_dossier(tally, decided.unwrap_or(it.proposal)));
             }
         }
         let records = self.records(&forge, &overridden)?;

@@ -8,7 +8,7 @@ use crate::client::evidence::audit::NOT_SIGNATURES;
 use crate::client::evidence::audit::table::MergeTable;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::commits::RequestFact;
-use crate::client::evidence::records::record::MergeRecord;
+use crate::client::evidence::records::record::ChangeRecord;
 use crate::wording::counted;
 
 /// Says how much the sections below have found. Empty if nothing was merged.
@@ -52,7 +52,7 @@ fn number(request: &RequestFact) -> Markup {
     }
 }
 
-fn title(record: &MergeRecord) -> Markup {
+fn title(record: &ChangeRecord) -> Markup {
     html! { @if let Some(request) = &record.request { (number(request)) " " } (said(&record.title)) }
 }
 
@@ -77,7 +77,7 @@ fn irregular(table: &MergeTable) -> Markup {
     )
 }
 
-fn exceptions(record: &MergeRecord) -> Markup {
+fn exceptions(record: &ChangeRecord) -> Markup {
     html! {
         tbody {
             @for (place, exception) in record.exceptions.iter().enumerate() {
@@ -106,7 +106,7 @@ fn exceptions(record: &MergeRecord) -> Markup {
     }
 }
 
-fn gap_details(record: &MergeRecord) -> Markup {
+fn gap_details(record: &ChangeRecord) -> Markup {
     html! { @for line in records::gap_details(record) { small { bdi { (line) } } } }
 }
 
@@ -157,7 +157,7 @@ fn all(table: &MergeTable, branches: &[BranchView], index: &Index<'_>) -> Markup
     }
 }
 
-fn row(record: &MergeRecord, index: &Index<'_>) -> Markup {
+fn row(record: &ChangeRecord, index: &Index<'_>) -> Markup {
     html! {
         tbody { tr {
             th scope="row" {

@@ -40,6 +40,7 @@ pub(super) fn advance(
         number,
         url: untrusted::evidence(&seen.request.url),
         author: fitted(&seen.request.author),
+        branch: Some(untrusted::title(&seen.request.branch)),
         head: seen.head,
         commit,
         merged_by: merge.merged_by.as_ref().map(fitted),

@@ -1,0 +1,121 @@
+//! Who wrote a change (`ledger-spec/records.md`, section 6).
+
+use std::collections::BTreeSet;
+
+use super::commits::Commits;
+use super::record::ChangeRecord;
+use super::testimony::Testimony;
+use crate::client::changes::forge::request::is_web_address;
+use crate::client::changes::notice_format::{Notice, Observation};
+use crate::client::changes::squash_text::split_trailers;
+use crate::client::evidence::merges::commits::RequestFact;
+use crate::consensus::Tally;
+use crate::id::EntryId;
+
+/// The trailers with which agents and people take credit.
+const CREDITS: [&str; 3] = ["Co-authored-by", "Assisted-by", "Generated-by"];
+
+/// The most co-authors in a record.
+const CO_AUTHORS: usize = 16;
+
+/// Sets the author, the branch and the request of a record.
+pub(super) fn add_author(
+    record: &mut ChangeRecord,
+    testimony: &Testimony<'_>,
+    observation: Option<&Observation>,
+) {
+    let Testimony { tally, dossier, .. } = *testimony;
+    let proposer = &dossier.proposer.name;
+    match (tally.named_request(dossier.proposal), observation) {
+        (None, _) => {
+            record.author = proposer.to_string();
+            record.branch = claimed_branch(tally, dossier.proposal);
+        }
+        (Some(_), Some(seen)) => {
+            record.author.clone_from(&seen.author.login);
+            record.author_account = Some(seen.author.id.clone());
+            record.branch.clone_from(&seen.branch);
+        }
+        (Some(named), None) if testimony.witnesses.confirm(&[proposer]) => {
+            record.author.clone_from(&named.login);
+            record.author_account = Some(named.account.as_str().to_owned());
+        }
+        (Some(named), None) => record.author = format!("{} (according to {proposer})", named.login),
+    }
+    // Any member can bind a local change to a request, so the observation comes first.
+    record.request = match observation {
+        Some(seen) => Some(RequestFact {
+            number: seen.number,
+            author: record.author.clone(),
+            url: is_web_address(&seen.url).then(|| seen.url.clone()),
+        }),
+        None => RequestFact::of(tally, dossier.proposal),
+    };
+}
+
+/// Returns the branch that the author of a change has named first.
+fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
+    let first = tally.proposal(tally.first_version(id))?;
+    let mut comments = tally.comments(first.id);
+    comments.retain(|(entry, _)| entry.member == first.author);
+    comments.sort_by_key(|(entry, _)| (entry.seq, entry.id));
+    comments
+        .iter()
+        .find_map(|(_, comment)| match Notice::parse(&comment.text)? {
+            Notice::FromBranch(name) => Some(name.to_owned()),
+            _ => None,
+        })
+}
+
+/// Returns the names in the trailers of the commits that a record stands for.
+pub(super) fn co_authors(
+    tally: &Tally,
+    commits: &dyn Commits,
+    record: &ChangeRecord,
+) -> Vec<String> {
+    let Some(commit) = record.commit else {
+        return Vec::new();
+    };
+    let from = match record.proposal.and_then(|id| tally.ref_change(id)) {
+        Some(change) if change.to == Some(commit) => change.from,
+        _ => None,
+    };
+    let mut messages = commits.messages(from, commit);
+    for rebased in record.merge().into_iter().flat_map(|it| &it.intermediate) {
+        messages.extend(commits.messages(None, *rebased));
+    }
+    let names = BTreeSet::from_iter(messages.iter().flat_map(|it| credited_in(it)));
+    names.into_iter().take(CO_AUTHORS).collect()
+}
+
+fn credited_in(message: &str) -> Vec<String> {
+    let (_title, body) = message.split_once("\n\n").unwrap_or_default();
+    let mut names = Vec::new();
+    for trailer in split_trailers(body).1 {
+        let (key, person) = trailer.split_once(':').unwrap_or_default();
+        let name = person.split(['<', '\n']).next().unwrap_or_default().trim();
+        if CREDITS.iter().any(|it| it.eq_ignore_ascii_case(key)) && !name.is_empty() {
+            names.push(name.to_owned());
+        }
+    }
+    names
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_trailers_name_co_authors() {
+        let trailers =
+            "Fix\n\nCo-Authored-By: Agent 4 <a@example.org>\nFixes: 7\nAssisted-by: bot\n";
+        assert_eq!(credited_in(trailers), ["Agent 4", "bot"]);
+        for other in [
+            "Co-authored-by: a title",
+            "Fix\n\nCo-authored-by: quoted\n\nis what it wrote.",
+            "Fix\n\nCo-authored-by: <a@example.org>",
+        ] {
+            assert!(credited_in(other).is_empty(), "{other}");
+        }
+    }
+}

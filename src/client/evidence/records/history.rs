@@ -1,0 +1,185 @@
+//! Lists the changes of a ledger, each once (`ledger-spec/records.md`, section 5).
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use super::commits::Commits;
+use super::landings::landings;
+use super::record::{ChangeRecord, ChangeState, ForgeCommit};
+use super::recorder::Recorder;
+use crate::audit::{RefAudit, decisions_about};
+use crate::charter::RefName;
+use crate::client::Result;
+use crate::client::changes::forge::clearance::forge_state;
+use crate::client::changes::request_versions::rejections_of_version;
+use crate::client::changes::successor::replaced_changes;
+use crate::consensus::{Proposal, Subject, Tally};
+use crate::id::{EntryId, Oid};
+
+/// A ledger, with the known values of its refs in direct mode.
+pub(crate) struct LedgerFacts<'a> {
+    pub tally: &'a Tally,
+    pub values: Vec<RefAudit>,
+}
+
+/// One period of a branch that a forge merges.
+pub(crate) struct BranchFacts {
+    pub name: RefName,
+    pub value: Option<Oid>,
+    /// The earliest first.
+    pub commits: Vec<ForgeCommit>,
+}
+
+/// All changes. Those of a ref are in the order in which they happened.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Records {
+    /// What came into the refs in direct mode, and then the merges and gaps.
+    pub records: Vec<ChangeRecord>,
+    /// The decided changes that have yet to land in direct mode.
+    pub waiting: Vec<ChangeRecord>,
+    /// The changes that a member has rejected, and that came in in no version.
+    pub rejected: Vec<ChangeRecord>,
+}
+
+impl Records {
+    /// Each of the `ledgers` continues the one before it.
+    pub fn of(
+        ledgers: &[LedgerFacts<'_>],
+        branches: Vec<BranchFacts>,
+        commits: &dyn Commits,
+    ) -> Result<Self> {
+        let mut all = Self::default();
+        for ledger in ledgers {
+            for name in ledger.tally.proposed_refs() {
+                let recorder = Recorder::new(
+                    ledger.tally,
+                    commits,
+                    name,
+                    newest_value(ledgers, &branches, name),
+                );
+                all.add_decisions(&recorder, &ledger.values)?;
+            }
+        }
+        for branch in branches {
+            let recorders = Vec::from_iter(
+                ledgers
+                    .iter()
+                    .map(|it| Recorder::new(it.tally, commits, &branch.name, branch.value)),
+            );
+            for commit in branch.commits {
+                let informed = recorders.iter().find(|it| it.knows(&commit));
+                if let Some(recorder) = informed.or(recorders.last()) {
+                    all.records.push(recorder.of_commit(commit)?);
+                }
+            }
+        }
+        for ledger in ledgers {
+            for proposal in rejected_changes(ledger.tally, &all.records) {
+                if let Some(name) = proposal.slot.subject.ref_name() {
+                    let recorder = Recorder::new(ledger.tally, commits, name, None);
+                    all.rejected
+                        .push(recorder.of_proposal(proposal.id, ChangeState::Rejected)?);
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    fn add_decisions(&mut self, recorder: &Recorder<'_>, values: &[RefAudit]) -> Result<()> {
+        let Recorder {
+            tally,
+            commits,
+            name,
+            ..
+        } = *recorder;
+        let states = landings(tally, commits, name, values);
+        let mut listed = BTreeSet::new();
+        for decision in decisions_about(tally, &Subject::Ref(name.clone())) {
+            // The others are from before the ref was renamed, or changed its mode.
+            let state = states
+                .get(&decision)
+                .copied()
+                .unwrap_or(ChangeState::Landed);
+            let list = match state {
+                ChangeState::Decided => &mut self.waiting,
+                _ => &mut self.records,
+            };
+            for id in tally.parts_or_itself(decision) {
+                if listed.insert(id) {
+                    list.push(recorder.of_proposal(id, state)?);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub fn retain(&mut self, is_wanted: impl Fn(&ChangeRecord) -> bool) {
+        for list in [&mut self.records, &mut self.waiting, &mut self.rejected] {
+            list.retain(&is_wanted);
+        }
+    }
+}
+
+fn newest_value(
+    ledgers: &[LedgerFacts<'_>],
+    branches: &[BranchFacts],
+    name: &RefName,
+) -> Option<Oid> {
+    if let Some(branch) = branches.iter().rfind(|it| it.name == *name) {
+        return branch.value;
+    }
+    let values = ledgers.last()?.values.iter().filter(|it| it.name == *name);
+    values.max_by_key(|it| it.landed)?.value
+}
+
+/// Returns the last rejected version of each change that has not come in, the earliest first.
+fn rejected_changes<'a>(tally: &'a Tally, came_in: &[ChangeRecord]) -> Vec<&'a Proposal> {
+    let mut accepted = BTreeSet::from_iter(came_in.iter().filter_map(|it| it.change_id));
+    let mut rejected = Vec::new();
+    for proposal in tally.proposals() {
+        if tally
+            .ref_change(proposal.id)
+            .is_none_or(|it| it.is_renewal_or_batch())
+        {
+            continue;
+        }
+        if is_accepted(tally, proposal) {
+            accepted.insert(proposal.id);
+        } else if !rejections_of_version(tally, proposal.id).is_empty() {
+            rejected.push(proposal);
+        }
+    }
+    let mut covered = BTreeSet::from_iter(accepted.iter().flat_map(|id| versions(tally, *id)));
+    rejected.sort_by_cached_key(|it| Reverse((tally.dag().ancestor_count(it.place.entry), it.id)));
+    let mut latest = Vec::new();
+    for proposal in rejected {
+        if !covered.contains(&proposal.id) {
+            // Otherwise any member could hide a rejection behind a proposal of its own.
+            let is_own = |id: &EntryId| {
+                tally
+                    .proposal(*id)
+                    .is_some_and(|it| it.author == proposal.author)
+            };
+            covered.extend(versions(tally, proposal.id).filter(is_own));
+            latest.push(proposal);
+        }
+    }
+    latest.reverse();
+    latest
+}
+
+fn is_accepted(tally: &Tally, proposal: &Proposal) -> bool {
+    if proposal.is_for_forge() {
+        return forge_state(tally, proposal).is_decided();
+    }
+    tally.versions(proposal.id).any(|id| tally.is_decided(id))
+        || tally.deciding_batch(proposal.id).is_some()
+}
+
+/// Returns a change, the ones that it replaces, and the other proposals for its request.
+fn versions(tally: &Tally, id: EntryId) -> impl Iterator<Item = EntryId> {
+    let replaced = replaced_changes(tally, id).take_while(|it| tally.is_withdrawn(*it));
+    replaced
+        .chain(tally.proposals_of_same_request(id))
+        .chain([id])
+}

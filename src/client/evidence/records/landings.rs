@@ -1,0 +1,75 @@
+//! Which decisions a ref in direct mode holds, also after somebody has moved it without one
+//! (`ledger-spec/records.md`, section 5).
+
+use std::collections::{BTreeSet, HashMap};
+
+use super::commits::Commits;
+use super::record::ChangeState;
+use crate::audit::{Backing, Location, RefAudit};
+use crate::charter::RefName;
+use crate::consensus::{Subject, Tally};
+use crate::id::EntryId;
+use crate::ledger::RefProposal;
+
+/// Returns the state of each decision on the present chain of a ref.
+pub(crate) fn landings(
+    tally: &Tally,
+    commits: &dyn Commits,
+    name: &RefName,
+    values: &[RefAudit],
+) -> HashMap<EntryId, ChangeState> {
+    let Some(chain) = tally.chain(&Subject::Ref(name.clone())) else {
+        return HashMap::new();
+    };
+    let moves = Vec::from_iter(chain.decided.iter().filter_map(|id| tally.ref_change(*id)));
+    let values = Vec::from_iter(values.iter().filter(|it| it.name == *name));
+    let mut states = vec![ChangeState::Decided; moves.len()];
+    for audit in &values {
+        // No gate guards the branch of a clone, so its own commits violate nothing.
+        let is_guarded = audit.place != Location::Here || values.len() == 1;
+        let is_violated = is_guarded && (is_unbacked(audit) || audit.set_back_from.is_some());
+        let held = held_by(commits, &moves, audit);
+        for (index, state) in states.iter_mut().enumerate() {
+            if held.contains(&index) {
+                *state = ChangeState::Landed;
+            } else if *state != ChangeState::Landed && (is_violated || index < audit.landed) {
+                *state = ChangeState::Missing;
+            }
+        }
+    }
+    chain.decided.into_iter().zip(states).collect()
+}
+
+fn is_unbacked(audit: &RefAudit) -> bool {
+    matches!(audit.backing, Backing::NotBacked | Backing::AgreementBroken)
+}
+
+/// Returns the indices of the moves that have led to a value. Reads commits only after a bypass.
+fn held_by(commits: &dyn Commits, moves: &[&RefProposal], audit: &RefAudit) -> BTreeSet<usize> {
+    let end = if is_unbacked(audit) {
+        moves.len()
+    } else {
+        audit.landed
+    };
+    let mut held = BTreeSet::new();
+    let mut history = None;
+    // A move has landed if the next one that has landed starts at its result.
+    let mut start = audit.value;
+    for (index, change) in moves.iter().enumerate().take(end).rev() {
+        if change.to != start {
+            let contained = history.get_or_insert_with(|| {
+                commits.contained(&moves.iter().filter_map(|it| it.to).collect(), audit.value?)
+            });
+            let is_held = match (contained, change.to) {
+                (Some(contained), Some(commit)) => contained.contains(&commit),
+                _ => index < audit.landed,
+            };
+            if !is_held {
+                continue;
+            }
+        }
+        held.insert(index);
+        start = change.from;
+    }
+    held
+}
