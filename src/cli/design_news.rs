@@ -54,7 +54,7 @@ pub fn add(result: CommandResult, scope: Scope) -> CommandResult {
 }
 
 fn notes(scope: Scope) -> Result<Vec<String>, Failure> {
-    let repo = shell::open_repo()?;
+    let repo = shell::repo_of_command()?;
     let seen = SeenDesign::read(&repo)?;
     if seen.is_empty() && scope == Scope::Ended {
         return Ok(Vec::new());

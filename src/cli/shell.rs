@@ -95,7 +95,15 @@ pub fn open_repo() -> Result<Repo, Failure> {
     let found = Repo::of_user(Path::new("."), Environment::of_process())?;
     let repo = through_proxy(found)?.watched(progress::watcher());
     style::apply_settings(&repo)?;
+    FIRST_REPO.get_or_init(|| repo.clone());
     Ok(repo)
+}
+
+static FIRST_REPO: OnceLock<Repo> = OnceLock::new();
+
+/// Returns the repository that the command has opened, without asking Git again.
+pub(super) fn repo_of_command() -> Result<Repo, Failure> {
+    FIRST_REPO.get().cloned().map_or_else(open_repo, Ok)
 }
 
 /// The ledger in the repository of the working directory.

@@ -20,6 +20,17 @@ use crate::repo::Repo;
 const MOST_PACKED: u64 = 1 << 20;
 
 impl Repo {
+    /// Returns the branch that `HEAD` names, if that is a plain ref. `None` if git must be asked.
+    pub(super) fn head_from_files(&self) -> Option<String> {
+        let text = fs::read_to_string(self.worktree_git_dir().join("HEAD")).ok()?;
+        let name = text.strip_prefix("ref: ")?.strip_suffix('\n')?;
+        if !valid_ref_name(name) {
+            return None;
+        }
+        value_of(&fs::read(self.git_dir().join(name)).ok()?)?;
+        Some(name.to_owned())
+    }
+
     /// Lists the refs with these names, and the refs below them. Returns `None` if git must be
     /// asked.
     pub(super) fn list_from_files(&self, prefixes: &[&str]) -> Option<BTreeMap<String, RefValue>> {

@@ -91,6 +91,9 @@ impl Repo {
     /// Returns the branch that `HEAD` of this worktree names, even if the branch does not exist
     /// yet. Returns `None` if `HEAD` is detached.
     pub fn head(&self) -> Result<Option<String>, RepoError> {
+        if let Some(branch) = self.head_from_files() {
+            return Ok(Some(branch));
+        }
         let printed = self
             .git("symbolic-ref")
             .args(["--quiet", "HEAD"])

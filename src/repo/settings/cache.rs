@@ -1,6 +1,7 @@
 //! Remembers the settings of a repository while it is open.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::repo::error::RepoError;
 
@@ -10,31 +11,56 @@ use crate::repo::error::RepoError;
 /// most commands do. The cache notices changes by this program. It does not notice changes by
 /// others while the repository is open.
 #[derive(Debug, Clone, Default)]
-pub(in crate::repo) struct SettingsCache(Arc<Mutex<Option<Arc<Listing>>>>);
+pub(in crate::repo) struct SettingsCache(Arc<Mutex<Option<Known>>>);
 
 /// The keys and values of settings, in git's order.
 pub(in crate::repo) type Listing = Vec<(String, Vec<u8>)>;
 
+#[derive(Debug)]
+struct Known {
+    listing: Arc<Listing>,
+    /// What the repository's own file held at that time. `None` if it was not read.
+    own_file: Option<Vec<u8>>,
+}
+
 impl SettingsCache {
     /// Returns a cache of settings that are known already.
     pub fn of(listing: Listing) -> Self {
-        Self(Arc::new(Mutex::new(Some(Arc::new(listing)))))
+        let known = Known { listing: Arc::new(listing), own_file: None };
+        Self(Arc::new(Mutex::new(Some(known))))
     }
 
     pub fn get_or_read(
         &self,
+        own_file: &Path,
         read: impl FnOnce() -> Result<Listing, RepoError>,
     ) -> Result<Arc<Listing>, RepoError> {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(listing) = &*known {
-            return Ok(Arc::clone(listing));
+        let mut cached = self.lock();
+        if let Some(known) = &*cached {
+            return Ok(known.listing.clone());
         }
-        let listing = Arc::new(read()?);
-        *known = Some(Arc::clone(&listing));
-        Ok(listing)
+        let known = Known {
+            // Git reports a file that cannot be read.
+            own_file: std::fs::read(own_file).ok(),
+            listing: Arc::new(read()?),
+        };
+        Ok(cached.insert(known).listing.clone())
+    }
+
+    /// Returns the settings if nobody has changed the repository's own file since they were read.
+    pub fn current(&self, own_file: &Path) -> Option<Arc<Listing>> {
+        let now = std::fs::read(own_file).ok()?;
+        match &*self.lock() {
+            Some(known) if known.own_file.as_ref() == Some(&now) => Some(known.listing.clone()),
+            _ => None,
+        }
     }
 
     pub fn forget(&self) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.lock() = None;
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Known>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

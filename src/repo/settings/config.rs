@@ -43,6 +43,9 @@ impl Repo {
     ///
     /// Returns `None` if the file does not set it.
     pub fn local_config(&self, key: &str) -> Result<Option<String>, RepoError> {
+        if self.settings_without(key).is_some() {
+            return Ok(None);
+        }
         let printed = self
             .git("config")
             .args(["--local", "--get", checked(key)?])
@@ -85,12 +88,12 @@ impl Repo {
 
     /// Sets a setting in the repository's own file, and replaces all its values there.
     pub fn set_config(&self, key: &str, value: &str) -> Result<(), RepoError> {
-        self.change_config(&["--replace-all", checked(key)?, value])
+        self.write_setting("--replace-all", key, value)
     }
 
     /// Adds a value to a setting in the repository's own file.
     pub fn add_config(&self, key: &str, value: &str) -> Result<(), RepoError> {
-        self.change_config(&["--add", checked(key)?, value])
+        self.write_setting("--add", key, value)
     }
 
     /// Removes all values of a setting from the repository's own file. There may be none.
@@ -108,7 +111,7 @@ impl Repo {
     /// Other processes see the whole change or none of it. Returns whether `edit` changed anything.
     pub fn edit_config(&self, edit: impl Fn(&[u8]) -> Vec<u8>) -> Result<bool, RepoError> {
         self.settings.forget();
-        let named = self.git_dir().join("config");
+        let named = self.config_file();
         // Git does the same: a symbolic link stays a link, and its target changes.
         let path = named.canonicalize().unwrap_or(named);
         replace_under_lock(&path, edit).map_err(|source| RepoError::Settings { path, source })
@@ -134,7 +137,7 @@ impl Repo {
     /// Returns all settings, in git's order.
     pub(in crate::repo) fn settings(&self) -> Result<Arc<Listing>, RepoError> {
         self.settings
-            .get_or_read(|| all_settings(self.git("config")))
+            .get_or_read(&self.config_file(), || all_settings(self.git("config")))
     }
 
     fn has_partial_clone_setting(&self) -> Result<bool, RepoError> {
@@ -146,6 +149,33 @@ impl Repo {
         let files = list_directory(&self.git_dir().join("objects").join("pack"))?;
         let mut paths = files.iter().map(|file| file.path());
         Ok(paths.find(|path| path.extension().is_some_and(|e| e == "promisor")))
+    }
+
+    fn config_file(&self) -> PathBuf {
+        self.git_dir().join("config")
+    }
+
+    /// Returns the cached settings if they show that no file has this key. `None` if git must be asked.
+    fn settings_without(&self, key: &str) -> Option<Arc<Listing>> {
+        let key = canonical_key(checked(key).ok()?);
+        let listing = self.settings.current(&self.config_file())?;
+        if listing.iter().any(|(name, _)| *name == key) {
+            return None;
+        }
+        Some(listing)
+    }
+
+    /// Writes a setting. The cache learns of a new key without another listing.
+    fn write_setting(&self, option: &str, key: &str, value: &str) -> Result<(), RepoError> {
+        let before = self.settings_without(key);
+        self.change_config(&[option, checked(key)?, value])?;
+        let key = canonical_key(key);
+        if let Some(before) = before && !may_include_files(&key) {
+            let mut listing = before.to_vec();
+            listing.push((key, value.into()));
+            self.settings.get_or_read(&self.config_file(), || Ok(listing))?;
+        }
+        Ok(())
     }
 
     fn change_config(&self, args: &[&str]) -> Result<(), RepoError> {
@@ -183,6 +213,11 @@ impl LeftoverPromisor {
         let packs = quote::shell_path(self.file.parent().unwrap_or(&self.file));
         format!("git fsck --connectivity-only --no-dangling && rm -f {packs}/*.promisor")
     }
+}
+
+/// Returns whether a setting can make git read more files. `includeIf` can depend on a remote's URL.
+fn may_include_files(key: &str) -> bool {
+    key.starts_with("include") || key.starts_with("extensions.") || key.ends_with(".url")
 }
 
 fn marks_partial_clone(key: &str) -> bool {
@@ -308,6 +343,28 @@ mod tests {
         repo.unset_config("quorum.x").unwrap();
         repo.unset_config("quorum.x").unwrap();
         assert_eq!(repo.config("quorum.x").unwrap(), None);
+    }
+
+    #[test]
+    fn new_settings_need_no_second_listing_unless_another_writer_came_between() {
+        let sandbox = Sandbox::new();
+        let other = sandbox.bare("r");
+        let trace = sandbox.path().join("trace");
+        let env = sandbox.env_with(&[("GIT_TRACE", trace.to_str().unwrap())]);
+        let repo = crate::repo::Repo::open_with(other.git_dir(), env).unwrap();
+        for key in ["quorum.One", "quorum.two"] {
+            assert_eq!(repo.config(key).unwrap(), None);
+            assert_eq!(repo.local_config(key).unwrap(), None);
+            repo.set_config(key, "1").unwrap();
+            assert!(repo.is_on(key).unwrap());
+        }
+        let started = std::fs::read_to_string(trace).unwrap();
+        assert_eq!(started.matches("git config").count(), 3, "{started}");
+
+        other.set_config("quorum.three", "1").unwrap();
+        assert!(repo.local_config("quorum.three").unwrap().is_some());
+        repo.set_config("quorum.four", "1").unwrap();
+        assert!(repo.is_on("quorum.three").unwrap());
     }
 
     #[test]
