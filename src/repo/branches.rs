@@ -82,6 +82,7 @@ impl Repo {
                 .args(careful);
             let output = merge.arg(to.to_string()).shown().output()?;
             if !output.status.success() {
+                self.undo_checkout(to)?;
                 return Ok(Err(output.message()));
             }
             if self.is_on("submodule.recurse")? {
@@ -111,16 +112,48 @@ impl Repo {
         let Some((_, top)) = trees.first() else {
             return self.advance(branch, to, 0);
         };
-        match self.working_tree_at(top)? {
-            Some(tree) if !tree.is_merging() && !tree.has_edits(to)? => {
-                tree.advance(branch, to, trees.len())
+        let tree = match self.working_tree_at(top)? {
+            Some(tree) if !tree.is_merging() => tree,
+            _ => return Ok(Err(String::new())),
+        };
+        if tree.has_edits(to)? {
+            let Some(halfway) = tree.interrupted_move(branch, to)? else {
+                return Ok(Err(String::new()));
+            };
+            if let Err(why) = tree.advance(branch, halfway, trees.len())? {
+                return Ok(Err(why));
             }
-            _ => Ok(Err(String::new())),
         }
+        tree.advance(branch, to, trees.len())
+    }
+
+    /// Returns the commit on the way to `goal` whose files are checked out, although the branch is
+    /// not there yet. A fast-forward that was killed leaves this state.
+    fn interrupted_move(&self, branch: &str, goal: Oid) -> Result<Option<Oid>, RepoError> {
+        let objects = self.objects()?;
+        let staged = self.git("write-tree").output()?.text();
+        for commit in self.commits_between(self.read(branch)?.as_slice(), goal)? {
+            if objects.tree_of(commit)?.to_string() == staged.trim() && !self.has_edits(commit)? {
+                return Ok(Some(commit));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Brings back the files of `HEAD` if exactly those of `goal` are staged. Git writes the files
+    /// first, and leaves them when a lock or a hook then keeps the branch from moving.
+    pub(super) fn undo_checkout(&self, goal: Oid) -> Result<(), RepoError> {
+        let goal = goal.to_string();
+        let diff = self.git("diff-index").args(["--cached", "--quiet", &goal, "--"]);
+        if diff.output()?.status.success() {
+            // Git refuses if that would lose an edit. The caller reports the first failure.
+            self.git("read-tree").args(["-m", "-u", &goal, "HEAD"]).output()?;
+        }
+        Ok(())
     }
 
     /// Returns whether tracked files differ from `HEAD`. A submodule does not count: it lags after
-    /// each landing that moves it. Nor do the files of `goal`, which Git leaves if it cannot lock `HEAD`.
+    /// each landing that moves it. Nor do the files of `goal`, which Git leaves if it is killed.
     pub(crate) fn has_edits(&self, goal: Oid) -> Result<bool, RepoError> {
         let changed = self.uncommitted()?.changed;
         if changed
@@ -239,6 +272,37 @@ mod tests {
     use std::fs;
 
     use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn a_move_that_is_stopped_halfway_stages_nothing_for_long() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("clone");
+        let branch = repo.head().unwrap().unwrap();
+        let one = sandbox.commit_text(&repo, &[], &[("f", "1")]);
+        let two = sandbox.commit_text(&repo, &[one], &[("f", "2"), ("new", "")]);
+        let three = sandbox.commit_text(&repo, &[two], &[("f", "3")]);
+        let assert_clean_at = |commit| {
+            let files = repo.uncommitted().unwrap();
+            assert!(files.changed.is_empty() && files.untracked.is_empty(), "{files:?}");
+            assert_eq!(repo.read(&branch).unwrap(), Some(commit));
+        };
+        repo.fast_forward(&branch, one).unwrap().unwrap();
+
+        sandbox.hook(&repo, "reference-transaction", "#!/bin/sh\n! grep -q refs/heads/\n");
+        assert!(repo.catch_up(&branch, two).unwrap().is_err());
+        assert_clean_at(one);
+        assert!(repo.move_head(two).is_err());
+        assert_clean_at(one);
+        sandbox.hook(&repo, "reference-transaction", "#!/bin/sh\n");
+
+        // This is what a killed fast-forward leaves.
+        sandbox.git(repo.work_dir(), &["read-tree", "-m", "-u", &two.to_string()]);
+        fs::write(repo.work_dir().join("f"), "hers").unwrap();
+        assert!(repo.catch_up(&branch, three).unwrap().is_err());
+        sandbox.git(repo.work_dir(), &["restore", "f"]);
+        repo.catch_up(&branch, three).unwrap().unwrap();
+        assert_clean_at(three);
+    }
 
     #[test]
     fn a_fast_forward_overwrites_no_ignored_untracked_or_edited_file() {

@@ -382,13 +382,13 @@ fn a_squash_skips_no_ci_and_leaves_her_previous_branch() {
 }
 
 #[test]
-fn sync_finishes_a_move_of_main_that_a_lock_has_stopped_halfway() {
+fn a_lock_that_stops_the_move_of_main_leaves_nothing_staged_and_sync_moves_it() {
     let solo = started_after("true");
     solo.works(
         "git worktree add -qb work ../work && touch .git/HEAD.lock && cd ../work && \
          touch a && git add a && git commit -qm A && git quorum propose --wait",
     );
-    assert_eq!(solo.works("git status --short").trim(), "A  a");
+    assert_eq!(solo.works("git status --short"), "");
     solo.works("rm .git/HEAD.lock && git quorum sync");
     assert_eq!(solo.app.git(&["rev-parse", "HEAD"]), solo.main());
 }
