@@ -1,7 +1,5 @@
 //! The health of this clone's panel, for the commands that show it beside their own result.
 
-use std::path::PathBuf;
-
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -9,7 +7,7 @@ use super::output::note_if_possible;
 use super::run_options::host;
 use super::{environment, shell};
 use crate::client::changes::forge::roster::MachineRoster;
-use crate::client::{Answer, Note, Participant, Result, Session, WriteOptions, pinned_ledger};
+use crate::client::{Answer, Note, Participant, Result, Session, WriteOptions};
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::own_machine;
@@ -29,14 +27,6 @@ impl<V> WithPanel<V> {
     pub fn answer(answer: Answer<V>, panel: Option<PanelHealth>) -> Answer<Self> {
         answer.map(|view| Self { view, panel })
     }
-}
-
-/// Returns the directory of the branches in the repository of the clone's panel. `None` if there is
-/// none, or if it cannot be seen: then only polls show a landing.
-pub fn landings(repo: &Repo) -> Option<PathBuf> {
-    let panel = environment::home().ok()?.panel(pinned_ledger(repo).ok()??);
-    let branches = panel.repository().join("refs/heads");
-    branches.exists().then_some(branches)
 }
 
 /// Returns `None` if this user has no panel for the clone, or may not read its files. A sandbox can

@@ -2,10 +2,12 @@
 
 use std::io::{self, Write};
 use std::pin::Pin;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use hyper::body::{Body as _, Incoming};
 use tokio::runtime::Handle;
+use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::Response;
 
@@ -16,9 +18,23 @@ const BODY_PAUSE: Duration = Duration::from_secs(60);
 pub(crate) struct Request {
     pub(super) inner: hyper::Request<Incoming>,
     pub(super) runtime: Handle,
+    /// The server's permits for requests that wait.
+    pub(super) held: Arc<Semaphore>,
+    /// Lives as long as the client waits for the response.
+    pub(super) client: Weak<()>,
 }
 
 impl Request {
+    /// Returns the permission to delay the response. `None` if too many requests wait already.
+    pub fn permit_to_hold(&self) -> Option<SemaphorePermit<'_>> {
+        self.held.try_acquire().ok()
+    }
+
+    /// Returns whether the client has hung up.
+    pub fn is_abandoned(&self) -> bool {
+        self.client.strong_count() == 0
+    }
+
     pub fn method(&self) -> &str {
         self.inner.method().as_str()
     }

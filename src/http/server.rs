@@ -12,6 +12,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::{Builder, Handle};
+use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
 use super::{Request, Response};
@@ -23,6 +24,9 @@ const HEAD_BYTES: usize = 32 << 10;
 /// How many connections are open at most. The process needs its other file descriptors.
 const CONNECTIONS: usize = 256;
 
+/// How many requests may wait for news. The other connections stay free for Git and the dashboard.
+const HELD: usize = CONNECTIONS / 2;
+
 /// How often the server looks whether it should stop.
 const STOP_POLL: Duration = Duration::from_secs(1);
 
@@ -32,6 +36,7 @@ type Handler = Arc<dyn Fn(Request) -> Response + Send + Sync>;
 pub(crate) struct Server {
     listener: std::net::TcpListener,
     port: u16,
+    held: Arc<Semaphore>,
 }
 
 struct Connection {
@@ -46,7 +51,12 @@ impl Server {
         let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
         listener.set_nonblocking(true)?;
         let port = listener.local_addr()?.port();
-        Ok(Self { listener, port })
+        let held = Arc::new(Semaphore::new(HELD));
+        Ok(Self {
+            listener,
+            port,
+            held,
+        })
     }
 
     pub fn port(&self) -> u16 {
@@ -89,7 +99,12 @@ impl Server {
                 open.remove(oldest).task.abort();
             }
             let is_wanted = Arc::new(AtomicBool::new(false));
-            let task = tokio::spawn(converse(stream, handler.clone(), is_wanted.clone()));
+            let task = tokio::spawn(converse(
+                stream,
+                handler.clone(),
+                is_wanted.clone(),
+                self.held.clone(),
+            ));
             open.push(Connection { task, is_wanted });
         }
         for connection in open {
@@ -101,12 +116,23 @@ impl Server {
     }
 }
 
-async fn converse(stream: TcpStream, handler: Handler, is_wanted: Arc<AtomicBool>) {
+async fn converse(
+    stream: TcpStream,
+    handler: Handler,
+    is_wanted: Arc<AtomicBool>,
+    held: Arc<Semaphore>,
+) {
     // Git's messages are small, and each waits for the one before.
     let _ = stream.set_nodelay(true);
     let service = service_fn(|inner| async {
-        let runtime = Handle::current();
-        let request = Request { inner, runtime };
+        // A connection that closes drops this future.
+        let client = Arc::new(());
+        let request = Request {
+            inner,
+            runtime: Handle::current(),
+            held: held.clone(),
+            client: Arc::downgrade(&client),
+        };
         is_wanted.store(true, Ordering::Relaxed);
         let response = respond(request, handler.clone()).await;
         is_wanted.store(!response.is_refusal(), Ordering::Relaxed);
@@ -146,7 +172,54 @@ fn is_local(host: Option<&str>, origin: Option<&str>) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::io::{Read as _, Write as _};
+    use std::sync::mpsc::channel;
+
     use super::*;
+
+    #[test]
+    fn requests_beyond_the_limit_are_not_held_until_a_client_hangs_up() {
+        let mut server = Server::bind(0).unwrap();
+        server.held = Arc::new(Semaphore::new(2));
+        let port = server.port();
+        let (events, next_event) = channel();
+        let handler = move |request: Request| {
+            if let Some(permit) = request.permit_to_hold() {
+                events.send("held").unwrap();
+                while !request.is_abandoned() {
+                    std::thread::sleep(Duration::from_millis(50));
+                }
+                drop(permit);
+                // The test may have ended.
+                let _ = events.send("released");
+            }
+            Response::text(200, "at once")
+        };
+        let test = Arc::new(());
+        let running = Arc::downgrade(&test);
+        std::thread::spawn(move || server.run(handler, || running.strong_count() == 0));
+        let send = || {
+            let mut stream = std::net::TcpStream::connect((Ipv4Addr::LOCALHOST, port)).unwrap();
+            stream
+                .write_all(b"GET / HTTP/1.0\r\nHost: localhost\r\n\r\n")
+                .unwrap();
+            stream
+        };
+        let expect =
+            |event| assert_eq!(next_event.recv_timeout(Duration::from_secs(120)), Ok(event));
+        let mut waiters = Vec::new();
+        for _ in 0..2 {
+            waiters.push(send());
+            expect("held");
+        }
+        let mut response = String::new();
+        send().read_to_string(&mut response).unwrap();
+        assert!(response.ends_with("at once\n"), "{response}");
+        waiters.pop();
+        expect("released");
+        waiters.push(send());
+        expect("held");
+    }
 
     #[test]
     fn only_loopback_names_and_the_own_origin_are_local() {

@@ -144,10 +144,14 @@ impl Repo {
     /// first, and leaves them when a lock or a hook then keeps the branch from moving.
     pub(super) fn undo_checkout(&self, goal: Oid) -> Result<(), RepoError> {
         let goal = goal.to_string();
-        let diff = self.git("diff-index").args(["--cached", "--quiet", &goal, "--"]);
+        let diff = self
+            .git("diff-index")
+            .args(["--cached", "--quiet", &goal, "--"]);
         if diff.output()?.status.success() {
             // Git refuses if that would lose an edit. The caller reports the first failure.
-            self.git("read-tree").args(["-m", "-u", &goal, "HEAD"]).output()?;
+            self.git("read-tree")
+                .args(["-m", "-u", &goal, "HEAD"])
+                .output()?;
         }
         Ok(())
     }
@@ -283,12 +287,19 @@ mod tests {
         let three = sandbox.commit_text(&repo, &[two], &[("f", "3")]);
         let assert_clean_at = |commit| {
             let files = repo.uncommitted().unwrap();
-            assert!(files.changed.is_empty() && files.untracked.is_empty(), "{files:?}");
+            assert!(
+                files.changed.is_empty() && files.untracked.is_empty(),
+                "{files:?}"
+            );
             assert_eq!(repo.read(&branch).unwrap(), Some(commit));
         };
         repo.fast_forward(&branch, one).unwrap().unwrap();
 
-        sandbox.hook(&repo, "reference-transaction", "#!/bin/sh\n! grep -q refs/heads/\n");
+        sandbox.hook(
+            &repo,
+            "reference-transaction",
+            "#!/bin/sh\n! grep -q refs/heads/\n",
+        );
         assert!(repo.catch_up(&branch, two).unwrap().is_err());
         assert_clean_at(one);
         assert!(repo.move_head(two).is_err());
@@ -296,7 +307,10 @@ mod tests {
         sandbox.hook(&repo, "reference-transaction", "#!/bin/sh\n");
 
         // This is what a killed fast-forward leaves.
-        sandbox.git(repo.work_dir(), &["read-tree", "-m", "-u", &two.to_string()]);
+        sandbox.git(
+            repo.work_dir(),
+            &["read-tree", "-m", "-u", &two.to_string()],
+        );
         fs::write(repo.work_dir().join("f"), "hers").unwrap();
         assert!(repo.catch_up(&branch, three).unwrap().is_err());
         sandbox.git(repo.work_dir(), &["restore", "f"]);

@@ -9,6 +9,7 @@
 
 mod branches;
 mod caller;
+mod clone_lock;
 mod directory;
 mod discover;
 mod error;
@@ -33,6 +34,7 @@ mod way_back;
 mod work_tree;
 mod working_trees;
 
+pub(crate) use clone_lock::CloneLock;
 pub(crate) use directory::{is_same_directory, list_directory};
 pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};
@@ -83,11 +85,12 @@ pub use remotes::error::TransportError;
 pub(crate) use remotes::lfs::lfs_address;
 pub use remotes::push::RefPush;
 pub use remotes::push_report::{PushReport, PushStatus};
+pub(crate) use remotes::service_request::HeldRequest;
 pub(crate) use remotes::submodules::submodule_url;
 pub(crate) use remotes::transport::service_key;
 pub(crate) use remotes::unattended::Login;
 pub use repository::Repo;
-pub(crate) use root_cause::{git_output_behind, obstacle_behind};
+pub(crate) use root_cause::{git_output_behind, is_past_deadline, obstacle_behind};
 pub use settings::hooks::HOOKS_PATH;
 pub use sharing::{FileKind, Sharing};
 pub(crate) use snapshot::UntrackedFile;

@@ -46,6 +46,8 @@ pub struct Repo {
     pub(super) expects_quick_listing: bool,
     /// The clones that provide submodules and files of Git LFS (`sources.rs`).
     pub(super) sources: Arc<[Repo]>,
+    /// A revision that keeps naming one commit ([`Repo::pinning`]).
+    pub(super) pinned: Option<Arc<(String, Oid)>>,
 }
 
 impl Repo {
@@ -102,6 +104,7 @@ impl Repo {
             deadline: None,
             expects_quick_listing: false,
             sources: Arc::default(),
+            pinned: None,
         }
     }
 
@@ -166,6 +169,11 @@ impl Repo {
     /// have the name: others can push a tag that has the name of a branch here, or the first digits
     /// of a commit.
     pub fn resolve(&self, rev: &str) -> Result<Option<Oid>, RepoError> {
+        if let Some((revision, commit)) = self.pinned.as_deref()
+            && revision == rev
+        {
+            return Ok(Some(*commit));
+        }
         let name = name_of_revision(rev);
         let Some(commit) = self.rev_parse(rev, "^{commit}")? else {
             self.check_short_id(name)?;
@@ -198,6 +206,16 @@ impl Repo {
             });
         }
         Ok(Some(commit))
+    }
+
+    /// Returns the same repository, in which a revision resolves as it does now, even if it moves.
+    pub(crate) fn pinning(&self, rev: &str) -> Result<Repo, RepoError> {
+        Ok(Repo {
+            pinned: self
+                .resolve(rev)?
+                .map(|commit| Arc::new((rev.to_owned(), commit))),
+            ..self.clone()
+        })
     }
 
     /// Fails if the ids of several commits begin with this text. Git then says that it finds none.

@@ -8,7 +8,7 @@ use std::io::{self, ErrorKind};
 use rustix::io::Errno;
 
 use super::process::cause::FileObstacle;
-use super::{GitError, RefError, RepoError, TransportError};
+use super::{GitError, RefError, RepoError, Timeout, TransportError};
 
 type AnyError = dyn Error + 'static;
 
@@ -23,6 +23,19 @@ pub(crate) fn obstacle_behind(error: &AnyError) -> Option<FileObstacle> {
 /// Returns what Git or libgit2 printed about a failure. `None` if the error holds no such output.
 pub(crate) fn git_output_behind(error: &AnyError) -> Option<&str> {
     chain(error).find_map(output_in)
+}
+
+/// Returns whether the caller's own deadline has stopped Git, which says nothing about the remote.
+pub(crate) fn is_past_deadline(error: &AnyError) -> bool {
+    chain(error).any(|it| {
+        matches!(
+            it.downcast_ref(),
+            Some(GitError::TimedOut {
+                timeout: Timeout::Deadline,
+                ..
+            })
+        )
+    })
 }
 
 fn chain(error: &AnyError) -> impl Iterator<Item = &AnyError> {

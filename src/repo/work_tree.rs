@@ -99,9 +99,9 @@ impl Repo {
         match switch.arg(to.to_string()).shown().run() {
             // Git also fails after the move, with the status of a `post-checkout` hook.
             Err(error) if self.resolve("HEAD")? != Some(to) => {
-self.undo_checkout(to)?;
-Err(error.into())
-}
+                self.undo_checkout(to)?;
+                Err(error.into())
+            }
             _ => Ok(()),
         }
     }

@@ -9,10 +9,12 @@ use crate::client::changes::attention::{
 };
 use crate::client::changes::proposal::ProposalView;
 use crate::client::session::Session;
+use crate::client::session::machines::Machine;
 use crate::client::{NextStep, Result};
 use crate::service::forge::{MirrorCondition, MirrorState};
 use crate::service::health::{Dismissed, PanelHealth};
-use crate::service::state::{Home, MainCheck, ReviewerHealth, ReviewerState, StateFile};
+use crate::service::state::{Home, Limits, MainCheck, ReviewerHealth, ReviewerState, StateFile};
+use crate::wording::counted;
 
 /// Returns what needs the owner, the most urgent first. `open` has all open proposals. Without the
 /// panel's health, only the ledger is read.
@@ -26,6 +28,9 @@ pub(crate) fn attention(
         let owner = owner_here(session)?;
         let paused = session.paused_reviewers();
         needs.extend(needs_of_panel(session, health, owner, &paused));
+        if let Some(limits) = &health.work.limits {
+            needs.extend(needs_of_limits(session, limits)?);
+        }
         needs.extend(replacement_notices(&session.loaded.tally));
         needs.retain(|need| !health.dismissed.contains(&need.subject()));
         for notice in needs.iter_mut().filter(|need| need.is_notice()) {
@@ -84,6 +89,49 @@ fn needs_of_panel(
         needs.extend(landed_merge(session, mirror));
     }
     needs
+}
+
+/// Names each limit that holds changes up, with a command that doubles it.
+fn needs_of_limits(session: &Session, limits: &Limits) -> Result<Vec<Need>> {
+    /// Twice the jobs that a service has by default.
+    const MORE_THAN_SHARED: u16 = 16;
+    let mut needs = Vec::new();
+    if limits.held_by_reviews_per_day > 0 {
+        let reason = format!(
+            "the limit of {} a day for each author holds up {} until midnight UTC",
+            counted(limits.reviews_per_day as usize, "review"),
+            counted(limits.held_by_reviews_per_day, "change")
+        );
+        let more = limits.reviews_per_day.max(1).saturating_mul(2);
+        let command = if Machine::all_in(session.charter()?.1).is_empty() {
+            format!("git quorum start --reviews-per-day {more}")
+        } else {
+            format!("git quorum machines settings --reviews-per-day {more}")
+        };
+        needs.push(Need::of(
+            NeedKind::Budget,
+            "Today's reviews are used up",
+            &reason,
+            vec![NextStep::Do(command)],
+        ));
+    }
+    if limits.held_by_parallel_reviews > 0 {
+        let reason = format!(
+            "the limit on parallel reviews holds up {}",
+            counted(limits.held_by_parallel_reviews, "change")
+        );
+        let more = limits
+            .parallel_reviews
+            .map_or(MORE_THAN_SHARED, |it| it.get().saturating_mul(2));
+        let command = format!("git quorum start --parallel-reviews {more}");
+        needs.push(Need::of(
+            NeedKind::Busy,
+            "The reviewers are busy",
+            &reason,
+            vec![NextStep::Do(command)],
+        ));
+    }
+    Ok(needs)
 }
 
 fn red_main(check: &MainCheck) -> Need {

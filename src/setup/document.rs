@@ -206,6 +206,12 @@ impl Document {
             let command = command(site, "--notify", line, &request.directory)?;
             self.0.insert("notify", value(command));
         }
+        if let Some(limit) = request.parallel_reviews {
+            self.0.insert("parallel_reviews", value(i64::from(limit)));
+        }
+        if let Some(limit) = request.reviews_per_day {
+            self.0.insert("reviews_per_day", value(i64::from(limit)));
+        }
         if request.unconfined {
             self.0.insert("confine", value(false));
         }

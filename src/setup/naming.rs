@@ -205,7 +205,7 @@ fn land_commit(
     notes.extend(instructed.notes);
     // That push went by the repository's path, which the service does not notice.
     site.repo
-        .list_with_header(REMOTE, &format!("{POLL_HEADER}: now"))?;
+        .ask_service(REMOTE, &format!("{POLL_HEADER}: now"))?;
 
     site.tell("The panel tests and lands that commit.");
     if !await_landing(site, guidance, change)? {

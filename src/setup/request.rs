@@ -27,6 +27,8 @@ pub(crate) struct Start {
     /// Each is a preset, `NAME=PRESET:MODEL`, or `NAME=COMMAND`.
     pub reviewers: Vec<String>,
     pub removed_reviewers: Vec<MemberName>,
+    pub parallel_reviews: Option<u16>,
+    pub reviews_per_day: Option<u32>,
     pub check: Option<String>,
     pub setup: Option<String>,
     pub check_files: Vec<PathBuf>,

@@ -11,7 +11,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, progress, texts};
-use crate::client::changes::branch_change::Head;
+use crate::client::changes::branch_change::{Head, pin_target};
 use crate::client::changes::origins::Origins;
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
@@ -20,9 +20,8 @@ use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target,
 use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
-use crate::client::{
-    Answer, Code, Context, NextStep, Outcome, Session, WriteOptions, Writer, has_service,
-};
+use crate::client::session::author::with_proposer;
+use crate::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions, has_service};
 use crate::quote;
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
@@ -192,7 +191,6 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     if args.wait {
         let repo = shell::open_repo()?;
         let order = ProposeWait {
-            landings: panel_health::landings(&repo),
             request,
             options,
             asks_for_retry: args.retry,
@@ -200,10 +198,12 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         };
         return run_and_wait(&repo, &order, (&context, &write), owner);
     }
-    let session = shell::open_session(&context)?;
-    let mut writer = Writer::open(session, &context, &write)?;
-    let head = Head::of_target(&writer.session().repo, &request.target)?;
-    let mut answer = propose_with(&mut writer, &context, &request, &options)?;
+    let repo = pin_target(&shell::open_repo()?, &request.target)?;
+    let head = Head::of_target(&repo, &request.target)?;
+    let session = Session::open(repo, &context)?;
+    let (mut answer, writer) = with_proposer(session, &context, &write, |writer| {
+        propose_with(writer, &context, &request, &options)
+    })?;
     if let Some(head) = head {
         let change = answer.view.proposal.change_id;
         head.remember(writer.session(), change, request.title.clone())?;
@@ -227,22 +227,19 @@ fn run_and_wait(
 ) -> CommandResult {
     // In a team, other members may take a change further without this user's panel.
     let depends_on_panel = has_service(repo);
-    let mut was_reading = true;
     let mut answer = propose_and_wait(repo, writing, order, owner, |so_far| {
         let panel = panel_health::read(repo);
-        if so_far.may_get_findings {
-            // After the last reading has ended, one more sync brings its findings.
-            let is_reading = panel
-                .as_ref()
-                .is_some_and(|it| it.is_reading(&so_far.proposal));
-            let needs_sync = std::mem::replace(&mut was_reading, is_reading);
-            if panel.is_none() || !(is_reading || needs_sync) {
-                return ControlFlow::Break(());
-            }
+        let is_reading = panel
+            .as_ref()
+            .is_some_and(|it| it.is_reading(&so_far.proposal));
+        if so_far.may_get_findings && !is_reading {
+            return ControlFlow::Break(());
         }
         progress::say(&texts::progress::summary(so_far, panel.as_ref()));
         match panel.map(|health| health.state) {
-            Some(PanelState::Failed { .. }) if depends_on_panel => ControlFlow::Break(()),
+            Some(PanelState::Failed { .. } | PanelState::ServiceFrozen) if depends_on_panel => {
+                ControlFlow::Break(())
+            }
             _ => ControlFlow::Continue(()),
         }
     })?;

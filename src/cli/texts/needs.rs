@@ -94,6 +94,8 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
         NeedKind::Merge => (Role::Plain, format!("look at \"{title}\"")),
         NeedKind::Replaced => (Role::Plain, format!("the design decision on {title}")),
         NeedKind::Unavailable => (Role::Plain, format!("{title} cannot review")),
+        NeedKind::Budget => (Role::Pending, title),
+        NeedKind::Busy => (Role::Plain, title),
         NeedKind::Paused => (Role::Plain, format!("{title} is paused")),
     };
     let reason = quote::line(&need.reason);

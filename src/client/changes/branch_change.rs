@@ -116,6 +116,17 @@ impl Head {
     }
 }
 
+/// Returns the repository in which a target keeps its commit, because the author may go on working
+/// while her command waits for the key.
+pub(crate) fn pin_target(repo: &Repo, target: &Target) -> Result<Repo> {
+    match target {
+        Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision) => {
+            Ok(repo.pinning(revision)?)
+        }
+        Target::Delete => Ok(repo.clone()),
+    }
+}
+
 fn detached_name(repo: &Repo) -> String {
     let worktree = repo.worktree_git_dir().file_name().unwrap_or_default();
     format!("HEAD of {}", worktree.display())

@@ -4,7 +4,7 @@
 use super::draft::Wanted;
 use crate::charter::RefName;
 use crate::client::session::REMOTE_KEY;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, MemberClone, NextStep, Result};
 use crate::id::Oid;
 use crate::repo::Repo;
 use crate::store::commit_message;
@@ -12,8 +12,25 @@ use crate::store::commit_message;
 /// The setting that does for `propose` what `--no-verify` does for Git.
 const SKIP_KEY: &str = "quorum.skipHooks";
 
+/// Fails if her `pre-push` hooks refuse a proposal of her commit `own`. They see it once, even if the
+/// base moves while she waits for the key.
+pub(super) fn check_push(clone: &MemberClone, wanted: &Wanted, own: Option<Oid>) -> Result<()> {
+    let (Some(commit), Some(own)) = (wanted.to, own) else {
+        return Ok(());
+    };
+    let push = (own, wanted.name.clone());
+    let mut results = clone.hook_results.borrow_mut();
+    if !results.pushes.contains(&push) {
+        try_push(&clone.session.repo, commit, own, &wanted.name)?;
+    }
+    if clone.is_rehearsal() {
+        results.pushes.insert(push);
+    }
+    Ok(())
+}
+
 /// Fails if her `pre-push` hooks refuse a commit as the push of the branch whose commit is `tip`.
-pub(super) fn try_push(repo: &Repo, commit: Oid, tip: Oid, protected: &RefName) -> Result<()> {
+fn try_push(repo: &Repo, commit: Oid, tip: Oid, protected: &RefName) -> Result<()> {
     let Some(remote) = repo.config(REMOTE_KEY)? else {
         return Ok(());
     };
@@ -44,12 +61,22 @@ pub(super) fn try_push(repo: &Repo, commit: Oid, tip: Oid, protected: &RefName) 
 }
 
 /// Lets her `commit-msg` hooks edit or refuse the message of a squash.
-pub(super) fn edit_message(repo: &Repo, wanted: &mut Wanted) -> Result<()> {
+pub(super) fn edit_message(clone: &MemberClone, wanted: &mut Wanted) -> Result<()> {
+    let repo = &clone.session.repo;
     if repo.is_on(SKIP_KEY)? {
         return Ok(());
     }
-    let edited = repo.message_after_hooks(&commit_message(&wanted.title, &wanted.text))?;
-    let edited = edited.map_err(|words| refused("commit-msg", &words))?;
+    let message = commit_message(&wanted.title, &wanted.text);
+    let mut results = clone.hook_results.borrow_mut();
+    let edited = match results.messages.get(&message) {
+        Some(edited) => edited.clone(),
+        None => repo
+            .message_after_hooks(&message)?
+            .map_err(|words| refused("commit-msg", &words))?,
+    };
+    if clone.is_rehearsal() {
+        results.messages.insert(message, edited.clone());
+    }
     let (title, text) = edited.split_once('\n').unwrap_or((&edited, ""));
     (wanted.title, wanted.text) = (title.to_owned(), text.trim_matches('\n').to_owned());
     Ok(())

@@ -326,7 +326,7 @@ fn squash_into(
         return Err(contained(name, tip));
     }
     if !keeps_subject {
-        own_hooks::edit_message(&session.repo, &mut ready.wanted)?;
+        own_hooks::edit_message(merger.writer.workspace(), &mut ready.wanted)?;
     }
     let words = (ready.wanted.title.as_str(), ready.wanted.text.as_str());
     let made = squash.store(tree, words, merger.writer.member())?;
@@ -439,10 +439,7 @@ impl Ready {
             withdraw_once(writer, withdraws)?;
             return Ok((id, true));
         }
-        if let Some(commit) = self.wanted.to {
-            let tip = self.sources.first().copied().unwrap_or(commit);
-            own_hooks::try_push(&writer.session().repo, commit, tip, &self.wanted.name)?;
-        }
+        own_hooks::check_push(writer.workspace(), &self.wanted, self.commit)?;
         let proposal = bind(writer.session(), self.wanted)?;
         let withdrawal = withdraws.map(|proposal| Statement::Withdraw(Withdraw { proposal }));
         Ok((append_proposal(writer, proposal, withdrawal)?, false))

@@ -25,6 +25,8 @@ pub(super) fn stack(
     replaces: &[EntryId],
 ) -> Result<(EntryId, bool)> {
     check_words(&intent)?;
+    // The key's lock also guards the records of stacks.
+    writer.workspace_mut().require_key()?;
     let session = writer.session();
     let below = session.changes_below(lower.id)?;
     if let Some(old) = replaces.iter().find(|old| below.contains(old)) {
@@ -183,6 +185,7 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
                 });
             }
         }
+        writer.workspace_mut().require_key()?;
         StackFiles::of(writer.session()).save(&record)?;
         if let Stage::Proposed(proposal) = record.stage {
             let stacked = record.id();

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use schemars::JsonSchema;
@@ -11,19 +10,21 @@ use serde::Serialize;
 use super::events::Event;
 use super::jobs::{CheckNews, Checker};
 use super::landing::Lander;
+use super::subscription::Subscription;
 use super::tick::{Node, Tick, Ticker};
 use crate::backoff::time_between;
 use crate::charter::MemberName;
 use crate::client::changes::stacking::propose_stacked;
 use crate::client::changes::status::open_changes;
 use crate::client::error::{Error, Result};
+use crate::client::session::author::Author;
 use crate::client::session::participant::Participant;
 use crate::client::session::service::with_limits_for;
 use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
 use crate::client::session::{Session, choose_remote};
 use crate::client::{Code, Context, GitRemote, MemberClone, Retry, WriteOptions, Writer};
 use crate::consensus::{Slot, Tally, Waiting};
-use crate::id::Oid;
+use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
 use crate::store::{LedgerStamps, shown_refs};
 use crate::time::rfc3339_of_millis;
@@ -38,8 +39,14 @@ const IDLE_GLANCE: (Duration, Duration) = (Duration::from_secs(10), Duration::fr
 /// The shortest sleep between two ticks.
 pub(crate) const SHORTEST: Duration = Duration::from_millis(20);
 
-/// The shortest pause between two polls of a loop that notices landings without them.
+/// The shortest pause between two polls of an author whose service holds no requests.
 const SHORTEST_POLL: Duration = Duration::from_secs(1);
+
+/// How often a subscriber fetches without news, in case a wake-up was lost.
+const SLOW_POLL: Duration = Duration::from_secs(60);
+
+/// How often a subscriber looks whether its request has ended.
+const REQUEST_GLANCE: Duration = Duration::from_millis(50);
 
 /// How long a tick may take even if the caller's time is over. So `--timeout 0` syncs once.
 const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
@@ -75,8 +82,10 @@ pub(crate) struct LoopOptions {
     pub yields_to_watch_of: Option<MemberName>,
     /// Whether the loop signs nothing, even in the clone of a member.
     pub is_observer: bool,
-    /// A directory whose time changes with each landing. It ends a sleep, so polls can be rarer.
-    pub landings: Option<PathBuf>,
+    /// Whether the command has just fetched, so that a subscriber's first tick need not.
+    pub has_fetched: bool,
+    /// Whether the next tick is due without a sleep.
+    pub ticks_at_once: bool,
     /// Limits the next sleep.
     pub longest_pause: Option<Duration>,
 }
@@ -90,7 +99,7 @@ pub(crate) struct CloneNode<'a> {
     pub plan: LoopOptions,
     /// The ledger after the last tick.
     pub session: Session,
-    /// Who signed in the last tick. `None` for an observer.
+    /// The member of the last tick. `None` for an observer.
     pub name: Option<MemberName>,
     /// What the member's votes wait for.
     pub waiting: Vec<Waiting>,
@@ -98,6 +107,11 @@ pub(crate) struct CloneNode<'a> {
     participant: Option<Participant>,
     /// The refs of the remote after the last tick. `None` if that tick did not sync all of them.
     shown: Option<BTreeMap<String, Oid>>,
+    /// The member, if it can wait without its key.
+    author: Option<Author>,
+    /// Whether that author needs her key in the next tick, to push what she has signed before.
+    has_unsent_entries: bool,
+    subscription: Subscription,
 }
 
 /// What a command sees after each tick.
@@ -134,7 +148,17 @@ impl<'a> CloneNode<'a> {
         plan: LoopOptions,
     ) -> Result<Self> {
         let repo = &session.repo;
+        let mut author = None;
+        if !plan.is_observer && plan.checker.is_none() {
+            author = Author::of(&session, options)?;
+        }
         Ok(Self {
+            has_unsent_entries: author
+                .as_ref()
+                .is_some_and(|it| it.has_unsent_entries(&session)),
+            name: author.as_ref().map(|it| it.name.clone()),
+            author,
+            subscription: Subscription::new(),
             repo: repo.polling(),
             context,
             options: options.clone(),
@@ -145,7 +169,6 @@ impl<'a> CloneNode<'a> {
             },
             plan,
             session,
-            name: None,
             waiting: Vec::new(),
             participant: None,
             shown: None,
@@ -181,16 +204,23 @@ impl<'a> CloneNode<'a> {
                 if !tick.is_skipped && self.only_waits() {
                     rest = self.rest_after(begun.elapsed());
                 }
-                until_tick = tick.pause.max(self.shortest_pause()).max(rest);
+                until_tick = self.pause_after(&tick).max(rest);
             }
             let is_last = time_left().is_some_and(|left| left.is_zero());
             if let ControlFlow::Break(result) = after_tick(self.step(&ticker, tick, is_last))? {
                 return Ok(result);
             }
+            if std::mem::take(&mut self.plan.ticks_at_once) {
+                until_tick = Duration::ZERO;
+            }
             let own_timer = self.plan.longest_pause.take().map(|it| it.max(SHORTEST));
             let limits = time_left().into_iter().chain(own_timer);
             let pause = limits.fold(until_tick, Duration::min);
             match self.sleep(pause, &stamps, ticker.outage.is_none().then_some(rest)) {
+                // A subscriber has skipped the news that did not end its wait, and now reports them.
+                Some(_) if self.is_subscribed() && time_left() == Some(Duration::ZERO) => {
+                    until_tick = Duration::ZERO;
+                }
                 Some(slept) => until_tick -= slept,
                 None => {
                     ticker.wake();
@@ -204,20 +234,47 @@ impl<'a> CloneNode<'a> {
     pub fn tick(&mut self, ticker: &mut Ticker) -> Result<Tick> {
         let tick = ticker.tick(self, self.context.clock.now())?;
         let participant = self.participant.take();
-        if let Some(participant) = &participant {
-            self.name = participant.member().cloned();
-            self.waiting = participant.waiting().to_vec();
+        if let Some(Participant::Member(writer)) = &participant {
+            self.name = Some(writer.member().clone());
+            self.waiting = writer.waiting().to_vec();
         }
         self.adopt(participant, tick.failure.is_some());
+        self.has_unsent_entries = tick.failure.is_some()
+            && self
+                .author
+                .as_ref()
+                .is_some_and(|it| it.has_unsent_entries(&self.session));
         tracing::debug!(skipped = tick.is_skipped, pause = ?tick.pause, "tick");
         Ok(tick)
     }
 
-    fn shortest_pause(&self) -> Duration {
-        match self.plan.landings {
-            Some(_) => SHORTEST_POLL,
-            None => SHORTEST,
+    fn pause_after(&self, tick: &Tick) -> Duration {
+        if self.is_subscribed() && tick.failure.is_none() {
+            SLOW_POLL
+        } else if self.author.is_some() {
+            tick.pause.max(SHORTEST_POLL)
+        } else {
+            tick.pause.max(SHORTEST)
         }
+    }
+
+    /// Returns whether the service tells this loop when to tick.
+    pub fn is_subscribed(&self) -> bool {
+        self.author.is_some() && self.subscription.is_supported
+    }
+
+    /// Lets a subscriber sleep until one change has news for its author. A stacked change stands for
+    /// the proposal that it waits for.
+    pub fn await_change(&mut self, id: EntryId) -> Result<()> {
+        let session = &self.session;
+        let change = match session.changes_below(id)?.pop() {
+            Some(lowest) if session.loaded.tally.proposal(lowest).is_some() => {
+                Some(session.change_id(lowest))
+            }
+            _ => None,
+        };
+        self.subscription.follow(change);
+        Ok(())
     }
 
     /// Lists the refs of the remote without Git from now on. See [`Repo::polling_by_files`].
@@ -278,7 +335,7 @@ impl<'a> CloneNode<'a> {
     }
 
     /// Sleeps, and returns for how long. After `wakes_after`, news ends the sleep,
-    /// for which it returns `None`: a check has ended, or a lane on this machine has moved.
+    /// for which it returns `None`: see [`Self::has_news`].
     fn sleep(
         &mut self,
         pause: Duration,
@@ -288,16 +345,49 @@ impl<'a> CloneNode<'a> {
         let mut slept = Duration::ZERO;
         while slept < pause {
             let left = pause - slept;
-            let nap = wakes_after.map_or(left, |_| left.min(glance_after(slept)));
+            let nap = match wakes_after {
+                Some(_) if self.is_subscribed() => left.min(REQUEST_GLANCE),
+                Some(_) => left.min(glance_after(slept)),
+                None => left,
+            };
             self.context.clock.sleep(nap);
             slept += nap;
             let may_wake = wakes_after.is_some_and(|rest| slept >= rest);
-            let has_result = self.plan.checker.as_mut().is_some_and(Checker::has_ended);
-            if may_wake && (has_result || before.have_changed()) {
+            if may_wake && self.has_news(before) {
                 return None;
             }
         }
         Some(slept)
+    }
+
+    /// Returns whether the service has news, a check has ended, or a lane on this machine has moved.
+    fn has_news(&mut self, before: &LedgerStamps) -> bool {
+        if let Some(author) = &self.author
+            && self.subscription.is_supported
+        {
+            return self.subscription.poll(&self.repo, &author.remote);
+        }
+        self.plan.checker.as_mut().is_some_and(Checker::has_ended) || before.have_changed()
+    }
+
+    /// Syncs for a subscriber. The panel renews and lands, so only a stacked change can need her key.
+    fn sync_without_key(&mut self) -> Result<()> {
+        if !std::mem::take(&mut self.plan.has_fetched)
+            && let Some(remote) = &self.remote
+        {
+            self.session = Session::open(self.repo.clone(), self.context)?;
+            self.session.share_fetch(remote)?;
+        }
+        // A new charter may have removed her, or given her a vote.
+        self.author = Author::of(&self.session, &self.options)?;
+        if let Some(author) = &self.author
+            && !self.session.stacked_changes(Some(&author.name))?.is_empty()
+        {
+            let session = Session::open(self.repo.clone(), self.context)?;
+            let (_, writer) = author.act(session, self.context, &self.options, propose_stacked)?;
+            self.session = writer.into_session();
+        }
+        Ok(())
     }
 
     /// Reads the times of the files that change when a lane on this machine moves.
@@ -308,7 +398,7 @@ impl<'a> CloneNode<'a> {
             &self.repo,
             &self.session.loaded.refs,
             self.remote.as_deref(),
-            given_up.into_iter().chain(self.plan.landings.clone()),
+            given_up,
         )
     }
 
@@ -352,6 +442,13 @@ impl Node for CloneNode<'_> {
     type Remote = GitRemote;
 
     fn sync(&mut self, may_skip: bool) -> Result<bool> {
+        if self.is_subscribed() && !self.has_unsent_entries {
+            self.sync_without_key()?;
+            if self.is_subscribed() {
+                return Ok(true);
+            }
+        }
+        self.plan.has_fetched = false;
         let member = self.plan.yields_to_watch_of.as_ref();
         if member.is_some_and(|member| is_watching(&self.repo, member, Mark::Exchanges)) {
             self.shown = None;

@@ -2,6 +2,7 @@
 //!
 //! [`tick`] is the one step, and has the policy for outages, landing and pauses. `member_loop` runs
 //! it in a clone. [`watch`], [`wait`], [`inbox`] and `propose_wait` differ only in when they stop.
+//! Behind a service, an author sleeps on a `subscription` in place of polls.
 
 pub mod events;
 pub(crate) mod follow;
@@ -12,6 +13,7 @@ mod lane_ends;
 pub(crate) mod member_loop;
 pub(crate) mod propose_wait;
 pub(crate) mod seen_tasks;
+pub(crate) mod subscription;
 pub mod sync;
 pub mod tick;
 pub mod wait;

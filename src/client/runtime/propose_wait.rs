@@ -1,7 +1,6 @@
 //! `propose --wait`: proposes a branch, and ticks until its change has landed or needs somebody.
 
 use std::ops::ControlFlow;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use schemars::JsonSchema;
@@ -10,16 +9,17 @@ use serde::Serialize;
 use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions, Outage};
 use super::wait::INTERVAL;
-use crate::client::changes::branch_change::{Head, propose_branch};
+use crate::client::changes::branch_change::{Head, pin_target, propose_branch};
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::progress::{Progress, Stage};
 use crate::client::changes::propose::{Propose, ProposeOptions, propose_with};
 use crate::client::changes::retry::ask_for_retry;
 use crate::client::changes::test_result::KnownEntries;
 use crate::client::session::Session;
+use crate::client::session::author::with_proposer;
 use crate::client::session::service::has_service;
 use crate::client::{
-    Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN, WriteOptions, Writer,
+    Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN, WriteOptions,
 };
 use crate::id::{EntryId, Oid};
 use crate::quote;
@@ -42,8 +42,6 @@ pub(crate) struct ProposeWait {
     pub timeout: Duration,
     /// Whether to ask for one more run of the checks that have failed.
     pub asks_for_retry: bool,
-    /// A directory whose time changes with each landing, if the remote is on this machine.
-    pub landings: Option<PathBuf>,
 }
 
 /// A change that was proposed and waited for.
@@ -67,8 +65,10 @@ pub(crate) struct Awaited {
     pub outage: Option<Outage>,
 }
 
-/// Proposes, unless the branch has its change already, and waits. `report` is called before each
-/// sleep, and may end the wait. After the landing, a clean branch without newer commits moves to
+/// Proposes, unless the branch has its change already, and waits. `report` is called every few
+/// seconds, and ends the wait if it still breaks after one more sync.
+///
+/// After the landing, a clean branch without newer commits moves to
 /// the landed commit.
 pub(crate) fn propose_and_wait(
     repo: &Repo,
@@ -78,8 +78,9 @@ pub(crate) fn propose_and_wait(
     mut report: impl FnMut(&Progress) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let started = Instant::now();
-    let head = Head::of_target(repo, &order.request.target)?;
-    let is_checked_out = head.is_some() && head == Head::read(repo, "HEAD")?;
+    let pinned = pin_target(repo, &order.request.target)?;
+    let head = Head::of_target(&pinned, &order.request.target)?;
+    let is_checked_out = head.is_some() && head == Head::read(&pinned, "HEAD")?;
     if is_checked_out && repo.is_merging() {
         let message = "A merge or a rebase has stopped halfway here, so nothing was proposed.";
         let advice = "finish it as `git status` says, and run the same command again";
@@ -89,7 +90,7 @@ pub(crate) fn propose_and_wait(
     let mut answer = loop {
         let left = || order.timeout.saturating_sub(started.elapsed());
         let deadline = Instant::now().checked_add(left().max(SHORTEST_PROPOSAL));
-        let limited = deadline.map_or_else(|| repo.clone(), |end| repo.with_deadline(end));
+        let limited = deadline.map_or_else(|| pinned.clone(), |end| pinned.with_deadline(end));
         let (id, known) = propose(&limited, (context, write), order, head.as_ref())?;
         if let Some(owner) = owner.take() {
             owner.sign(id, order.request.text.as_deref())?;
@@ -97,7 +98,7 @@ pub(crate) fn propose_and_wait(
         let waiting = LoopOptions {
             interval: INTERVAL,
             timeout: Some(left()),
-            landings: order.landings.clone(),
+            has_fetched: true,
             ..LoopOptions::default()
         };
         let mut answer = follow(repo, (context, write), (id, waiting), &mut report)?;
@@ -138,22 +139,24 @@ fn propose(
     order: &ProposeWait,
     head: Option<&Head>,
 ) -> Result<(EntryId, KnownEntries)> {
-    let mut writer = Writer::open(Session::open(repo.clone(), context)?, context, write)?;
+    let session = Session::open(repo.clone(), context)?;
     let (request, options) = (&order.request, &order.options);
-    let known = KnownEntries::of(&writer.session().loaded.tally);
-    let id = match head {
-        Some(head) => propose_branch(&mut writer, context, head, (request, options))
-            .map_err(|error| advise(repo, error))?,
-        None => {
-            propose_with(&mut writer, context, request, options)?
-                .view
-                .id
+    let (proposed, _) = with_proposer(session, context, write, |writer| {
+        let known = KnownEntries::of(&writer.session().loaded.tally);
+        let id = match head {
+            Some(head) => propose_branch(writer, context, head, (request, options))?,
+            None => propose_with(writer, context, request, options)?.view.id,
+        };
+        if order.asks_for_retry {
+            ask_for_retry(writer, id)?;
         }
-    };
-    if order.asks_for_retry {
-        ask_for_retry(&mut writer, id)?;
-    }
-    Ok((id, known))
+        Ok((id, known))
+    })
+    .map_err(|error| match head {
+        Some(_) => advise(repo, error),
+        None => error,
+    })?;
+    Ok(proposed)
 }
 
 /// Makes the advice after an error fit an author who stays on one branch and repeats one command.
@@ -182,9 +185,14 @@ fn follow(
     if member.session.may_land() && !has_service(repo) {
         member.plan.lander = Some(Lander::default());
     }
+    let mut known = None;
+    let mut was_ending = false;
     member.run(|step| {
         let session = &step.member.session;
-        let progress = Progress::of(session, session.change_view(id)?)?;
+        let progress = match known.take() {
+            Some(known) if step.tick.is_skipped && step.member.is_subscribed() => known,
+            _ => Progress::of(session, session.change_view(id)?)?,
+        };
         // The receipt of a merge can arrive before its commit.
         let lacks_merge = match progress.commit {
             Some(commit) if progress.proposal.status.is_for_forge => {
@@ -196,8 +204,16 @@ fn follow(
             || progress.may_get_findings
             || progress.waits_for_other_agent()
             || lacks_merge;
-        if goes_on && !step.is_last && report(&progress).is_continue() {
-            return Ok(ControlFlow::Continue(()));
+        if goes_on && !step.is_last {
+            let is_ending = report(&progress).is_break();
+            if !(is_ending && was_ending) {
+                was_ending = is_ending;
+                step.member.plan.ticks_at_once = is_ending;
+                step.member.plan.longest_pause = Some(INTERVAL);
+                step.member.await_change(progress.proposal.id)?;
+                known = Some(progress);
+                return Ok(ControlFlow::Continue(()));
+            }
         }
         let (code, next) = (progress.stage.code(), progress.next(session));
         let view = Awaited {
@@ -212,7 +228,13 @@ fn follow(
             Some(code) => Answer::no(code, view),
             None => Answer::yes(view),
         };
-        let notes = session.daily_notes(step.member.name.as_ref());
+        let mut notes = session.daily_notes(step.member.name.as_ref());
+        if let Some(why) = &step.not_landed {
+            notes.push(Note::ToDo(format!(
+                "A landing has failed: {}",
+                quote::continued(why)
+            )));
+        }
         Ok(ControlFlow::Break(answer.next(next).notes(notes)))
     })
 }

@@ -16,6 +16,7 @@ use crate::client::session::remote::Remote;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, Retry};
 use crate::consensus::{Slot, Tally};
+use crate::repo::is_past_deadline;
 
 /// The pause after news, because members answer each other.
 const SOON: Duration = Duration::from_millis(250);
@@ -250,8 +251,12 @@ fn record_failure(
         BACKOFF
     };
     backoff.fail(now, first, longest);
+    let mut message = error.message.clone();
+    if is_past_deadline(&error) {
+        message += ". Nothing is lost: run `git quorum sync`, or wait with a longer --timeout";
+    }
     *trouble = Some(Trouble {
-        message: error.message.clone(),
+        message,
         since,
         code: error.code,
         backoff,

@@ -90,6 +90,7 @@ pub fn wait(
             let stop = step_of_stopped_stack(session, &view.proposal, member)?;
             if stop.is_none() && !step.is_last {
                 progress(&view);
+                step.member.await_change(view.id)?;
                 return Ok(ControlFlow::Continue(()));
             }
             let (code, next) = match stop {
@@ -126,6 +127,7 @@ pub fn wait(
         let goes_on = proposal.is_under_way() && !(may_be_author && session.is_stopped(proposal));
         if goes_on && !step.is_last {
             progress(&view);
+            step.member.await_change(id)?;
             return Ok(ControlFlow::Continue(()));
         }
         let next = if proposal.is_elsewhere() && proposal.status.needs_person.is_none() {

@@ -8,7 +8,7 @@ use super::service::with_limits_for;
 use crate::client::{Code, Error, Note, Result};
 use crate::id::Oid;
 use crate::install::complete_refspecs;
-use crate::repo::git_output_behind;
+use crate::repo::{CloneLock, git_output_behind};
 use crate::store::{Exchange, LoadError, exchange};
 
 /// Pauses before each retry of a sync that raced with another process.
@@ -19,7 +19,46 @@ const PAUSES: [Duration; 4] = [
     Duration::from_millis(1000),
 ];
 
+/// The lock under which a clone fetches from its service.
+const FETCH_LOCK: &str = "fetching";
+
 impl Session {
+    /// Fetches. The many worktrees of a service's clone take turns, because they move the same refs.
+    pub(super) fn fetch_in_turn(&mut self, remote: &str) -> Result<BTreeMap<String, Oid>> {
+        if !self.repo.is_service(remote)? {
+            return self.fetch(remote);
+        }
+        let mut lock = self.repo.clone_lock(FETCH_LOCK);
+        lock.acquire_unless(|_| false);
+        self.fetch_under(lock, remote)
+    }
+
+    /// Fetches from the service, unless another worktree begins and completes a fetch meanwhile.
+    pub(crate) fn share_fetch(&mut self, remote: &str) -> Result<()> {
+        let mut lock = self.repo.clone_lock(FETCH_LOCK);
+        // The next fetch to end may have begun before this call, but not the one after it.
+        let next = lock.completions().saturating_add(1);
+        let is_done = |lock: &CloneLock| lock.completions() > next;
+        lock.acquire_unless(is_done);
+        if is_done(&lock) {
+            drop(lock);
+            return self.reload_if_moved().map(drop);
+        }
+        self.fetch_under(lock, remote).map(drop)
+    }
+
+    fn fetch_under(&mut self, lock: CloneLock, remote: &str) -> Result<BTreeMap<String, Oid>> {
+        // A reload would drop entries that no ref shows yet.
+        if self.loaded.unshown.is_none() {
+            self.reload_if_moved()?;
+        }
+        let refs = self.fetch(remote)?;
+        if !self.is_exchange_incomplete() {
+            lock.complete();
+        }
+        Ok(refs)
+    }
+
     /// Syncs with a remote, and notes what needs attention. Returns the refs that the
     /// remote shows.
     pub(crate) fn fetch(&mut self, remote: &str) -> Result<BTreeMap<String, Oid>> {

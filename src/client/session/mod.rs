@@ -1,5 +1,6 @@
 //! A repository with its loaded ledger. Loading needs neither a network nor a key.
 
+pub(crate) mod author;
 pub(crate) mod binding;
 pub(crate) mod close_lane;
 mod exchange;

@@ -68,6 +68,17 @@ impl GitRemote {
         }
     }
 
+    /// Returns a remote that knows only its protected refs, as this clone has fetched them.
+    pub(super) fn as_last_fetched(name: &str, session: &Session) -> Result<Self> {
+        let values = session.protected_values()?.into_iter();
+        Ok(Self {
+            refs: values
+                .map(|(name, oid)| (name.as_str().to_owned(), oid))
+                .collect(),
+            ..Self::new(name.to_owned())
+        })
+    }
+
     /// The refs of the remote, as it showed them last.
     pub fn refs(&self) -> &BTreeMap<String, Oid> {
         &self.refs
@@ -81,7 +92,7 @@ impl GitRemote {
 
     /// Fetches into a session that has no member.
     pub(crate) fn fetch_into(&mut self, session: &mut Session) -> Result<()> {
-        self.refs = session.fetch(&self.name)?;
+        self.refs = session.fetch_in_turn(&self.name)?;
         self.has_pushed = false;
         Ok(())
     }
@@ -127,9 +138,7 @@ impl Remote<MemberClone> for GitRemote {
     }
 
     fn push(&mut self, workspace: &mut MemberClone, updates: &[RefUpdate]) -> Result<PushOutcome> {
-        let MemberClone {
-            session, author, ..
-        } = workspace;
+        let (author, session) = workspace.require_key()?;
         let outcome = self.push_from(session, Some(&author.member), updates)?;
         if outcome == PushOutcome::Done {
             author.show(&session.repo, &mut session.loaded)?;
@@ -142,7 +151,7 @@ impl Remote<MemberClone> for GitRemote {
     }
 
     fn pass_on(&mut self, workspace: &mut MemberClone) {
-        let member = &workspace.author.member;
+        let member = &workspace.member;
         let Session {
             repo,
             loaded,

@@ -5,7 +5,7 @@ use crate::charter::RefName;
 use crate::client::{Code, Error, NextStep, Note, Result};
 pub(crate) use crate::gate::clone::PANEL_KEY;
 use crate::id::Oid;
-use crate::repo::Repo;
+use crate::repo::{Repo, is_past_deadline};
 
 /// The first owner, who creates each ledger of `start`.
 pub(crate) const OWNER_MEMBER: &str = "owner";
@@ -61,10 +61,24 @@ pub(crate) fn with_limits_for(repo: &Repo, remote: &str) -> Repo {
     repo.clone()
 }
 
-/// Moves a branch to what has landed, or says why it stays behind.
+/// Moves a branch to what has landed, or says why it stays behind. One process does so at a time.
 pub(crate) fn follow_landing(repo: &Repo, branch: &str, landed: Oid) -> Result<Option<Note>> {
+    let before = repo.read(branch)?;
+    if before == Some(landed) {
+        return Ok(None);
+    }
+    // The authors of a batch all come here at once.
+    let mut lock = repo.clone_lock("following");
+    lock.acquire_unless(|_| matches!(repo.read(branch), Ok(Some(now)) if now == landed));
+    if let Some(now) = repo.read(branch)?
+        && Some(now) != before
+        && repo.objects()?.is_ancestor(landed, now)?
+    {
+        return Ok(None);
+    }
     // The landing has happened, whatever stops Git here.
     let moved = repo.catch_up(branch, landed);
+    lock.complete();
     let Err(why) = moved.unwrap_or_else(|error| Err(error.to_string())) else {
         return Ok(None);
     };
@@ -120,7 +134,7 @@ impl Session {
 
     /// Replaces the error of a sync if it means that the service is not running.
     pub(super) fn or_service_down(&self, remote: &str, error: Error) -> Error {
-        if !is_service(&self.repo, remote) {
+        if !is_service(&self.repo, remote) || is_past_deadline(&error) {
             return error;
         }
         let message = match error.code {

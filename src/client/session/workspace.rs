@@ -2,19 +2,20 @@
 //! key has signed before.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use super::identity::Identity;
 use super::timer_file::TimerFile;
-use crate::charter::MemberName;
+use crate::charter::{MemberName, RefName};
+use crate::client::Code;
 use crate::client::context::Context;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::{MEMBER_KEY, Session, check_whole};
 use crate::consensus::Timers;
 use crate::consensus::{Draft, Tally, agreement_statement, pre_authentication_encoding};
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::ledger::{Precommit, Round, Statement};
 use crate::signer::state::SignState;
 use crate::store::{Appender, HomeLane, Lacking, NewEntry, Soundness};
@@ -90,10 +91,24 @@ pub trait Workspace {
 pub struct MemberClone {
     /// The ledger, read.
     pub session: Session,
-    pub(crate) author: Appender,
+    pub(super) member: MemberName,
+    /// `None` in the rehearsal of an [`Author`](super::author::Author).
+    key: Option<Appender>,
+    /// Whether a rehearsal has come to a step that needs the key.
+    pub(super) has_missed_key: bool,
+    pub(crate) hook_results: RefCell<HookResults>,
     timer_file: TimerFile,
     /// Renewals and batches that match their objects, or differ from them. That stays so.
     examined: RefCell<BTreeMap<EntryId, Soundness>>,
+}
+
+/// What the author's hooks have accepted in a rehearsal, so that they do not run under the lock.
+#[derive(Default)]
+pub(crate) struct HookResults {
+    /// Her commits, each with the ref that it is proposed for.
+    pub pushes: BTreeSet<(Oid, RefName)>,
+    /// Commit messages, each with its edited form.
+    pub messages: BTreeMap<String, String>,
 }
 
 impl MemberClone {
@@ -108,26 +123,54 @@ impl MemberClone {
         let ledger = session.ledger();
         let root = identity.sign_state_root(&session.repo, context)?;
         let wait = session.repo.capped_wait(LOCK_WAIT);
-        let state = SignState::open(&root, ledger, *key.bytes(), wait)?;
+        let state = session
+            .repo
+            .off_the_clock(|| SignState::open(&root, ledger, *key.bytes(), wait))?;
         // Another process of this clone may have written while this one waited for the lock.
         session.reload_if_moved()?;
         if let Some(repair) = state.repair() {
             session.notes.push(Note::Repaired(repair));
         }
-        let (timer_file, timers) = TimerFile::open(&session.repo, ledger, &identity.member)?;
-        let author = Appender {
+        let appender = Appender {
             member: identity.member.clone(),
             key,
             signer,
             state,
         };
+        Self::new(session, &identity.member, Some(appender))
+    }
+
+    /// Opens the clone for a rehearsal, which can neither sign nor push.
+    pub(super) fn without_key(session: Session, member: &MemberName) -> Result<(Self, Timers)> {
+        check_whole(&session.repo)?;
+        Self::new(session, member, None)
+    }
+
+    fn new(session: Session, member: &MemberName, key: Option<Appender>) -> Result<(Self, Timers)> {
+        let (timer_file, timers) = TimerFile::open(&session.repo, session.ledger(), member)?;
         let clone = Self {
             session,
-            author,
+            member: member.clone(),
+            key,
+            has_missed_key: false,
+            hook_results: RefCell::default(),
             timer_file,
             examined: RefCell::default(),
         };
         Ok((clone, timers))
+    }
+
+    pub(crate) fn is_rehearsal(&self) -> bool {
+        self.key.is_none()
+    }
+
+    /// Returns the key with the session. In a rehearsal this fails, and the action starts over.
+    pub(crate) fn require_key(&mut self) -> Result<(&mut Appender, &mut Session)> {
+        self.has_missed_key = self.is_rehearsal();
+        Ok((
+            self.key.as_mut().ok_or_else(key_is_not_held)?,
+            &mut self.session,
+        ))
     }
 
     fn soundness(&self, proposal: EntryId) -> Soundness {
@@ -142,9 +185,13 @@ impl MemberClone {
     }
 }
 
+fn key_is_not_held() -> Error {
+    Error::new(Code::Locked, "This step needs the member's key.")
+}
+
 impl Workspace for MemberClone {
     fn member(&self) -> &MemberName {
-        &self.author.member
+        &self.member
     }
 
     fn member_file(&self) -> Option<PathBuf> {
@@ -156,8 +203,8 @@ impl Workspace for MemberClone {
     }
 
     fn catch_up(&mut self, home: HomeLane) -> Result<Lacking> {
-        let Session { repo, loaded, .. } = &mut self.session;
-        Ok(self.author.catch_up(repo, loaded, home)?)
+        let (key, Session { repo, loaded, .. }) = self.require_key()?;
+        Ok(key.catch_up(repo, loaded, home)?)
     }
 
     fn has_unshown(&self) -> bool {
@@ -172,9 +219,9 @@ impl Workspace for MemberClone {
     }
 
     fn repair_refs(&mut self, is_shown: &dyn Fn(&str) -> bool) -> Result<()> {
-        let Session { repo, loaded, .. } = &mut self.session;
-        self.author.fast_forward_lane(repo, loaded)?;
-        Ok(self.author.restore_proposal_refs(repo, loaded, is_shown)?)
+        let (key, Session { repo, loaded, .. }) = self.require_key()?;
+        key.fast_forward_lane(repo, loaded)?;
+        Ok(key.restore_proposal_refs(repo, loaded, is_shown)?)
     }
 
     fn precommit(
@@ -187,7 +234,8 @@ impl Workspace for MemberClone {
         let body = agreement_statement(draft.tally(), charter, proposal, round)
             .ok_or_else(|| Error::internal("A vote that is due has no agreement statement."))?;
         let encoded = pre_authentication_encoding(&body);
-        let signature = self.author.signer.sign_agreement(&encoded)?;
+        let key = self.key.as_ref().ok_or_else(key_is_not_held)?;
+        let signature = key.signer.sign_agreement(&encoded)?;
         Ok(Statement::Precommit(Precommit {
             proposal,
             round,
@@ -204,12 +252,13 @@ impl Workspace for MemberClone {
     }
 
     fn append(&mut self, entry: NewEntry<'_>) -> Result<EntryId> {
-        let Session { repo, loaded, .. } = &mut self.session;
-        let index = self.author.sign_and_store(repo, loaded, entry)?;
+        let (key, Session { repo, loaded, .. }) = self.require_key()?;
+        let index = key.sign_and_store(repo, loaded, entry)?;
         Ok(loaded.tally.dag().entry(index).id)
     }
 
     fn save_timers(&mut self, timers: &Timers) -> Result<()> {
+        self.require_key()?;
         self.timer_file.save(timers)
     }
 

@@ -88,8 +88,8 @@ pub(super) fn judge_pull(
         Err(refusal) if refusal.code != RefusalCode::WentBack => {
             let reason = format!("{name} on the forge has commits that did not land");
             // The panel also polls, so a request that fails only delays the merge.
-            let help = match repo.list_with_header(&panel, &format!("{POLL_HEADER}: now")) {
-                Ok(()) => "the panel proposes their merge now; pull when that has landed",
+            let help = match repo.ask_service(&panel, &format!("{POLL_HEADER}: now")) {
+                Ok(_) => "the panel proposes their merge now; pull when that has landed",
                 Err(_) => "the panel proposes their merge soon; pull when that has landed",
             };
             Err(Refusal::new(refusal.code, reason, help))

@@ -37,7 +37,7 @@ pub enum Timeout {
 impl std::fmt::Display for Timeout {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Deadline => f.write_str("did not respond before the timeout"),
+            Self::Deadline => f.write_str("had not finished when the timeout ran out"),
             Self::Silence(limit) => write!(f, "did not respond for {} s", limit.as_secs_f64()),
         }
     }

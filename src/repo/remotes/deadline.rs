@@ -18,15 +18,20 @@ const DEFAULT_SYNC_TIMEOUT: Duration = Duration::from_secs(120);
 const QUICK_LISTING_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Repo {
-    /// Runs the user's hooks, and moves the deadline by the time that they take. The deadline is for
-    /// the remote, which is not to blame for a slow hook.
+    /// Runs the user's hooks, whose time does not count toward the deadline.
     pub(in crate::repo) fn run_hooks(&self, command: GitCommand) -> Result<Output, GitError> {
+        self.off_the_clock(|| command.output())
+    }
+
+    /// Moves the deadline by the time that `wait` takes. The deadline is for the remote, which is not
+    /// to blame for a slow hook or a busy lock.
+    pub(crate) fn off_the_clock<T>(&self, wait: impl FnOnce() -> T) -> T {
         let started = Instant::now();
-        let output = command.output();
+        let result = wait();
         if let Some(deadline) = &self.deadline {
             deadline.postpone(started.elapsed());
         }
-        output
+        result
     }
 
     fn end(&self) -> Option<Instant> {

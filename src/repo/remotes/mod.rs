@@ -11,6 +11,7 @@ mod listener;
 mod poll;
 pub(super) mod push;
 pub(super) mod push_report;
+pub(super) mod service_request;
 mod ssh_alias;
 pub(super) mod submodules;
 pub(super) mod transport;

@@ -26,26 +26,20 @@ impl Repo {
         patterns: &[&str],
     ) -> Result<BTreeMap<String, Oid>, TransportError> {
         self.check_listener(remote)?;
-        let command = self
+        let mut command = self
             .git("ls-remote")
             .limited(self.listing_limit(remote)?)
             .args(["--quiet", "--", checked(remote)?])
             .args(patterns.iter().copied());
+        if self.is_service(remote)? {
+            // This version lists all refs in one request, and the service has no others.
+            command = command.config("protocol.version", "0");
+        }
         let output = command.output()?;
         if !output.status.success() {
             return Err(self.failure("ls-remote", remote, &output));
         }
-        let mut refs: BTreeMap<String, Oid> = BTreeMap::new();
-        for line in output.stdout.split(|byte| *byte == b'\n') {
-            // Refs whose name is not UTF-8 are left out everywhere.
-            let Ok(line) = std::str::from_utf8(line) else {
-                continue;
-            };
-            if !line.is_empty() && !line.ends_with("^{}") {
-                let (name, oid) = parse_remote_ref(line)?;
-                refs.insert(name, oid);
-            }
-        }
+        let refs = parse_listing(&output.stdout)?;
         // Git lists the refs of a remote in another format, and refuses only to exchange objects.
         let ours = self.object_format();
         if refs.values().any(|oid| oid.format() != ours) {
@@ -106,20 +100,6 @@ impl Repo {
             }),
             _ => Err(self.failure("fetch", remote, &output)),
         }
-    }
-
-    /// Lists `HEAD` of a remote, only to send it a header of HTTP.
-    pub(crate) fn list_with_header(
-        &self,
-        remote: &str,
-        header: &str,
-    ) -> Result<(), TransportError> {
-        self.check_listener(remote)?;
-        let key = format!("http.{}.extraHeader", self.fetch_address(remote)?);
-        let command = self.git("ls-remote").config(&key, header);
-        let limited = command.limited(self.time_limit(remote)?);
-        limited.args(["--", checked(remote)?, "HEAD"]).run()?;
-        Ok(())
     }
 
     /// Pushes the given refspecs. Git can take another ref of the remote for a named one, so use
@@ -401,6 +381,22 @@ fn checked_argument<'a>(what: &'static str, text: &'a str) -> Result<&'a str, Re
         return Err(RepoError::bad_name(what, text));
     }
     Ok(text)
+}
+
+/// Parses the output of `git ls-remote`. Leaves out peeled tags.
+pub(super) fn parse_listing(listing: &[u8]) -> Result<BTreeMap<String, Oid>, TransportError> {
+    let mut refs: BTreeMap<String, Oid> = BTreeMap::new();
+    for line in listing.split(|byte| *byte == b'\n') {
+        // Refs whose name is not UTF-8 are left out everywhere.
+        let Ok(line) = std::str::from_utf8(line) else {
+            continue;
+        };
+        if !line.is_empty() && !line.ends_with("^{}") {
+            let (name, oid) = parse_remote_ref(line)?;
+            refs.insert(name, oid);
+        }
+    }
+    Ok(refs)
 }
 
 fn parse_remote_ref(line: &str) -> Result<(String, Oid), TransportError> {

@@ -26,7 +26,10 @@ struct Known {
 impl SettingsCache {
     /// Returns a cache of settings that are known already.
     pub fn of(listing: Listing) -> Self {
-        let known = Known { listing: Arc::new(listing), own_file: None };
+        let known = Known {
+            listing: Arc::new(listing),
+            own_file: None,
+        };
         Self(Arc::new(Mutex::new(Some(known))))
     }
 

@@ -170,10 +170,13 @@ impl Repo {
         let before = self.settings_without(key);
         self.change_config(&[option, checked(key)?, value])?;
         let key = canonical_key(key);
-        if let Some(before) = before && !may_include_files(&key) {
+        if let Some(before) = before
+            && !may_include_files(&key)
+        {
             let mut listing = before.to_vec();
             listing.push((key, value.into()));
-            self.settings.get_or_read(&self.config_file(), || Ok(listing))?;
+            self.settings
+                .get_or_read(&self.config_file(), || Ok(listing))?;
         }
         Ok(())
     }

@@ -3,15 +3,19 @@
 
 use std::fs::File;
 use std::io::{BufReader, Read as _, Seek as _};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
 
 use flate2::read::GzDecoder;
 
+use crate::client::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADER};
 use crate::gate::clone::POLL_HEADER;
 use crate::gate::pkt_line;
 use crate::http::{Request, Response};
+use crate::id::{ObjectFormat, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{Environment, GitService, HttpCall};
-use crate::service::panel::{Wake, Wakers};
+use crate::service::panel::{Wake, Waker, Wakers};
 use crate::service::state::home::{Home, PanelHome};
 
 /// The largest request of a fetch and of a push, in bytes. GitHub takes no larger push.
@@ -20,6 +24,9 @@ const PUSH_BYTES: u64 = 2 << 30;
 
 /// How many refs one push may name.
 const PUSHED_REFS: usize = 10_000;
+
+/// How long a request waits for news at most. Proxies often close a connection after a silent minute.
+const LONGEST_HOLD: Duration = Duration::from_secs(55);
 
 /// Answers a request for `/git/<path>`. A push wakes its panel.
 pub(super) fn respond(
@@ -47,6 +54,16 @@ pub(super) fn respond(
     };
     if request.header(POLL_HEADER).is_some() {
         wakers.send(&panel.settings(), Wake::ForgeMoved);
+    }
+    if let Some(header) = request.header(WAIT_HEADER) {
+        let stamp = match wakers.get(&panel.settings()) {
+            Some(waker) => await_news(&waker, header, &request)?,
+            None => FIRST_STAMP.to_owned(),
+        };
+        return listing(&[(
+            ObjectFormat::Sha1.empty_tree(),
+            format!("{STAMP_PREFIX}{stamp}"),
+        )]);
     }
     let mut call = HttpCall {
         service,
@@ -79,6 +96,48 @@ pub(super) fn respond(
             wakers.send(&panel.settings(), Wake::Pushed);
         }
     }))
+}
+
+/// Holds a request until its client has a reason to fetch, and returns the new stamp. If the server
+/// has no room, it returns the present stamp at once, so the client polls.
+fn await_news(panel: &Waker, header: &str, request: &Request) -> Result<String, Response> {
+    let mut words = header.split(' ');
+    let seen = words.next().unwrap_or_default();
+    let Ok(change) = words.next().map(str::parse).transpose() else {
+        return Err(Response::text(
+            400,
+            "The wait names no change by its full id.",
+        ));
+    };
+    if let Some(change) = change {
+        panel.record_wait(change);
+    }
+    let permit = request.permit_to_hold();
+    let started = Instant::now();
+    Ok(panel.waiters.wait(change, seen, || {
+        permit.is_some()
+            && started.elapsed() < LONGEST_HOLD
+            && !request.is_abandoned()
+            && !panel.stop_flag().load(Ordering::Relaxed)
+    }))
+}
+
+/// Answers `git ls-remote` with made-up refs, whose ids must have the length of SHA-1.
+pub(super) fn listing(refs: &[(Oid, String)]) -> Result<Response, Response> {
+    let mut body = Vec::new();
+    pkt_line::write(&mut body, b"# service=git-upload-pack\n").map_err(failed)?;
+    pkt_line::flush(&mut body).map_err(failed)?;
+    let mut capabilities = "\0object-format=sha1";
+    for (oid, name) in refs {
+        let line = format!("{oid} {name}{}\n", std::mem::take(&mut capabilities));
+        pkt_line::write(&mut body, line.as_bytes()).map_err(failed)?;
+    }
+    pkt_line::flush(&mut body).map_err(failed)?;
+    Ok(Response::new(
+        200,
+        GitService::Fetch.content_type(false),
+        body,
+    ))
 }
 
 /// Not 401, after which Git would ask for a password.

@@ -29,7 +29,7 @@ use crate::service::forge::RunningDriver;
 use crate::service::forge::driver::Driver;
 use crate::service::state::directory::Directory;
 use crate::service::state::memory::Memory;
-use crate::service::state::{Health, Rival, StateFile};
+use crate::service::state::{Health, Limits, Rival, StateFile};
 use crate::store::LedgerStamps;
 
 /// How often a panel looks at its own repository although no push has come. Somebody may have
@@ -257,7 +257,7 @@ impl<'a> Panel<'a> {
                     ticker.wake();
                     next_sync = Duration::ZERO;
                 }
-                Some(Wake::JobEnded) | None => {}
+                Some(Wake::JobEnded | Wake::Awaited) | None => {}
             }
         }
     }
@@ -303,6 +303,8 @@ impl<'a> Panel<'a> {
         self.directory.keep_scratch()?;
         self.step_forge(link, errors);
         let (plan, health) = self.plan_and_start(link, errors)?;
+        let waiters = &link.queue.waker.waiters;
+        waiters.publish(&self.observer.session, &self.moment.0.open, &health.waiting);
         self.publisher.publish(link, plan.events);
         for rejection in plan.rejections {
             errors.extend(self.memory.add_rejection(rejection).err());
@@ -387,9 +389,10 @@ impl<'a> Panel<'a> {
 
         // No other panel starts a job between this plan and its permits.
         let mut load = link.load.lock();
+        let room = load.with_own_reviews(self.settings.parallel_reviews, self.jobs.reviews());
         let mut plan = self
             .planner
-            .plan(&situation, *load, self.jobs.take_results());
+            .plan(&situation, room, self.jobs.take_results());
         let mut permitted = Vec::new();
         for job in plan.start.drain(..) {
             permitted.push((Permit::new(&link.load, &mut load, &job), job.work));
@@ -418,6 +421,12 @@ impl<'a> Panel<'a> {
             main: self.planner.results_on_main().cloned().collect(),
             waiting: std::mem::take(&mut plan.waiting),
             week: self.memory.usage_of_week(date(clock)),
+            limits: Some(Limits {
+                parallel_reviews: self.settings.parallel_reviews,
+                reviews_per_day: self.settings.reviews_per_day,
+                held_by_parallel_reviews: plan.without_room.len(),
+                held_by_reviews_per_day: plan.over_budget.len(),
+            }),
             requests,
             unpublished: self.driver().and_then(Driver::unpublished),
         };

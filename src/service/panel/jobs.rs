@@ -98,6 +98,14 @@ impl Jobs {
         running.map(|it| it.description.clone()).collect()
     }
 
+    /// Returns how many reviews run.
+    pub fn reviews(&self) -> usize {
+        self.running
+            .keys()
+            .filter(|id| matches!(id, JobId::Review(_)))
+            .count()
+    }
+
     /// Ends a job, and waits until its files are gone.
     pub fn end(&mut self, id: &JobId) {
         self.running.remove(id);

@@ -36,6 +36,7 @@ mod survey;
 pub(crate) mod team_settings;
 mod test_run;
 mod testers;
+mod waiters;
 mod warm_run;
 
 pub(crate) use by_hand::{ByHand, review_by_program};
@@ -45,7 +46,7 @@ pub(crate) use preflight::{check_settings, log_in};
 pub(crate) use proof::{Proof, Trial};
 pub(crate) use proxy_logins::ProxyLogins;
 pub(crate) use publisher::Publisher;
-pub(crate) use queue::Wake;
+pub(crate) use queue::{Wake, Waker};
 pub(crate) use report::{Report, TriedNow, context_of_panel};
 pub(crate) use runner::{Link, PanelEvent, PanelNews, Runner, Serve, Wakers};
 pub(crate) use serve::serve;

@@ -5,11 +5,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
+use super::waiters::Waiters;
 use crate::client::runtime::jobs::Alarm;
+use crate::id::EntryId;
 
 /// Why a panel wakes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Wake {
+    /// An author has begun to wait for a change.
+    Awaited,
     /// A job has ended, or a visit to the forge.
     JobEnded,
     /// A clone has pushed to the panel's repository.
@@ -32,13 +36,17 @@ pub(crate) struct Waker {
     sender: Sender<Wake>,
     /// Stays set after [`Wake::Stop`], for work that does not wait at the queue.
     stop: Arc<AtomicBool>,
+    pub waiters: Arc<Waiters>,
 }
 
 impl Queue {
     pub fn new() -> Self {
         let (sender, receiver) = channel();
-        let stop = Arc::default();
-        let waker = Waker { sender, stop };
+        let waker = Waker {
+            sender,
+            stop: Arc::default(),
+            waiters: Arc::default(),
+        };
         Self { receiver, waker }
     }
 
@@ -60,6 +68,14 @@ impl Waker {
         }
         // A panel that has ended needs no event.
         let _ = self.sender.send(wake);
+    }
+
+    /// Records that somebody waits for a change, and wakes the panel if that is news.
+    pub fn record_wait(&self, change: EntryId) {
+        let is_news = self.waiters.saw(change);
+        if is_news {
+            self.send(Wake::Awaited);
+        }
     }
 
     pub fn stop_flag(&self) -> &AtomicBool {

@@ -96,6 +96,10 @@ impl<T> Shared<T> {
 pub(crate) type Wakers = Shared<BTreeMap<PathBuf, Waker>>;
 
 impl Wakers {
+    pub fn get(&self, file: &Path) -> Option<Waker> {
+        self.lock().get(file).cloned()
+    }
+
     pub fn send(&self, file: &Path, wake: Wake) {
         if let Some(waker) = self.lock().get(file) {
             waker.send(wake);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
-use std::num::{NonZeroU8, NonZeroU64};
+use std::num::{NonZeroU8, NonZeroU16, NonZeroU64};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -58,6 +58,8 @@ pub(crate) struct Settings {
     /// How many runs of reviewers the changes of one author get in a day.
     #[serde(default = "reviews_per_day")]
     pub reviews_per_day: u32,
+    /// How many reviews run at once. `None` lets them share the jobs of the process.
+    pub parallel_reviews: Option<NonZeroU16>,
     /// After how many seconds without a reviewer's result a quorum is enough.
     #[serde(default = "wait_for_reviewer")]
     pub wait_for_reviewer: u64,

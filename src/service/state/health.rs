@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::num::NonZeroU16;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -32,6 +33,9 @@ pub(crate) struct Health {
     /// What reviewers have used for the changes that they read in the last seven days.
     #[serde(default)]
     pub week: Usage,
+    /// The limits on reviews. Absent unless the panel runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limits: Option<Limits>,
     /// The open pull requests. Absent in direct mode, and while the forge cannot be read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub requests: Vec<OpenRequest>,
@@ -68,6 +72,19 @@ pub(crate) enum ReviewerState {
     OutOfQuota,
     NeedsLogin,
     CannotStart,
+}
+
+/// The owner's limits on reviews, and how many changes each of them holds up.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Limits {
+    /// How many reviews run at once. `None` if they share the jobs of the service.
+    pub parallel_reviews: Option<NonZeroU16>,
+    /// How many runs of reviewers each author gets in a day.
+    pub reviews_per_day: u32,
+    /// How many changes have a review that waits for another job to end.
+    pub held_by_parallel_reviews: usize,
+    /// How many changes get no review today.
+    pub held_by_reviews_per_day: usize,
 }
 
 /// The runs of a reviewer, and what its program reports about them.

@@ -16,7 +16,9 @@ pub(crate) mod signed;
 mod upkeep;
 
 pub(crate) use file::{StateFile, for_repair};
-pub(crate) use health::{Health, MainCheck, ReviewerHealth, ReviewerState, RunningJob, Usage};
+pub(crate) use health::{
+    Health, Limits, MainCheck, ReviewerHealth, ReviewerState, RunningJob, Usage,
+};
 pub(crate) use home::{Address, Home, Label, PanelHome};
 pub(crate) use machine::{MachineState, check_signature, own_witness};
 pub(crate) use memory::Record;

@@ -372,6 +372,7 @@ pub(super) fn check_options(request: &Start) -> Result<()> {
     }
     let refused = [
         ("--check", request.check.is_some()),
+        ("--reviews-per-day", request.reviews_per_day.is_some()),
         ("--author", !request.authors.is_empty()),
         ("--owner", !request.owners.is_empty()),
         ("--remove-reviewer", !request.removed_reviewers.is_empty()),

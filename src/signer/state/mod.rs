@@ -17,7 +17,7 @@ mod record;
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use super::private_fs;
 use crate::fault;
@@ -40,7 +40,7 @@ pub struct SignState {
 
 impl SignState {
     /// Opens the sign state of the key `public` for `ledger` in the directory `root`, or creates
-    /// it. Waits up to `wait` for another process that has it open.
+    /// it. Waits up to `wait` for each other process that has it open.
     ///
     /// # Errors
     /// If another process keeps the lock, the log is damaged, or a file cannot be used. The caller
@@ -130,16 +130,26 @@ impl Drop for Lock {
     }
 }
 
-/// Takes the lock, and waits for it up to `wait`.
+/// Takes the lock, and waits up to `wait` for each holder. The time of the file shows a new holder.
 ///
 /// The system releases the lock when the process ends, so a crash leaves no lock behind. The file
 /// stays: removing it would let two processes lock two files of the same name.
 fn lock(path: &Path, wait: Duration) -> Result<Lock, StateError> {
     let file = private_fs::open_or_create(path).map_err(StateError::io("open", path))?;
-    let start = Instant::now();
+    // Where the time cannot be read or set, all holders count as one.
+    let taken_at = |file: &File| file.metadata().and_then(|it| it.modified()).ok();
+    let mut holder = taken_at(&file);
+    let mut start = Instant::now();
     loop {
+        if taken_at(&file) != holder {
+            holder = taken_at(&file);
+            start = Instant::now();
+        }
         match file.try_lock() {
-            Ok(()) => return Ok(Lock(file)),
+            Ok(()) => {
+                let _ = file.set_modified(SystemTime::now());
+                return Ok(Lock(file));
+            }
             Err(TryLockError::Error(error)) => return Err(StateError::io("lock", path)(error)),
             Err(TryLockError::WouldBlock) if start.elapsed() >= wait => {
                 return Err(StateError::Busy {

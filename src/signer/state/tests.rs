@@ -419,3 +419,27 @@ fn only_the_owner_has_access_even_if_others_had_it_before() {
     assert_eq!(mode(&place.log()), 0o600);
     assert_eq!(mode(&place.dir().join("lock")), 0o600);
 }
+
+#[test]
+fn each_new_holder_of_the_lock_restarts_the_wait() {
+    const WAIT: Duration = Duration::from_secs(2);
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("lock");
+    File::create(&path)
+        .unwrap()
+        .set_modified(SystemTime::UNIX_EPOCH)
+        .unwrap();
+    let held = lock(&path, WAIT).unwrap();
+    assert_ne!(
+        path.metadata().unwrap().modified().unwrap(),
+        SystemTime::UNIX_EPOCH
+    );
+    let started = Instant::now();
+    let waiter = thread::spawn(move || lock(&path, WAIT));
+    while started.elapsed() < WAIT * 3 / 2 {
+        held.0.set_modified(SystemTime::now()).unwrap();
+        thread::sleep(RETRY_PAUSE);
+    }
+    drop(held);
+    waiter.join().unwrap().unwrap();
+}

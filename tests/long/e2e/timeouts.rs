@@ -113,3 +113,22 @@ exec git upload-pack "$@""#;
     let output = terminal.wait_with_output().unwrap();
     assert!(output.status.success(), "{output:?}");
 }
+
+#[test]
+fn a_wait_whose_timeout_cuts_a_push_short_says_so() {
+    let team = Team::with_seats(&FOUR, 1);
+    let alice = &team.seats[0];
+    alice.commit("code", "fine");
+    let proposal = crate::world::id(&alice.ok(&["propose", "--local", "-m", "Code"]));
+    team.world
+        .script(team.server.join("hooks/pre-receive"), "sleep 100");
+    for command in [["wait", proposal.as_str()], ["next", "--wait"]] {
+        let run = alice.run(&[command[0], command[1], "--timeout=0"]);
+        let shown = run.out + &run.err;
+        assert!(
+            shown.contains("the timeout ran out, so `git push` was stopped"),
+            "{shown}"
+        );
+        assert!(shown.contains("a longer --timeout"), "{shown}");
+    }
+}

@@ -53,6 +53,12 @@ pub struct StartArgs {
     /// Run the login of this reviewer again.
     #[arg(long = "login", value_name = "NAME", help_heading = REVIEWERS)]
     logins: Vec<String>,
+    /// How many reviews run at once [default: up to 7, in jobs that the tests and other panels share].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..), help_heading = REVIEWERS)]
+    parallel_reviews: Option<u16>,
+    /// How many runs of reviewers each author gets in a day. All worktrees are one author [default: 300].
+    #[arg(long, value_name = "N", help_heading = REVIEWERS)]
+    reviews_per_day: Option<u32>,
 
     /// The shell command of the tests.
     #[arg(long, value_name = "COMMAND", help_heading = TESTS)]
@@ -211,6 +217,8 @@ impl StartArgs {
         Ok(Start {
             reviewers: self.reviewers,
             removed_reviewers: parse_names(&self.removed_reviewers)?,
+            parallel_reviews: self.parallel_reviews,
+            reviews_per_day: self.reviews_per_day,
             check: self.check,
             setup: self.setup,
             check_files: Vec::from_iter(self.check_files.iter().map(|it| directory.join(it))),

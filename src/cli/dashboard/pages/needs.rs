@@ -63,6 +63,8 @@ impl<'a> Card<'a> {
             NeedKind::Stopped => (Tone::Bad, "Nothing lands"),
             NeedKind::Failure => (Tone::Bad, "Failure"),
             NeedKind::Mirror => (Tone::Attention, "Mirror"),
+            NeedKind::Budget => (Tone::Attention, "Budget"),
+            NeedKind::Busy => (Tone::Quiet, "Busy"),
             NeedKind::Paused => (Tone::Quiet, "Paused"),
         };
         let body = html! {

@@ -45,6 +45,8 @@ pub(crate) enum NeedKind {
     Gaps,
     /// A reviewer has no login.
     Login,
+    /// The daily budget of reviews holds changes up.
+    Budget,
     /// Somebody proposes another charter.
     Charter,
     /// A change touches the owner's paths, or revises one that she has rejected.
@@ -63,6 +65,8 @@ pub(crate) enum NeedKind {
     Unavailable,
     /// A reviewer is paused.
     Paused,
+    /// The limit on parallel reviews holds changes up.
+    Busy,
 }
 
 impl Need {
@@ -70,7 +74,7 @@ impl Need {
     pub(crate) fn is_notice(&self) -> bool {
         matches!(
             self.kind,
-            NeedKind::Merge | NeedKind::Replaced | NeedKind::Paused
+            NeedKind::Merge | NeedKind::Replaced | NeedKind::Paused | NeedKind::Busy
         )
     }
 

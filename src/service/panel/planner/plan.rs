@@ -1,7 +1,7 @@
 //! What the planner returns, and what comes back from its jobs.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::history::rejecters;
@@ -49,6 +49,10 @@ pub(crate) struct Plan {
     pub queue: TestQueue,
     /// When to plan again, even if nothing happens. `None` if nothing waits for a time.
     pub wake_after: Option<Duration>,
+    /// The changes with a review that finds no room.
+    pub without_room: BTreeSet<EntryId>,
+    /// The changes whose author has had all reviews of the day.
+    pub over_budget: BTreeSet<EntryId>,
 }
 
 /// One reviewer's work on the content of a change.
@@ -202,6 +206,9 @@ impl<'a> Planning<'a> {
     /// Says that a change needs the owner, unless she has rejected it. Then it is the author's turn.
     pub fn leave_to_owner(&mut self, member: &MemberName, change: EntryId, why: Referral) {
         let charter = self.situation.charter;
+        if let Referral::DailyLimit { .. } = why {
+            self.plan.over_budget.insert(change);
+        }
         if !rejecters(self.tally, change).any(|it| charter.is_owner(&it.member)) {
             self.sign(member, Notice::NeedsPerson(&why.to_string()).on(change));
         }
@@ -228,7 +235,14 @@ impl<'a> Planning<'a> {
         if test.is_some_and(|(tester, check)| self.lacks_directory(tester, check)) {
             return false;
         }
+        let priority = match work {
+            Work::Review { .. } => self.load.of_review(priority),
+            _ => priority,
+        };
         if !self.load.has_room(priority) {
+            if let Work::Review { change, .. } = work {
+                self.plan.without_room.insert(change);
+            }
             self.wake_after(RETRY_WITHOUT_ROOM);
             return false;
         }

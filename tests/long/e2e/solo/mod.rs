@@ -5,6 +5,7 @@ mod ci;
 pub mod colleagues;
 mod design;
 mod findings;
+mod fleet;
 mod guards;
 mod habits;
 mod health;

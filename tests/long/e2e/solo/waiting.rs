@@ -54,10 +54,13 @@ fn a_revision_that_lands_during_the_wait_is_not_named_as_missing() {
 
 #[test]
 fn a_change_that_is_signed_and_not_sent_is_named() {
-    let solo = started_with_hook();
+    let solo = started_after("true");
     solo.write("code", "fine\n");
-    during_the_hook(&solo, "git quorum stop");
-    let run = solo.sh("git quorum propose --wait");
+    let run = solo.sh(
+        "GIT_QUORUM_FAULT=transport.push@../go git quorum propose --wait & author=$!
+         while kill -0 $author && test ! -e ../go.here; do sleep 0.1; done
+         git quorum stop; touch ../go; wait $author",
+    );
     assert_ne!(run.code, 0, "{run:?}");
     assert_has(&run.err, "is signed, and the next sync sends it");
 }

@@ -1,0 +1,90 @@
+//! How the authors of one clone share a key (`ledger-spec/duties.md`, "Authors that share a key").
+//!
+//! An author first rehearses an action without the key, which runs her hooks. If the action comes to
+//! a signature or a push, it starts over with the key, and so checks everything again.
+
+use super::identity::Identity;
+use super::remote::GitRemote;
+use super::workspace::MemberClone;
+use super::writer::Writer;
+use super::{Session, choose_remote, configured_member};
+use crate::charter::MemberName;
+use crate::client::{Context, Result, WriteOptions};
+use crate::store::lane_end;
+
+/// A member without a vote whose remote is the user's service.
+pub(crate) struct Author {
+    pub name: MemberName,
+    pub remote: String,
+}
+
+impl Author {
+    /// Returns `None` for all other members, and for an observer.
+    pub fn of(session: &Session, options: &WriteOptions) -> Result<Option<Self>> {
+        let repo = &session.repo;
+        if options.local || (options.member.is_none() && configured_member(repo)?.is_none()) {
+            return Ok(None);
+        }
+        let name = Identity::resolve(repo, options)?.member;
+        if session.charter()?.1.member(&name).is_none_or(|it| it.vote) {
+            return Ok(None);
+        }
+        match choose_remote(repo, options.remote.as_deref())? {
+            Some(remote) if repo.is_service(&remote)? => Ok(Some(Self { name, remote })),
+            _ => Ok(None),
+        }
+    }
+
+    /// Returns whether the service may lack entries of her lane, as after a crash.
+    pub fn has_unsent_entries(&self, session: &Session) -> bool {
+        let loaded = &session.loaded;
+        let here = |name: &str| loaded.tips.get(name).copied();
+        let there = |name: &str| here(&loaded.refs.incoming(&self.remote, name));
+        lane_end(&loaded.tally, &self.name, here) != lane_end(&loaded.tally, &self.name, there)
+    }
+
+    /// Runs an action on a session that has just fetched. The writer holds the key only if the action
+    /// needed it.
+    pub fn act<T>(
+        &self,
+        session: Session,
+        context: &Context,
+        options: &WriteOptions,
+        action: impl Fn(&mut Writer) -> Result<T>,
+    ) -> Result<(T, Writer)> {
+        let remote = GitRemote::as_last_fetched(&self.remote, &session)?;
+        let (workspace, timers) = MemberClone::without_key(session, &self.name)?;
+        let mut rehearsal = Writer::new(
+            workspace,
+            (Some(remote), true),
+            context.clock.clone(),
+            timers,
+        );
+        let result = action(&mut rehearsal);
+        if !rehearsal.workspace().has_missed_key {
+            return Ok((result?, rehearsal));
+        }
+        let hook_results = rehearsal.workspace().hook_results.take();
+        let mut writer = Writer::open(rehearsal.into_session(), context, options)?;
+        writer.workspace().hook_results.replace(hook_results);
+        Ok((action(&mut writer)?, writer))
+    }
+}
+
+/// Fetches, and runs an action that proposes. An [`Author`] rehearses it first.
+pub(crate) fn with_proposer<T>(
+    mut session: Session,
+    context: &Context,
+    options: &WriteOptions,
+    action: impl Fn(&mut Writer) -> Result<T>,
+) -> Result<(T, Writer)> {
+    if let Some(author) = Author::of(&session, options)? {
+        session.share_fetch(&author.remote)?;
+    }
+    // The fetch may have brought another charter.
+    if let Some(author) = Author::of(&session, options)? {
+        return author.act(session, context, options, action);
+    }
+    let mut writer = Writer::open(session, context, options)?;
+    Ok((action(&mut writer)?, writer))
+}
