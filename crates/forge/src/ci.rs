@@ -146,6 +146,13 @@ pub fn judge(policy: &Policy, reports: &Reports) -> Verdict {
     }
 }
 
+/// Returns the names of the checks that count and have a state, sorted.
+pub fn names_in_state(policy: &Policy, reports: &Reports, state: CheckState) -> Vec<String> {
+    let mut checks = checks(reports, policy.own_status);
+    checks.retain(|check| check.counts(policy) && check.state == state);
+    sorted(checks.iter().map(|check| check.name))
+}
+
 /// Returns the names of the checks that ran on every one of `heads`, whatever their result.
 ///
 /// Leaves out a check that was ever skipped, because expecting it would fail such a head. A

@@ -35,6 +35,9 @@ pub enum Error {
         /// How long to wait.
         seconds: u64,
     },
+    /// The account has used up GitHub's separate budget for GraphQL. Most calls do not need it.
+    #[error("the account has reached the rate limit of GraphQL, which programs such as gh use too")]
+    BudgetSpent,
     /// The thing does not exist, or the token may not see it.
     #[error("the forge does not have it, or hides it from this token")]
     NotFound,

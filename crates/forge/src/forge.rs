@@ -146,6 +146,11 @@ pub trait Forge: Send + Sync {
         self.runs(head).map(Some)
     }
 
+    /// Returns the files of the workflows that are switched off, such as `old.yml`.
+    fn disabled_workflows(&self) -> Result<Vec<String>> {
+        Ok(Vec::new())
+    }
+
     /// Returns the check runs of outside CI, as statuses. Only GitHub has any.
     ///
     /// Returns `None` if the token may not read them, as with a fine-grained one.
@@ -179,7 +184,8 @@ pub trait Forge: Send + Sync {
     ///
     /// On Gitea, an edit within a post's first second shows only in about the first 200 characters
     /// of a plain comment. Such a comment counts as edited if its author hides her activity. For a
-    /// new comment, the call can take ten seconds.
+    /// new comment, the call can take ten seconds. Forgejo keeps only the first line, so there a
+    /// comment with a slash command in a later line counts as edited.
     fn is_edited(&self, _number: u64, post: &Post) -> Result<bool> {
         Ok(post.may_be_edited)
     }
@@ -221,6 +227,11 @@ pub trait Forge: Send + Sync {
     /// Returns the account that has a login now, whatever the case of its letters.
     fn account_named(&self, _login: &str) -> Result<Account> {
         Err(unsupported("look up accounts"))
+    }
+
+    /// Returns the login that an account has now. `None` if it is deleted, or hidden from the token.
+    fn present_login(&self, account: &Account) -> Result<Option<String>> {
+        Ok(Some(account.login.clone()))
     }
 
     /// Returns whether the forge marks an account as a program's.

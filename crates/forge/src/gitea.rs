@@ -1,7 +1,9 @@
 //! The adapter for Gitea and Forgejo.
 //!
-//! A token needs the scopes `write:repository`, `write:issue` and `read:user`.
+//! A token needs the scopes `write:repository`, `write:issue` and `read:user`. In an
+//! organization it also needs `read:organization`, to see who writes through a team.
 
+mod accounts;
 mod checks;
 mod feed;
 mod json;
@@ -22,7 +24,7 @@ use crate::wire::{commit_argument, encode, encode_branch, forbidden, segment, ut
 use crate::{
     Account, Address, Answer, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
     MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, PostKind, Push,
-    Repository, Request, Result, Review, Rules, Run, Status, Token, UpdateOutcome,
+    Repository, Request, Result, Review, Rules, Run, Status, Token, UpdateOutcome, workflows,
 };
 
 pub(crate) struct Gitea {
@@ -61,26 +63,6 @@ impl Gitea {
         match self.client.send(Method::DELETE, &self.path(rest), None) {
             Ok(_) | Err(Error::NotFound) => Ok(()),
             Err(error) => Err(error),
-        }
-    }
-
-    /// In a user's repository, the possible assignees are exactly the owner and the writers. An
-    /// organization also lists the teams that may only read, and never itself.
-    fn may_write_as_assignee(&self, account: &Account) -> Result<Answer> {
-        let users: Vec<Option<json::User>> = match self.get("/assignees") {
-            Err(Error::Forbidden { .. } | Error::NotFound) => return Ok(Answer::Unknown),
-            result => result?,
-        };
-        let assignees: Vec<Account> = users.into_iter().map(json::account).collect();
-        if !assignees.iter().any(|it| it.id == account.id) {
-            return Ok(Answer::No);
-        }
-        // After a transfer, the address still names the former owner.
-        let owner = json::account(self.get::<json::Repository>("")?.owner);
-        if assignees.contains(&owner) {
-            Ok(Answer::Yes)
-        } else {
-            Ok(Answer::Unknown)
         }
     }
 
@@ -133,14 +115,7 @@ impl Forge for Gitea {
     }
 
     fn tells_who_may_write(&self) -> Result<bool> {
-        // No account has this login. Gitea checks the right to ask before it looks for one.
-        match self.get::<Value>("/collaborators/-/permission") {
-            Ok(_) | Err(Error::NotFound) => Ok(true),
-            Err(Error::Forbidden { .. }) => {
-                Ok(self.may_write_as_assignee(&self.account()?)? != Answer::Unknown)
-            }
-            Err(error) => Err(error),
-        }
+        self.shows_writers()
     }
 
     fn settings_url(&self) -> String {
@@ -148,21 +123,7 @@ impl Forge for Gitea {
     }
 
     fn may_write(&self, account: &Account) -> Result<Answer> {
-        if *account == json::account(None) {
-            return Ok(Answer::No);
-        }
-        let path = format!("/collaborators/{}/permission", encode(&account.login));
-        let found: json::Permission = match self.get(&path) {
-            // Only an administrator may ask about others.
-            Err(Error::Forbidden { .. }) => return self.may_write_as_assignee(account),
-            Err(Error::NotFound) => return Ok(Answer::Unknown),
-            result => result?,
-        };
-        // The login may have passed to another account.
-        if json::account(found.user).id != account.id {
-            return Ok(Answer::Unknown);
-        }
-        Ok(matches!(found.permission.as_str(), "write" | "admin" | "owner").into())
+        self.write_access(account)
     }
 
     fn missing_write_permissions(&self) -> Vec<&'static str> {
@@ -220,6 +181,11 @@ impl Forge for Gitea {
 
     fn visible_runs(&self, head: &str) -> Result<Option<Vec<Run>>> {
         self.list_runs(&commit_argument(head)?)
+    }
+
+    fn disabled_workflows(&self) -> Result<Vec<String>> {
+        // This list has no pages.
+        Ok(workflows::disabled_in(&[self.get("/actions/workflows")?]))
     }
 
     fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {
@@ -314,6 +280,10 @@ impl Forge for Gitea {
             return Err(Error::NotFound);
         }
         Ok(account)
+    }
+
+    fn present_login(&self, account: &Account) -> Result<Option<String>> {
+        self.login_of(account)
     }
 
     fn is_bot(&self, account: &Account) -> Result<bool> {

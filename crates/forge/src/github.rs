@@ -2,6 +2,7 @@
 
 mod activity;
 mod api;
+mod blocked;
 mod check_runs;
 mod graphql;
 mod installation;
@@ -25,7 +26,7 @@ use crate::wire::{commit_argument, segment, utc};
 use crate::{
     Account, Address, Answer, App, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
     MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, Push, Repository,
-    Request, Result, Review, Rules, Run, Status, Thread, UpdateOutcome, poll, text, wire,
+    Request, Result, Review, Rules, Run, Status, Thread, UpdateOutcome, poll, text, wire, workflows,
 };
 
 /// The version of the API is fixed, so that a later one cannot remove a field that we read.
@@ -102,6 +103,13 @@ impl GitHub {
 
     fn pull(&self, number: u64) -> Result<api::Pull> {
         self.get(&format!("/pulls/{number}"))
+    }
+
+    /// Finds an account by its id. Returns `None` if it is gone.
+    fn user(&self, account: &Account) -> Result<Option<api::User>> {
+        let path = format!("/user/{}", segment(&account.id)?);
+        let response = unless_missing(self.client.get(&path))?;
+        response.map(|it| it.json()).transpose()
     }
 
     fn branch(&self, name: &str) -> Result<api::Branch> {
@@ -306,6 +314,11 @@ impl Forge for GitHub {
             .collect())
     }
 
+    fn disabled_workflows(&self) -> Result<Vec<String>> {
+        let pages: Vec<workflows::Page> = self.get_pages("/actions/workflows?per_page=100")?;
+        Ok(workflows::disabled_in(&pages))
+    }
+
     fn check_runs(&self, commit: &str) -> Result<Option<Vec<Status>>> {
         check_runs::list(self, commit)
     }
@@ -399,11 +412,11 @@ impl Forge for GitHub {
             return Ok(true);
         }
         // Like Copilot, another app may appear under a name without the suffix.
-        let path = format!("/user/{}", segment(&account.id)?);
-        match unless_missing(self.client.get(&path))? {
-            Some(user) => Ok(user.json::<api::User>()?.kind == "Bot"),
-            None => Ok(false),
-        }
+        Ok(self.user(account)?.is_some_and(|it| it.kind == "Bot"))
+    }
+
+    fn present_login(&self, account: &Account) -> Result<Option<String>> {
+        Ok(self.user(account)?.map(|it| it.login))
     }
 
     fn labelling(&self, number: u64, label: &str) -> Result<Option<Labelling>> {

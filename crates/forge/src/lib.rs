@@ -27,6 +27,7 @@ pub mod testing;
 pub mod text;
 mod token;
 mod wire;
+mod workflows;
 
 pub use address::{Address, Kind};
 pub use app::App;

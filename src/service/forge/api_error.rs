@@ -11,7 +11,7 @@ pub(crate) fn code_of_api_error(error: &ApiError) -> Code {
             Code::AccessDenied
         }
         ApiError::NotFound => Code::NoRemoteRepository,
-        ApiError::RateLimited { .. } => Code::RateLimited,
+        ApiError::RateLimited { .. } | ApiError::BudgetSpent => Code::RateLimited,
         ApiError::Unreachable { .. } => Code::Unreachable,
         ApiError::Invalid { .. } => Code::Usage,
         _ => Code::Transport,

@@ -21,9 +21,29 @@ fn offered(hosted: &Hosted, number: u64, verb: &str) -> String {
 )]
 fn a_maintainer_accepts_a_defect_approves_a_file_for_ci_and_waives_ci() {
     let hosted = Hosted::unstarted_on(Host::SharedGitea);
+    let bea = hosted.host.user("bea");
+    hosted.project.add_collaborator(&bea, "write");
+    decide_on_three_requests(&hosted);
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_gitea, has_second_verifier)),
+    ignore = "needs gitea and Python with PyNaCl"
+)]
+fn a_maintainer_who_writes_through_a_team_does_the_same() {
+    let mut hosted = Hosted::unstarted_on(Host::SharedGitea);
+    hosted.project.move_to_organization();
+    hosted.project.add_team(&[&hosted.host.user("bea")], "write");
+    let url = hosted.project.clone_url(&hosted.ann);
+    hosted.solo.app.git(&["remote", "set-url", "origin", &url]);
+    hosted.write_token(&["write:repository", "write:issue", "read:user", "read:organization"]);
+    decide_on_three_requests(&hosted);
+}
+
+fn decide_on_three_requests(hosted: &Hosted) {
     let project = &hosted.project;
     let bea = hosted.host.user("bea");
-    project.add_collaborator(&bea, "write");
     hosted.instruct_agents();
     hosted.start(&[EXPECT_CI, "--maintainer=@Bea,bob"]);
     hosted.hurry("");
@@ -35,7 +55,7 @@ fn a_maintainer_accepts_a_defect_approves_a_file_for_ci_and_waives_ci() {
     hosted.ci(&with_red_ci, "failure");
 
     hosted.wait_for_summary(defect, "Found by both");
-    let accept = offered(&hosted, defect, "accept");
+    let accept = offered(hosted, defect, "accept");
     project.comment(&hosted.bob, defect, &accept);
     hosted
         .solo
@@ -43,7 +63,7 @@ fn a_maintainer_accepts_a_defect_approves_a_file_for_ci_and_waives_ci() {
     project.comment(&bea, defect, &accept);
     hosted.wait_for_words(&with_ci_file, "A maintainer must approve");
     project.approve(&bea, update);
-    project.comment(&bea, flaky, &offered(&hosted, flaky, "waive"));
+    project.comment(&bea, flaky, &offered(hosted, flaky, "waive"));
     for (number, head) in [
         (defect, &with_bug),
         (update, &with_ci_file),

@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 
 use super::{Gitea, json};
 use crate::origin::Origin;
-use crate::{Account, Error, JobLog, Result, Run, Status};
+use crate::{Account, CheckState, Error, JobLog, Result, Run, Status};
 
 /// The most pages of runs for one head, or of jobs in one run.
 const MAX_PAGES: usize = 100;
@@ -34,9 +34,14 @@ impl Gitea {
                 url if url.starts_with('/') => Some(format!("{origin}{url}")),
                 url => Some(url),
             };
+            let state = match json::check_state(&status.status) {
+                // Some versions of Forgejo and Gitea post a skipped job as a success.
+                CheckState::Success if status.description == "Has been skipped" => CheckState::Skipped,
+                state => state,
+            };
             let converted = Status {
                 context: status.context,
-                state: json::check_state(&status.status),
+                state,
                 description: status.description,
                 url,
             };

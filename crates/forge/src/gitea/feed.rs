@@ -178,7 +178,8 @@ fn confirms(content: &str, post: &Post) -> bool {
     };
     // Forgejo keeps at most the first line, and does not always mark the cut.
     if let Ok([_, line]) = serde_json::from_str::<[String; 2]>(content) {
-        return post.body.trim().lines().count() == 1 && has_start(line.trim_end_matches('…'));
+        let mut later_lines = post.body.lines().skip(1);
+        return has_start(line.trim_end_matches('…')) && !later_lines.any(may_be_command);
     }
     let Some((_, original)) = content.split_once('|') else {
         return false;
@@ -187,6 +188,11 @@ fn confirms(content: &str, post: &Post) -> bool {
         Some(start) => has_start(start),
         None => original == post.body,
     }
+}
+
+fn may_be_command(line: &str) -> bool {
+    let first_word = line.split_whitespace().find(|it| !it.starts_with('@'));
+    first_word.is_some_and(|it| it.starts_with('/'))
 }
 
 /// A deleted account could have been anybody's.
@@ -200,6 +206,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_first_line_on_forgejo_vouches_for_no_command_below_it() {
+        let post = Post {
+            body: "Thanks.\n@bob /quorum accept".to_owned(),
+            ..Post::default()
+        };
+        assert!(!confirms(r#"["1","Thanks."]"#, &post));
+    }
+
+    #[test]
     fn a_whole_original_decides_alone_and_a_shortened_one_needs_equal_times() {
         for (content, may_be_edited, expected) in [
             ("1|a|b\nc", true, true),
@@ -208,7 +223,8 @@ mod tests {
             ("1|a|b…", true, false),
             ("1|x…", false, false),
             ("1|…", false, false),
-            (r#"["1","a|b"]"#, false, false),
+            (r#"["1","a|b"]"#, false, true),
+            (r#"["1","a|b"]"#, true, false),
             (r#"["1",""]"#, false, false),
             ("", false, false),
         ] {

@@ -187,6 +187,12 @@ impl Gitea {
             Error::Refused { message, .. } if message.contains("is behind the base branch") => {
                 Ok(MergeOutcome::Behind)
             }
+            Error::Refused { message, .. } if message.contains("required status checks") => {
+                let required = self.rules(&request.target)?.required_statuses;
+                let names = required.unwrap_or_default().join(", ");
+                let message = format!("{message}. The branch requires: {names}");
+                Ok(MergeOutcome::Refused { message })
+            }
             Error::Refused { message, .. } => Ok(MergeOutcome::Refused { message }),
             // Gitea reports this as a failure of its own, without a message.
             Error::Server { .. } if cannot_fast_forward => Ok(MergeOutcome::Behind),

@@ -110,8 +110,11 @@ pub(super) struct Branch {
 pub(super) struct Protection {
     pub(super) enabled: Option<bool>,
     pub(super) required_status_checks: Option<RequiredStatuses>,
-    pub(super) required_pull_request_reviews: Option<serde::de::IgnoredAny>,
+    pub(super) required_pull_request_reviews: Option<Parameters>,
     pub(super) required_linear_history: Option<Switch>,
+    pub(super) required_conversation_resolution: Option<Switch>,
+    pub(super) required_signatures: Option<Switch>,
+    pub(super) lock_branch: Option<Switch>,
 }
 
 #[derive(Deserialize)]
@@ -144,6 +147,11 @@ pub(super) struct Parameters {
     pub(super) allowed_merge_methods: Option<Vec<String>>,
     pub(super) required_status_checks: Vec<RequiredStatus>,
     pub(super) strict_required_status_checks_policy: bool,
+    pub(super) required_approving_review_count: u32,
+    #[serde(alias = "require_code_owner_reviews")]
+    pub(super) require_code_owner_review: bool,
+    pub(super) require_last_push_approval: bool,
+    pub(super) required_review_thread_resolution: bool,
 }
 
 #[derive(Deserialize)]

@@ -31,7 +31,11 @@ impl GitHub {
     /// Runs a query or a mutation. [`Error::NotFound`] means that the server has no GraphQL.
     pub(super) fn query<T: DeserializeOwned>(&self, query: &str, variables: Value) -> Result<T> {
         let body = json!({ "query": query, "variables": variables });
-        let response = self.graphql.send(Method::POST, "/graphql", Some(&body))?;
+        let response = match self.graphql.send(Method::POST, "/graphql", Some(&body)) {
+            // This client pauses by itself, and the one for REST goes on.
+            Err(Error::RateLimited { .. }) => return Err(Error::BudgetSpent),
+            response => response?,
+        };
         // GraphQL reports failures with status 200, and puts null in place of what failed.
         let Failures { errors } = response.json()?;
         let Some(failure) = errors.first() else {
@@ -39,7 +43,7 @@ impl GitHub {
         };
         let message = self.graphql.quote(&failure.message);
         Err(match failure.kind.as_str() {
-            "RATE_LIMITED" => Error::RateLimited { seconds: 60 },
+            "RATE_LIMIT" | "RATE_LIMITED" => Error::BudgetSpent,
             "FORBIDDEN" | "INSUFFICIENT_SCOPES" => Error::Forbidden {
                 permission: message,
             },

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{GitHub, api, rules};
+use super::{GitHub, api, blocked, rules};
 use crate::http::Method;
 use crate::{
     Answer, Error, Forge, MergeMethod, MergeOutcome, Request, Result, UpdateOutcome, wire,
@@ -24,6 +24,9 @@ pub(super) fn merge(
     let request = pull.into_request()?;
     if let Some(outcome) = outcome_of(&request, head) {
         return Ok(outcome);
+    }
+    if readiness == "blocked" {
+        return Ok(refused(&blocked::explain(github, &request)?));
     }
     if let Some(reason) = obstacle(&readiness) {
         return Ok(refused(reason));
@@ -88,9 +91,6 @@ fn obstacle(state: &str) -> Option<&'static str> {
         // `unstable` means that a status which no rule requires has not passed.
         "clean" | "has_hooks" | "unstable" => None,
         "dirty" => Some("The request conflicts with its target."),
-        "blocked" => {
-            Some("A rule of the branch is not met, such as a required approval or status.")
-        }
         _ => Some("GitHub has not yet determined whether the request can be merged."),
     }
 }

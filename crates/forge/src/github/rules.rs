@@ -11,7 +11,7 @@ const MERGE_QUEUE_QUERY: &str = "query($owner: String!, $name: String!, $branch:
     repository(owner: $owner, name: $name) { mergeQueue(branch: $branch) { id } } }";
 
 /// A branch's classic protection.
-enum Classic {
+pub(super) enum Classic {
     Absent,
     /// What every reader sees, which is only the required statuses.
     Summary(api::Protection),
@@ -97,7 +97,7 @@ pub(super) fn merge_methods(
 }
 
 impl Classic {
-    fn required_statuses(&self) -> Option<&api::RequiredStatuses> {
+    pub(super) fn required_statuses(&self) -> Option<&api::RequiredStatuses> {
         let (Self::Summary(protection) | Self::Complete(protection)) = self else {
             return None;
         };
@@ -130,7 +130,7 @@ fn has_rule(rules: &[api::Rule], kind: &str) -> bool {
     rules.iter().any(|rule| rule.kind == kind)
 }
 
-fn rulesets(github: &GitHub, branch: &str) -> Result<Vec<api::Rule>> {
+pub(super) fn rulesets(github: &GitHub, branch: &str) -> Result<Vec<api::Rule>> {
     Ok(rulesets_of_plan(github, branch)?.unwrap_or_default())
 }
 
@@ -143,7 +143,7 @@ pub(super) fn rulesets_of_plan(github: &GitHub, branch: &str) -> Result<Option<V
     }
 }
 
-fn classic(github: &GitHub, name: &str) -> Result<Classic> {
+pub(super) fn classic(github: &GitHub, name: &str) -> Result<Classic> {
     let Some(branch) = unless_missing(github.branch(name))? else {
         // A repository that the token cannot see must not look like one without rules.
         github.get::<api::Repository>("")?;

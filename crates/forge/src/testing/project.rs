@@ -51,6 +51,27 @@ impl Project {
             .api("PUT", &path, json!({"permission": permission}));
     }
 
+    /// Transfers the repository to a new organization. [`Project::owner`] then has the name of the
+    /// organization, and still the token of the user who administers it.
+    pub fn move_to_organization(&mut self) {
+        let name = format!("team-of-{}", self.name);
+        self.owner.api("POST", "/orgs", json!({"username": name}));
+        self.owner.api("POST", &self.path("/transfer"), json!({"new_owner": name}));
+        self.owner.name = name;
+    }
+
+    /// Gives users the permission `read` or `write` through a new team of the organization.
+    pub fn add_team(&self, users: &[&User], permission: &str) {
+        let units = json!({"repo.code": permission, "repo.issues": permission, "repo.pulls": permission});
+        let team = json!({"name": permission, "includes_all_repositories": true, "units_map": units});
+        let path = format!("/orgs/{}/teams", self.owner.name);
+        let created = self.owner.api("POST", &path, team);
+        for user in users {
+            let path = format!("/teams/{}/members/{}", created["id"], user.name);
+            self.owner.api("PUT", &path, Value::Null);
+        }
+    }
+
     /// Forks the repository for a user who may read it.
     pub fn fork(&self, user: &User) -> Project {
         user.api("POST", &self.path("/forks"), json!({}));

@@ -154,3 +154,24 @@ fn people_are_told_from_bots_organizations_and_the_ghost() {
     mock.state().merge(1)["merged_by"] = user(2, "Ann");
     assert_eq!(mock.forge.merge_event(1).unwrap().by, Some(ann));
 }
+
+#[test]
+fn a_spent_budget_of_graphql_pauses_no_other_call() {
+    let mock = with_posts(1);
+    let spent = graphql_failure("RATE_LIMIT").header("x-ratelimit-remaining", 0);
+    mock.reply_once("graphql", spent);
+    for _ in 0..2 {
+        assert!(!mock.forge.threads(1).unwrap_err().stops_all_calls());
+        assert!(mock.forge.posts(1).is_ok());
+    }
+}
+
+#[test]
+fn the_present_login_follows_the_id() {
+    let mock = Mock::start();
+    mock.state().accounts = vec![user(5, "trixie"), user(6, "bea")];
+    for (id, login) in [("5", Some("trixie")), ("7", None)] {
+        let stored = Account { id: id.into(), login: "bea".into() };
+        assert_eq!(mock.forge.present_login(&stored).unwrap().as_deref(), login);
+    }
+}

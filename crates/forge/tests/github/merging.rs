@@ -1,6 +1,6 @@
 //! Merging, and updating and deleting branches.
 
-use git_quorum_forge::{Error, MergeMethod, MergeOutcome, Result, UpdateOutcome};
+use git_quorum_forge::{CheckState, Error, MergeMethod, MergeOutcome, Result, Status, UpdateOutcome};
 use serde_json::json;
 
 use crate::mock::{Mock, Reply, commit};
@@ -50,6 +50,26 @@ fn an_administrators_token_bypasses_no_rule() {
     assert!(refusal(&with_request("unknown")).contains("not yet"));
     assert!(refusal(&with_request("dirty")).contains("conflicts"));
     assert_eq!(merge(&with_request("behind")), Ok(MergeOutcome::Behind));
+}
+
+#[test]
+fn a_blocked_merge_names_the_rules_but_no_status_that_has_passed() {
+    let mock = with_request("blocked");
+    let reviews = json!({ "required_approving_review_count": 2 });
+    mock.state().rules = vec![json!({ "type": "pull_request", "parameters": reviews })];
+    assert!(refusal(&mock).ends_with("is not met: 2 writers must approve."));
+
+    mock.state().protection = Some(json!({
+        "required_status_checks": { "contexts": ["git-quorum", "licence"] },
+        "required_conversation_resolution": { "enabled": true },
+    }));
+    let ours = Status {
+        context: "git-quorum".to_owned(),
+        state: CheckState::Success,
+        ..Status::default()
+    };
+    mock.forge.post_status(&commit(1), &ours).unwrap();
+    assert!(refusal(&mock).ends_with("approve; all threads must be resolved; the check licence must pass."));
 }
 
 #[test]

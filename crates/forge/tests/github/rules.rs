@@ -85,8 +85,9 @@ fn a_failed_question_about_the_queue_does_not_mean_that_there_is_none() {
         mock.forge.rules("main").map(|rules| rules.has_merge_queue)
     };
     assert_eq!(queue_after("FORBIDDEN"), Ok(Unknown));
-    let limited = Err(Error::RateLimited { seconds: 60 });
-    assert_eq!(queue_after("RATE_LIMITED"), limited);
+    for error in ["RATE_LIMIT", "RATE_LIMITED"] {
+        assert_eq!(queue_after(error), Err(Error::BudgetSpent));
+    }
 }
 
 #[test]

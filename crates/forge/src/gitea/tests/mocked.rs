@@ -337,3 +337,14 @@ fn a_comment_counts_as_edited_only_if_its_entry_in_the_feed_is_overdue() {
         assert_eq!(adapter(&mock).is_edited(1, &post), Ok(is_edited), "{age}");
     }
 }
+
+#[test]
+fn a_skipped_job_that_is_posted_as_a_success_counts_as_skipped() {
+    let status = json!({
+        "id": 1, "context": "ci / a (push)", "status": "success",
+        "description": "Has been skipped", "target_url": "",
+    });
+    let mock = Mock::always(reply(200, &["x-total-count: 1"], json!([status])));
+    let statuses = adapter(&mock).statuses(HEAD).unwrap();
+    assert_eq!(statuses[0].state, CheckState::Skipped);
+}

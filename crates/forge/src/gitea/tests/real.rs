@@ -175,6 +175,35 @@ fn the_repository_its_rules_and_its_writers_are_read() {
         login: bot.name.clone(),
     };
     assert_eq!(as_owner.may_write(&former_holder), Ok(Answer::Unknown));
+    assert_eq!(forge.present_login(&former_holder), Ok(Some(eve.name)));
+    let deleted = Account {
+        id: "99999".to_owned(),
+        ..former_holder
+    };
+    assert_eq!(forge.present_login(&deleted), Ok(None));
+}
+
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn no_token_takes_a_writer_in_a_team_for_a_stranger() {
+    use Answer::{No, Unknown, Yes};
+    let World { gitea, ann, bot, mut project, .. } = World::new();
+    let [writer, reader, stranger] = ["dan", "eve", "sam"].map(|it| gitea.user(it));
+    project.move_to_organization();
+    project.add_team(&[&writer], "write");
+    project.add_team(&[&reader], "read");
+    let without_teams = gitea.with_scopes("ann", &["write:repository", "read:user"]);
+    for (user, expected) in [
+        (&ann, [Yes, No, No]),
+        (&without_teams, [Unknown, Unknown, No]),
+        (&writer, [Yes, Unknown, No]),
+        (&bot, [Unknown, Unknown, No]),
+    ] {
+        let forge = project.connect(user);
+        let answers = [&writer, &reader, &stranger].map(|it| forge.may_write(&it.account()).unwrap());
+        assert_eq!(answers, expected, "{}", user.name);
+        assert_eq!(forge.tells_who_may_write(), Ok(!expected.contains(&Unknown)));
+    }
 }
 
 #[test]
@@ -280,4 +309,9 @@ fn the_owner_sees_a_workflow_run_and_a_writer_sees_its_status() {
     let status = eventually("a status", || forge.statuses(&head).unwrap().pop());
     assert_eq!(status.context, "ci / a (push)");
     assert!(status.url.unwrap().starts_with("http://"));
+
+    project.commit(ann, "main", ".gitea/workflows/old.yml", workflow);
+    assert_eq!(forge.disabled_workflows(), Ok(Vec::new()));
+    ann.api("PUT", &project.path("/actions/workflows/old.yml/disable"), Value::Null);
+    assert_eq!(forge.disabled_workflows().unwrap(), ["old.yml"]);
 }

@@ -76,7 +76,7 @@ fn a_merge_obeys_the_pinned_head_and_the_rules() {
     project.require_up_to_date("main");
     let refusal = world.merge(number, &head, MergeMethod::Squash);
     assert!(
-        matches!(&refusal, MergeOutcome::Refused { message } if message.contains("status")),
+        matches!(&refusal, MergeOutcome::Refused { message } if message.ends_with("requires: git-quorum")),
         "{refusal:?}"
     );
     let by_owner = project

@@ -1,0 +1,90 @@
+//! Names the rules that can block a request. GitHub itself says only that one of them does.
+
+use std::collections::BTreeSet;
+
+use super::rules::{self, Classic};
+use super::{GitHub, api};
+use crate::{CheckState, Forge as _, Request, Result};
+
+const RESOLVED: &str = "all threads must be resolved";
+const SIGNED: &str = "all commits must be signed";
+const LOCKED: &str = "updates of the branch are restricted";
+
+/// Returns a sentence with the rules of a request's target, without those that it is known to meet.
+pub(super) fn explain(github: &GitHub, request: &Request) -> Result<String> {
+    let mut demands = BTreeSet::new();
+    let mut statuses = BTreeSet::new();
+    for rule in rules::rulesets(github, &request.target)? {
+        demands.extend(of_kind(&rule.kind).map(str::to_owned));
+        demands.extend(of_reviews(&rule.parameters));
+        let required = rule.parameters.required_status_checks;
+        statuses.extend(required.into_iter().map(|it| it.context));
+    }
+    let classic = rules::classic(github, &request.target)?;
+    demands.extend(of_classic(&classic));
+    if let Some(required) = classic.required_statuses() {
+        statuses.extend(required.contexts.iter().cloned());
+    }
+    for status in github.statuses(&request.head)? {
+        if status.state == CheckState::Success {
+            statuses.remove(&status.context);
+        }
+    }
+    demands.extend(statuses.iter().map(|it| format!("the check {it} must pass")));
+    Ok(match Vec::from_iter(demands).as_slice() {
+        [] => "A rule of the branch is not met. The request's merge box names it.".to_owned(),
+        [only] => format!("A rule of the branch is not met: {only}."),
+        all => format!("One of these rules is not met: {}.", all.join("; ")),
+    })
+}
+
+fn of_kind(kind: &str) -> Option<&'static str> {
+    match kind {
+        "code_scanning" => Some("code scanning must pass"),
+        "required_deployments" => Some("the required deployments must succeed"),
+        "required_signatures" => Some(SIGNED),
+        "update" => Some(LOCKED),
+        "workflows" => Some("the required workflows must pass"),
+        _ => None,
+    }
+}
+
+fn of_reviews(rule: &api::Parameters) -> Vec<String> {
+    let mut demands = match rule.required_approving_review_count {
+        0 => Vec::new(),
+        1 => vec!["a writer must approve".to_owned()],
+        count => vec![format!("{count} writers must approve")],
+    };
+    for (is_on, demand) in [
+        (rule.require_code_owner_review, "the code owners must approve"),
+        (rule.require_last_push_approval, "somebody else must approve the last push"),
+        (rule.required_review_thread_resolution, RESOLVED),
+    ] {
+        if is_on {
+            demands.push(demand.to_owned());
+        }
+    }
+    demands
+}
+
+fn of_classic(classic: &Classic) -> Vec<String> {
+    let protection = match classic {
+        Classic::Absent => return Vec::new(),
+        Classic::Summary(_) => {
+            return vec!["the branch protection, which only administrators can read".to_owned()];
+        }
+        Classic::Complete(protection) => protection,
+    };
+    let reviews = protection.required_pull_request_reviews.as_ref();
+    let mut demands = reviews.map_or_else(Vec::new, of_reviews);
+    for (switch, demand) in [
+        (&protection.required_conversation_resolution, RESOLVED),
+        (&protection.required_signatures, SIGNED),
+        (&protection.lock_branch, LOCKED),
+    ] {
+        if switch.as_ref().is_some_and(|it| it.enabled == Some(true)) {
+            demands.push(demand.to_owned());
+        }
+    }
+    demands
+}
