@@ -82,8 +82,8 @@ impl Selection {
         selection.without_empty("edit a file, or name commits: git quorum preview HEAD~5..HEAD")
     }
 
-    /// Selects a pull request as one change. `base` is the value of its target in the job's event.
-    pub(super) fn of_request(repo: &Repo, request: &Request, base: Oid, head: Oid) -> Result<Self> {
+    /// Selects a pull request as one change. `target` is the value of its target branch.
+    pub(super) fn of_request(repo: &Repo, request: &Request, target: Oid, head: Oid) -> Result<Self> {
         let mut selection = Self {
             repo: repo.clone(),
             branch: Some(format!("refs/heads/{}", request.target)),
@@ -92,7 +92,6 @@ impl Selection {
             notes: Vec::new(),
             left_out: None,
         };
-        let target = newest_target(repo, &request.target, base)?;
         let next = "check out the request with `fetch-depth: 0`";
         selection
             .add_as_one(&target.to_string(), &head.to_string())
@@ -435,17 +434,6 @@ impl Change {
         }
         Ok(claim.trim_start().to_owned())
     }
-}
-
-/// Returns the clone's copy of a target branch, unless that lacks `base`. A runner that keeps its
-/// clone can have an old copy, and other people's commits would then count as part of the request.
-fn newest_target(repo: &Repo, name: &str, base: Oid) -> Result<Oid> {
-    let Some(copy) = repo.read(&format!("refs/remotes/origin/{name}"))? else {
-        return Ok(base);
-    };
-    let is_stale =
-        repo.objects()?.contains(base)? && !repo.merge_bases(copy, base)?.contains(&base);
-    Ok(if is_stale { base } else { copy })
 }
 
 fn first_names(files: &[UntrackedFile]) -> String {

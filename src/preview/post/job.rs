@@ -12,6 +12,7 @@ use crate::client::{Code, Error, NextStep, Result};
 use crate::id::Oid;
 use crate::quote;
 use crate::reader::read_bytes;
+use crate::repo::Repo;
 use crate::reviewer::isolation::Host;
 
 /// The largest event that GitHub sends, in bytes.
@@ -62,6 +63,36 @@ impl Job {
             address: address(host)?,
             request: read_event(Path::new(variable(host, "GITHUB_EVENT_PATH")?))?,
         })
+    }
+
+    /// Returns the newest known value of the request's target, which has the rules for the review.
+    ///
+    /// The event's value can be old. So can the copy of a runner that keeps its clone, and the
+    /// branch of a fork is whatever its owner likes.
+    pub fn target_in(&self, repo: &Repo) -> Result<Oid> {
+        let Branch { name, commit } = &self.request.base;
+        if !repo.objects()?.contains(*commit)? {
+            let message = format!(
+                "This checkout lacks {}, the commit of {} with the rules for the review.",
+                commit.short(),
+                quote::line(name)
+            );
+            let next = "check out the repository that the request targets, with `fetch-depth: 0`";
+            return Err(Error::new(Code::NotFound, message).next(NextStep::Do(next.to_owned())));
+        }
+        if repo.config("remote.origin.url")?.is_some_and(|it| self.is_own_repository(&it))
+            && let Some(copy) = repo.read(&format!("refs/remotes/origin/{name}"))?
+            && repo.merge_bases(copy, *commit)?.contains(commit)
+        {
+            return Ok(copy);
+        }
+        Ok(*commit)
+    }
+
+    fn is_own_repository(&self, url: &str) -> bool {
+        let path = url.trim_end_matches('/').trim_end_matches(".git");
+        let names = [&self.address.repository, &self.address.owner];
+        path.rsplit(['/', ':']).zip(names).all(|(part, name)| part.eq_ignore_ascii_case(name))
     }
 }
 

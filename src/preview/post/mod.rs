@@ -61,8 +61,8 @@ impl<'a> Posting<'a> {
     }
 
     pub fn selection(&self, repo: &Repo) -> Result<Selection> {
-        let event = &self.job.request;
-        Selection::of_request(repo, &self.request, event.base.commit, event.head.commit)
+        let target = self.job.target_in(repo)?;
+        Selection::of_request(repo, &self.request, target, self.job.request.head.commit)
     }
 
     /// Writes the comment and the job's summary. A failure replaces an earlier result too.

@@ -54,6 +54,15 @@ fn a_job_reviews_only_its_request_and_leaves_no_stale_result_in_its_comment() {
     job.ok(&post);
     assert!(only_comment().contains(APPROVAL));
 
+    // The `main` of a fork says nothing about the target, whether it is ahead or behind.
+    let fork = solo.world.seat("fork", solo.app.dir.to_str().unwrap());
+    fork.git(&["update-ref", "refs/remotes/origin/main", &head]);
+    job.at(fork.dir.clone()).ok(&post);
+    let newer = project.commit(&hosted.ann, "main", "REVIEW.md", "Be strict.\n");
+    job_for(&hosted, &newer, &head).at(fork.dir.clone()).run(&post);
+    assert!(only_comment().contains("This checkout lacks"));
+    let job = job_for(&hosted, &base, &head);
+
     let no_checkout = solo.world.path("empty");
     fs::create_dir(&no_checkout).unwrap();
     job.at(no_checkout).no(3, "NO_REPOSITORY", &post);
