@@ -38,6 +38,10 @@ pub(crate) enum EvidenceLine<'a> {
     Maintainer(MaintainerAct),
     /// A command that the reviewer ran. A [`TrialOutcome`] follows it.
     Command(&'a str),
+    /// The names of the forge's runs and statuses that have passed, as a list for people.
+    CiPassed(&'a str),
+    /// The same for those that were skipped.
+    CiSkipped(&'a str),
     /// The check `ci` passes although nothing ran.
     NoCi(NoCi),
     /// A check passes although the command of the charter did not run.
@@ -61,6 +65,8 @@ pub(crate) enum EvidenceKind {
     Panel,
     Maintainer,
     Command,
+    CiPassed,
+    CiSkipped,
     NoCi,
     ByHand,
     Remembered,
@@ -68,7 +74,7 @@ pub(crate) enum EvidenceKind {
 }
 
 impl EvidenceKind {
-    const ALL: [Self; 14] = [
+    const ALL: [Self; 16] = [
         Self::Program,
         Self::Model,
         Self::StandIn,
@@ -79,6 +85,8 @@ impl EvidenceKind {
         Self::Panel,
         Self::Maintainer,
         Self::Command,
+        Self::CiPassed,
+        Self::CiSkipped,
         Self::NoCi,
         Self::ByHand,
         Self::Remembered,
@@ -98,6 +106,8 @@ impl EvidenceKind {
             Self::Panel => "panel: ",
             Self::Maintainer => "maintainer: ",
             Self::Command => "$ ",
+            Self::CiPassed => "CI passed: ",
+            Self::CiSkipped => "CI skipped: ",
             Self::NoCi => "no CI ran: ",
             Self::ByHand => "by hand: ",
             Self::Remembered => "remembered from: ",
@@ -138,6 +148,8 @@ impl<'a> EvidenceLine<'a> {
             EvidenceKind::Panel => Self::Panel(rest.split(' ').collect()),
             EvidenceKind::Maintainer => Self::Maintainer(MaintainerAct::parse(rest)?),
             EvidenceKind::Command => Self::Command(rest),
+            EvidenceKind::CiPassed => Self::CiPassed(rest),
+            EvidenceKind::CiSkipped => Self::CiSkipped(rest),
             EvidenceKind::NoCi => Self::NoCi(NoCi::ALL.into_iter().find(|it| it.reason() == rest)?),
             EvidenceKind::ByHand if rest == COMMAND_NOT_RUN => Self::ByHand,
             EvidenceKind::ByHand => return None,
@@ -149,9 +161,12 @@ impl<'a> EvidenceLine<'a> {
     /// Returns the line as a ledger holds it. The caller must keep it within the ledger's limits.
     pub fn text(&self) -> String {
         let rest = match self {
-            Self::Program(text) | Self::Model(text) | Self::StandIn(text) | Self::Command(text) => {
-                (*text).to_owned()
-            }
+            Self::Program(text)
+            | Self::Model(text)
+            | Self::StandIn(text)
+            | Self::Command(text)
+            | Self::CiPassed(text)
+            | Self::CiSkipped(text) => (*text).to_owned(),
             Self::Prompt(digest) | Self::Answer(digest) => format!("{SHA256}{digest}"),
             Self::NotReadBy(item) | Self::NotRead(item) => item.to_string(),
             Self::Panel(names) => names.join(" "),
@@ -176,6 +191,8 @@ impl<'a> EvidenceLine<'a> {
             Self::Panel(_) => EvidenceKind::Panel,
             Self::Maintainer(_) => EvidenceKind::Maintainer,
             Self::Command(_) => EvidenceKind::Command,
+            Self::CiPassed(_) => EvidenceKind::CiPassed,
+            Self::CiSkipped(_) => EvidenceKind::CiSkipped,
             Self::NoCi(_) => EvidenceKind::NoCi,
             Self::ByHand => EvidenceKind::ByHand,
             Self::Remembered(_) => EvidenceKind::Remembered,

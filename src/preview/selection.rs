@@ -83,7 +83,12 @@ impl Selection {
     }
 
     /// Selects a pull request as one change. `target` is the value of its target branch.
-    pub(super) fn of_request(repo: &Repo, request: &Request, target: Oid, head: Oid) -> Result<Self> {
+    pub(super) fn of_request(
+        repo: &Repo,
+        request: &Request,
+        target: Oid,
+        head: Oid,
+    ) -> Result<Self> {
         let mut selection = Self {
             repo: repo.clone(),
             branch: Some(format!("refs/heads/{}", request.target)),

@@ -255,7 +255,7 @@ pub(super) fn note_on_unsigned_edits(
 }
 
 /// Reads the project's CI in a run that must also work without the forge. It asks the forge only to
-/// check the names in the options.
+/// check the names in the options, and to show the owner which workflows are disabled.
 pub(super) fn survey_ci(
     site: &Site<'_>,
     session: &Session,
@@ -273,12 +273,16 @@ pub(super) fn survey_ci(
     };
     let short = RefName::shorten(branch);
     let lists = [&request.requests.expect, &request.requests.ignore];
-    if lists.into_iter().flatten().any(|names| !names.is_empty())
-        && let Ok(forge) = requests.connect(&settings.git(session.repo.environment())?)
-    {
-        return CiSurvey::of_forge(&session.repo, &*forge, short, tip);
+    let has_names = lists.into_iter().flatten().any(|names| !names.is_empty());
+    let of_files = CiSurvey::of_files(&session.repo, requests.forge.kind, short, tip)?;
+    if !has_names && !site.has_owner() {
+        return Ok(of_files);
     }
-    CiSurvey::of_files(&session.repo, requests.forge.kind, short, tip)
+    match requests.connect(&settings.git(session.repo.environment())?) {
+        Ok(forge) if has_names => CiSurvey::of_forge(&session.repo, &*forge, short, tip),
+        Ok(forge) => Ok(of_files.with_states(&*forge)),
+        Err(_) => Ok(of_files),
+    }
 }
 
 /// Gives a panel the token of this run. Removes a token that its settings do not use.

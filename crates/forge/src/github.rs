@@ -26,7 +26,8 @@ use crate::wire::{commit_argument, segment, utc};
 use crate::{
     Account, Address, Answer, App, Changes, Comment, Cursor, Error, Forge, JobLog, Labelling,
     MergeEvent, MergeMethod, MergeOutcome, Network, NewRequest, NewReview, Post, Push, Repository,
-    Request, Result, Review, Rules, Run, Status, Thread, UpdateOutcome, poll, text, wire, workflows,
+    Request, Result, Review, Rules, Run, Status, Thread, UpdateOutcome, poll, text, wire,
+    workflows,
 };
 
 /// The version of the API is fixed, so that a later one cannot remove a field that we read.

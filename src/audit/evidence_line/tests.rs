@@ -35,6 +35,8 @@ fn every_line_keeps_its_bytes() {
             "maintainer: ann (account 5, review 9)",
         ),
         (Line::Command("make test"), "$ make test"),
+        (Line::CiPassed("a.yml, b"), "CI passed: a.yml, b"),
+        (Line::CiSkipped("c.yml"), "CI skipped: c.yml"),
         (
             Line::NoCi(NoCi::Filtered),
             "no CI ran: path filters exclude this change",

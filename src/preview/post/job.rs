@@ -80,7 +80,9 @@ impl Job {
             let next = "check out the repository that the request targets, with `fetch-depth: 0`";
             return Err(Error::new(Code::NotFound, message).next(NextStep::Do(next.to_owned())));
         }
-        if repo.config("remote.origin.url")?.is_some_and(|it| self.is_own_repository(&it))
+        if repo
+            .config("remote.origin.url")?
+            .is_some_and(|it| self.is_own_repository(&it))
             && let Some(copy) = repo.read(&format!("refs/remotes/origin/{name}"))?
             && repo.merge_bases(copy, *commit)?.contains(commit)
         {
@@ -92,7 +94,9 @@ impl Job {
     fn is_own_repository(&self, url: &str) -> bool {
         let path = url.trim_end_matches('/').trim_end_matches(".git");
         let names = [&self.address.repository, &self.address.owner];
-        path.rsplit(['/', ':']).zip(names).all(|(part, name)| part.eq_ignore_ascii_case(name))
+        path.rsplit(['/', ':'])
+            .zip(names)
+            .all(|(part, name)| part.eq_ignore_ascii_case(name))
     }
 }
 

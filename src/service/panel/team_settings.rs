@@ -17,16 +17,18 @@ const AT_TOP: [&str; 3] = ["guard_binaries", "reviews_per_day", "wait_for_review
 const REQUESTS: &str = "pull_requests";
 
 /// The shared settings in that table.
-const OF_REQUESTS: [&str; 10] = [
+const OF_REQUESTS: [&str; 12] = [
     "auto_merge",
     "await_ci",
     "ci_timeout",
+    "disabled",
     "expect",
     "ignore",
     "maintainers",
     "mention",
     "merge_method",
     "outside_ci",
+    "require_run",
     "writers",
 ];
 

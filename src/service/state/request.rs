@@ -57,7 +57,12 @@ pub(crate) enum HeadState {
     /// Reviews, local checks or votes are under way.
     Deciding,
     /// `names` says what has no result.
-    WaitsForCi { names: String },
+    WaitsForCi {
+        names: String,
+        /// Why waiting alone will bring none.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        hold: Option<CiHold>,
+    },
     /// It has no quorum without these machines, which do not answer.
     WaitsForMachines { machines: Vec<MemberName> },
     /// No program takes it further.
@@ -82,6 +87,18 @@ pub(crate) enum HeadState {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         relayed: Vec<Relayed>,
     },
+}
+
+/// Why CI has no result until a person acts.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum CiHold {
+    /// Somebody with write access must start or approve a run.
+    NeedsWriter,
+    /// Every expected workflow was skipped.
+    Skipped,
 }
 
 /// A way to merge a head that no receipt could explain.
@@ -219,7 +236,11 @@ impl HeadState {
     /// Returns `None` if no person holds the request up.
     pub fn actor(&self) -> Option<Actor> {
         match self {
-            Self::Unknown | Self::NothingToMerge | Self::Deciding | Self::WaitsForCi { .. } => None,
+            Self::Unknown | Self::NothingToMerge | Self::Deciding => None,
+            Self::WaitsForCi { hold, .. } => match (*hold)? {
+                CiHold::NeedsWriter => Some(Actor::Maintainer),
+                CiHold::Skipped => Some(Actor::Author),
+            },
             Self::NeedsLabel | Self::NeedsMaintainer { .. } => Some(Actor::Maintainer),
             Self::WaitsForMachines { .. } | Self::NeedsOwner { .. } => Some(Actor::Owner),
             Self::Empty
@@ -263,8 +284,17 @@ impl HeadState {
                  open a request from it."
             ),
             Self::Deciding => "Waiting for the quorum.".to_owned(),
-            Self::WaitsForCi { names } if names.is_empty() => "Waiting for CI.".to_owned(),
-            Self::WaitsForCi { names } => format!("Waiting for CI: {names}"),
+            Self::WaitsForCi { names, hold } => match hold {
+                None if names.is_empty() => "Waiting for CI.".to_owned(),
+                None => format!("Waiting for CI: {names}"),
+                Some(CiHold::NeedsWriter) => {
+                    format!("Somebody with write access must start or approve {names}.")
+                }
+                Some(CiHold::Skipped) => format!(
+                    "Waiting for CI, which has skipped {names}. The author must start a run, or \
+                     ask for a waiver."
+                ),
+            },
             Self::WaitsForMachines { machines } => format!(
                 "No quorum without the machines {}, which do not answer. Run `git quorum doctor` \
                  there.",

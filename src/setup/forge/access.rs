@@ -280,8 +280,9 @@ impl Access {
             problem: "the token cannot tell who may write, so the panel refuses the disputes of \
                       colleagues who are not maintainers"
                 .to_owned(),
-            cure: "make its account an administrator of the repository, or list their logins as \
-                   `writers` in the panel's settings"
+            cure: "list their logins as `writers` in the panel's settings, or make its account an \
+                   administrator of the repository; on Gitea, it must also be in the teams that \
+                   write, with the scope read:organization"
                 .to_owned(),
         })
     }

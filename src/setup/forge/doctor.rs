@@ -62,6 +62,8 @@ pub(crate) fn examine_forge(
             expect: requests.expect.clone(),
             ignore: requests.ignore.clone(),
             outside: requests.outside_ci,
+            disabled: requests.disabled.clone(),
+            requires_run: requests.require_run,
         };
         advice.extend(ci::warnings(&choice, &survey));
         advice.extend(branches::advice(&*forge, session.charter()?.1, &branch));

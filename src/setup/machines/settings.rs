@@ -26,6 +26,7 @@ pub(crate) struct SettingsChange {
     pub requests: RequestOptions,
     pub wait_for_reviewer: Option<u32>,
     pub ci_timeout: Option<u32>,
+    pub require_run: bool,
     pub reviews_per_day: Option<u32>,
     pub guard_binaries: Option<bool>,
     pub merge_method: Option<String>,
@@ -101,6 +102,9 @@ impl SettingsChange {
         }
         let requests = settings.table(&[PULL_REQUESTS])?;
         set_number(requests, "ci_timeout", self.ci_timeout);
+        if self.require_run {
+            requests.insert("require_run", value(true));
+        }
         if let Some(method) = &self.merge_method {
             requests.insert("merge_method", value(method));
         }

@@ -59,7 +59,9 @@ fn a_job_reviews_only_its_request_and_leaves_no_stale_result_in_its_comment() {
     fork.git(&["update-ref", "refs/remotes/origin/main", &head]);
     job.at(fork.dir.clone()).ok(&post);
     let newer = project.commit(&hosted.ann, "main", "REVIEW.md", "Be strict.\n");
-    job_for(&hosted, &newer, &head).at(fork.dir.clone()).run(&post);
+    job_for(&hosted, &newer, &head)
+        .at(fork.dir.clone())
+        .run(&post);
     assert!(only_comment().contains("This checkout lacks"));
     let job = job_for(&hosted, &base, &head);
 

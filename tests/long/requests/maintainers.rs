@@ -34,10 +34,17 @@ fn a_maintainer_accepts_a_defect_approves_a_file_for_ci_and_waives_ci() {
 fn a_maintainer_who_writes_through_a_team_does_the_same() {
     let mut hosted = Hosted::unstarted_on(Host::SharedGitea);
     hosted.project.move_to_organization();
-    hosted.project.add_team(&[&hosted.host.user("bea")], "write");
+    hosted
+        .project
+        .add_team(&[&hosted.host.user("bea")], "write");
     let url = hosted.project.clone_url(&hosted.ann);
     hosted.solo.app.git(&["remote", "set-url", "origin", &url]);
-    hosted.write_token(&["write:repository", "write:issue", "read:user", "read:organization"]);
+    hosted.write_token(&[
+        "write:repository",
+        "write:issue",
+        "read:user",
+        "read:organization",
+    ]);
     decide_on_three_requests(&hosted);
 }
 

@@ -89,11 +89,17 @@ impl Gitea {
             result => unless_hidden(result)?,
         };
         writers.is_partial = teams.is_none();
-        for team in teams.into_iter().flatten().filter(Team::writes_only_by_unit) {
+        for team in teams
+            .into_iter()
+            .flatten()
+            .filter(Team::writes_only_by_unit)
+        {
             // A question about one member gets 404 also if the token may not see the team.
             let path = format!("/teams/{}/members?limit=50", team.id);
             match unless_hidden(self.client.get_all::<Option<json::User>>(&path))? {
-                Some(users) => writers.ids.extend(users.into_iter().map(|it| json::account(it).id)),
+                Some(users) => writers
+                    .ids
+                    .extend(users.into_iter().map(|it| json::account(it).id)),
                 None => writers.is_partial = true,
             }
         }
@@ -133,7 +139,11 @@ impl Gitea {
         let Some(response) = unless_hidden(self.client.get(&by_id))? else {
             return Ok(None);
         };
-        let mut found = response.json::<Search>()?.data.into_iter().map(json::account);
+        let mut found = response
+            .json::<Search>()?
+            .data
+            .into_iter()
+            .map(json::account);
         Ok(found.find(|it| it.id == account.id).map(|it| it.login))
     }
 }

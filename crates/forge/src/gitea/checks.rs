@@ -36,7 +36,9 @@ impl Gitea {
             };
             let state = match json::check_state(&status.status) {
                 // Some versions of Forgejo and Gitea post a skipped job as a success.
-                CheckState::Success if status.description == "Has been skipped" => CheckState::Skipped,
+                CheckState::Success if status.description == "Has been skipped" => {
+                    CheckState::Skipped
+                }
                 state => state,
             };
             let converted = Status {

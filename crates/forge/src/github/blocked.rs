@@ -30,7 +30,11 @@ pub(super) fn explain(github: &GitHub, request: &Request) -> Result<String> {
             statuses.remove(&status.context);
         }
     }
-    demands.extend(statuses.iter().map(|it| format!("the check {it} must pass")));
+    demands.extend(
+        statuses
+            .iter()
+            .map(|it| format!("the check {it} must pass")),
+    );
     Ok(match Vec::from_iter(demands).as_slice() {
         [] => "A rule of the branch is not met. The request's merge box names it.".to_owned(),
         [only] => format!("A rule of the branch is not met: {only}."),
@@ -56,8 +60,14 @@ fn of_reviews(rule: &api::Parameters) -> Vec<String> {
         count => vec![format!("{count} writers must approve")],
     };
     for (is_on, demand) in [
-        (rule.require_code_owner_review, "the code owners must approve"),
-        (rule.require_last_push_approval, "somebody else must approve the last push"),
+        (
+            rule.require_code_owner_review,
+            "the code owners must approve",
+        ),
+        (
+            rule.require_last_push_approval,
+            "somebody else must approve the last push",
+        ),
         (rule.required_review_thread_resolution, RESOLVED),
     ] {
         if is_on {

@@ -56,14 +56,17 @@ impl Project {
     pub fn move_to_organization(&mut self) {
         let name = format!("team-of-{}", self.name);
         self.owner.api("POST", "/orgs", json!({"username": name}));
-        self.owner.api("POST", &self.path("/transfer"), json!({"new_owner": name}));
+        self.owner
+            .api("POST", &self.path("/transfer"), json!({"new_owner": name}));
         self.owner.name = name;
     }
 
     /// Gives users the permission `read` or `write` through a new team of the organization.
     pub fn add_team(&self, users: &[&User], permission: &str) {
-        let units = json!({"repo.code": permission, "repo.issues": permission, "repo.pulls": permission});
-        let team = json!({"name": permission, "includes_all_repositories": true, "units_map": units});
+        let units =
+            json!({"repo.code": permission, "repo.issues": permission, "repo.pulls": permission});
+        let team =
+            json!({"name": permission, "includes_all_repositories": true, "units_map": units});
         let path = format!("/orgs/{}/teams", self.owner.name);
         let created = self.owner.api("POST", &path, team);
         for user in users {

@@ -189,8 +189,13 @@ fn the_log_is_the_end_of_the_first_failed_job() {
 #[test]
 fn a_workflow_is_disabled_whatever_has_switched_it_off() {
     let mock = Mock::start();
-    let workflows = ["active", "deleted", "disabled_inactivity", "disabled_manually"]
-        .map(|state| json!({ "path": format!(".github/workflows/{state}.yml"), "state": state }));
+    let workflows = [
+        "active",
+        "deleted",
+        "disabled_inactivity",
+        "disabled_manually",
+    ]
+    .map(|state| json!({ "path": format!(".github/workflows/{state}.yml"), "state": state }));
     let list = json!({ "total_count": 4, "workflows": workflows });
     mock.reply_once("actions/list-repo-workflows", Reply::new(200, list));
     assert_eq!(

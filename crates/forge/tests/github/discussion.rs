@@ -171,7 +171,10 @@ fn the_present_login_follows_the_id() {
     let mock = Mock::start();
     mock.state().accounts = vec![user(5, "trixie"), user(6, "bea")];
     for (id, login) in [("5", Some("trixie")), ("7", None)] {
-        let stored = Account { id: id.into(), login: "bea".into() };
+        let stored = Account {
+            id: id.into(),
+            login: "bea".into(),
+        };
         assert_eq!(mock.forge.present_login(&stored).unwrap().as_deref(), login);
     }
 }

@@ -1,6 +1,8 @@
 //! Merging, and updating and deleting branches.
 
-use git_quorum_forge::{CheckState, Error, MergeMethod, MergeOutcome, Result, Status, UpdateOutcome};
+use git_quorum_forge::{
+    CheckState, Error, MergeMethod, MergeOutcome, Result, Status, UpdateOutcome,
+};
 use serde_json::json;
 
 use crate::mock::{Mock, Reply, commit};
@@ -69,7 +71,10 @@ fn a_blocked_merge_names_the_rules_but_no_status_that_has_passed() {
         ..Status::default()
     };
     mock.forge.post_status(&commit(1), &ours).unwrap();
-    assert!(refusal(&mock).ends_with("approve; all threads must be resolved; the check licence must pass."));
+    assert!(
+        refusal(&mock)
+            .ends_with("approve; all threads must be resolved; the check licence must pass.")
+    );
 }
 
 #[test]

@@ -25,6 +25,9 @@ pub struct SettingsArgs {
     /// After how many seconds CI without a result goes to a person.
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(1..))]
     ci_timeout: Option<u32>,
+    /// Let a request wait if all its expected workflows were skipped, as new panels do.
+    #[arg(long)]
+    require_run: bool,
     /// How many reviews the changes of one author get in a day, on each machine.
     #[arg(long, value_name = "N")]
     reviews_per_day: Option<u32>,
@@ -66,6 +69,7 @@ pub fn run(args: SettingsArgs) -> CommandResult {
         requests: args.requests.into_options()?,
         wait_for_reviewer: args.wait_for_reviewer,
         ci_timeout: args.ci_timeout,
+        require_run: args.require_run,
         reviews_per_day: args.reviews_per_day,
         guard_binaries: args.guard_binaries,
         merge_method: args.merge_method,

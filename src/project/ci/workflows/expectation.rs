@@ -19,6 +19,10 @@ pub(crate) struct Versions<T> {
 pub(crate) struct Choice<'a> {
     pub named: &'a [String],
     pub ignored: &'a [String],
+    /// The workflows that were switched off when she signed. They are awaited only if named.
+    pub disabled: &'a [String],
+    /// Whether our own advice workflow is ignored unless she has named it.
+    pub ignores_advice: bool,
     /// Whether workflows are awaited even if she has not named them.
     pub awaits_workflows: bool,
 }
@@ -29,6 +33,8 @@ pub(crate) struct Expectation {
     /// The workflow files and statuses that must appear.
     pub awaited: BTreeMap<String, Basis>,
     pub demand: Demand,
+    /// The names whose results do not matter.
+    pub ignored: Vec<String>,
     /// The `name` of each workflow, by its file.
     pub titles: BTreeMap<String, String>,
     /// The workflows that a request starts only when it is closed.
@@ -68,7 +74,16 @@ impl Expectation {
         occasion: &Occasion<'_>,
         choice: &Choice<'_>,
     ) -> Self {
-        let mut expectation = Self::default();
+        let mut expectation = Self {
+            ignored: choice.ignored.to_vec(),
+            ..Self::default()
+        };
+        if choice.ignores_advice {
+            let advice = versions.advice().into_iter();
+            expectation
+                .ignored
+                .extend(advice.filter(|it| !choice.named.contains(it)));
+        }
         for (path, workflow) in versions.merged() {
             let file = &workflow.file;
             let mut names = Vec::from_iter(
@@ -77,7 +92,10 @@ impl Expectation {
                     .iter()
                     .filter(|it| may_report(workflow, it, occasion)),
             );
-            if choice.awaits_workflows && workflow.firing(occasion, None) == Firing::Fires {
+            if choice.awaits_workflows
+                && !choice.disabled.contains(file)
+                && workflow.firing(occasion, None) == Firing::Fires
+            {
                 names.push(file);
             }
             for name in names {
@@ -95,7 +113,7 @@ impl Expectation {
         }
         expectation
             .awaited
-            .retain(|name, _| !choice.ignored.contains(name));
+            .retain(|name, _| !expectation.ignored.contains(name));
 
         // Gitea runs the files of the head, so their titles win.
         for workflow in versions.target.0.values().chain(versions.head.0.values()) {
@@ -106,7 +124,7 @@ impl Expectation {
         for workflow in versions.target.0.values() {
             let file = &workflow.file;
             match demand(workflow, occasion) {
-                _ if choice.ignored.contains(file) => {}
+                _ if expectation.ignored.contains(file) || choice.disabled.contains(file) => {}
                 Demand::NoWorkflow if !expectation.awaited.contains_key(file) => {
                     expectation.chores.insert(file.clone());
                 }
@@ -122,6 +140,14 @@ impl Expectation {
 }
 
 impl<'a> Versions<&'a Workflows> {
+    /// Returns the files that only post our own review. No request can turn tests into advice.
+    fn advice(self) -> Vec<String> {
+        let mut files = self.head.advice();
+        files.retain(|it| !self.target.knows(it));
+        files.extend(self.target.advice());
+        files
+    }
+
     /// Returns the target's workflows, with the request's own changes to their triggers.
     fn merged(self) -> BTreeMap<&'a String, &'a Workflow> {
         let mut merged = BTreeMap::from_iter(&self.target.0);
@@ -155,8 +181,7 @@ fn basis(workflow: &Workflow, at_head: Option<&Workflow>, occasion: &Occasion<'_
         .filter(|it| it.firing(occasion) >= Firing::Optional);
     if let Err(why) = &workflow.triggers {
         Basis::Unreadable(format!(
-            "The triggers of {} are unknown, because {why}. Repair the file in a pull request, or \
-             add it to the list in `git quorum start --ignore-ci LIST`.",
+            "The triggers of {} are unknown, because {why}. Repair the file in a pull request.",
             workflow.file
         ))
     } else if at_head.is_none_or(|it| !it.has_triggers_of(workflow)) {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use git_quorum_forge::Kind;
 use serde_json::Value;
 
+use super::advice::is_advice;
 use super::trigger::{Event, Firing, Occasion, Trigger};
 use crate::project::ci::yaml;
 
@@ -21,6 +22,8 @@ pub(super) struct Workflow {
     pub file: String,
     /// Its `name`, which may be empty.
     pub title: String,
+    /// Whether it only posts our own review.
+    pub is_advice: bool,
     on: Value,
     /// The error says why the file cannot be read.
     pub triggers: Result<Vec<Trigger>, String>,
@@ -46,6 +49,7 @@ impl Workflows {
         let workflow = Workflow {
             file: path.rsplit('/').next().unwrap_or(path).to_owned(),
             title: yaml::texts(&field("name").unwrap_or_default()).concat(),
+            is_advice: is_advice(&field("jobs").unwrap_or_default()),
             triggers: if is_commented_out(text) {
                 Ok(Vec::new())
             } else {
@@ -62,6 +66,12 @@ impl Workflows {
             .values()
             .map(|it| (it.file.clone(), it.applies(target, None, Firing::Fires)))
             .collect()
+    }
+
+    /// Returns the files that only post our own review.
+    pub fn advice(&self) -> Vec<String> {
+        let workflows = self.0.values().filter(|it| it.is_advice);
+        workflows.map(|it| it.file.clone()).collect()
     }
 
     /// Says how a name applies that the owner expects. `None` if no workflow explains it.

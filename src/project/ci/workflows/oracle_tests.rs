@@ -59,6 +59,8 @@ fn expectation(
     let choice = Choice {
         named: &[],
         ignored: &[],
+        disabled: &[],
+        ignores_advice: true,
         awaits_workflows: true,
     };
     Expectation::of(versions, &Occasion::of(request, &paths), &choice)

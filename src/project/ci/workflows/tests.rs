@@ -11,6 +11,8 @@ const BROKEN: &str = "on: [";
 const ALL: Choice<'_> = Choice {
     named: &[],
     ignored: &[],
+    disabled: &[],
+    ignores_advice: true,
     awaits_workflows: true,
 };
 
@@ -164,8 +166,8 @@ fn a_name_is_awaited_unless_its_own_triggers_exclude_the_request() {
         let named = &[name.to_owned()];
         let choice = Choice {
             named,
-            ignored: &[],
             awaits_workflows: false,
+            ..ALL
         };
         let awaited = Vec::from_iter(expect(texts, &choice, false).awaited.into_keys());
         assert_eq!(awaited, is_awaited.then_some(name).as_slice(), "{texts:?}");
@@ -219,5 +221,36 @@ fn a_branch_that_looks_like_a_number_keeps_its_last_zero() {
         ("70", Applies::Never),
     ] {
         assert_eq!(workflows.summary(target)["ci.yml"], applies, "{target}");
+    }
+}
+
+#[test]
+fn only_a_workflow_that_does_nothing_but_review_is_advice() {
+    let guide = include_str!("../../../../docs/guides/action.md");
+    let advice = guide
+        .split("```")
+        .nth(1)
+        .unwrap()
+        .strip_prefix("yaml")
+        .unwrap();
+    let with_steps = |steps| format!("{ALWAYS}\njobs: {{a: {{steps: [{steps}]}}}}");
+    let by_command = with_steps("{run: git quorum preview --post}");
+    let with_tests = with_steps("{run: npm install && npm test}, {uses: a/git-quorum@1}");
+    let with_job = format!("{advice}  test: {{uses: ./tests.yml}}");
+    for (texts, is_ci) in [
+        ([advice; 3], false),
+        (["", "", advice], false),
+        ([by_command.as_str(); 3], false),
+        ([with_tests.as_str(); 3], true),
+        ([with_job.as_str(); 3], true),
+        ([ALWAYS, ALWAYS, advice], true),
+    ] {
+        let expectation = expect(texts, &ALL, false);
+        assert_eq!(
+            expectation.awaited.contains_key("ci.yml"),
+            is_ci,
+            "{texts:?}"
+        );
+        assert_eq!(expectation.ignored.is_empty(), is_ci, "{texts:?}");
     }
 }

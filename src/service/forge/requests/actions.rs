@@ -3,8 +3,13 @@
 //! A write that fails may still have happened. So whatever it concerns is read again before the
 //! reconciler can plan it a second time.
 
-use git_quorum_forge::{CheckState, MergeMethod, MergeOutcome, NewRequest, Result, UpdateOutcome};
+use std::collections::BTreeMap;
 
+use git_quorum_forge::{
+    CheckState, Error, MergeMethod, MergeOutcome, NewRequest, Result, UpdateOutcome,
+};
+
+use super::marker::{Marker, Purpose};
 use super::reader::{Poll, Reader};
 use super::reconciler::{Action, PageWrite};
 use super::settings::STATUS;
@@ -16,6 +21,8 @@ use crate::service::forge::schedule::Urgency;
 pub(super) struct Writes<'a> {
     poll: &'a Poll<'a>,
     reader: &'a mut Reader,
+    /// The maintainers' logins as the reconciler knew them.
+    planned_logins: BTreeMap<String, Option<String>>,
     has_merged: bool,
 }
 
@@ -23,6 +30,7 @@ impl<'a> Writes<'a> {
     pub fn new(poll: &'a Poll<'a>, reader: &'a mut Reader) -> Self {
         Self {
             poll,
+            planned_logins: reader.view.logins.clone(),
             reader,
             has_merged: false,
         }
@@ -51,6 +59,9 @@ impl<'a> Writes<'a> {
             }
             Action::Write(number, write) => {
                 self.reader.forget_conversation(*number);
+                if !self.confirm_post(*number, &write.new_markers())? {
+                    return Ok(());
+                }
                 match write {
                     PageWrite::Comment(body) => forge.post_comment(*number, body),
                     PageWrite::Review(review) => forge.post_review(*number, review),
@@ -90,6 +101,34 @@ impl<'a> Writes<'a> {
         }
     }
 
+    /// Reads what may have changed since a post was planned, because it will notify people and
+    /// cannot be taken back. Returns whether it is still right.
+    fn confirm_post(&mut self, number: u64, markers: &[Marker]) -> Result<bool> {
+        let has = |purpose| markers.iter().any(|it| it.purpose == purpose);
+        if has(Purpose::Summary) {
+            // A summary mentions nobody, so an edit can correct its logins.
+            self.reader.forget_logins();
+        }
+        if has(Purpose::Call) {
+            self.reader.read_logins(self.poll)?;
+            if self.reader.view.logins != self.planned_logins {
+                return Ok(false);
+            }
+        }
+        let machines = self.reader.machines();
+        if machines.is_empty() || !markers.iter().any(Marker::is_for_all_machines) {
+            return Ok(true);
+        }
+        // A slow speaker may have been replaced meanwhile, or its predecessor may have caught up.
+        let posts = self.poll.forge.posts(number)?;
+        let is_posted = posts
+            .iter()
+            .filter(|it| machines.contains(&it.author.id))
+            .flat_map(|it| Marker::all_in(&it.body))
+            .any(|old| markers.iter().any(|new| new.repeats(&old)));
+        Ok(!is_posted)
+    }
+
     fn open(&mut self, new: &NewRequest) -> Result<()> {
         let request = match self.poll.forge.existing_request(new)? {
             Some(request) => request,
@@ -105,7 +144,11 @@ impl<'a> Writes<'a> {
         }
         // Until the forge answers, it may have merged.
         self.has_merged = true;
-        match self.poll.forge.merge(number, &head.to_string(), method)? {
+        let outcome = self.poll.forge.merge(number, &head.to_string(), method);
+        if let Err(error @ Error::Forbidden { .. }) = &outcome {
+            self.refuse(number, error.to_string());
+        }
+        match outcome? {
             MergeOutcome::Merged { .. } => {
                 return self.reader.read_request(self.poll.forge, number);
             }
@@ -132,6 +175,23 @@ impl<'a> Writes<'a> {
                 _ => self.poll.now,
             };
             seen.refusal = Some(Refusal::Because { message, since });
+        }
+    }
+}
+
+impl PageWrite {
+    /// Returns the markers of the posts that the write adds.
+    fn new_markers(&self) -> Vec<Marker> {
+        match self {
+            Self::Comment(body) => Marker::all_in(body).collect(),
+            Self::Review(review) => {
+                let at_lines = review.comments.iter().map(|it| it.body.as_str());
+                at_lines
+                    .chain([review.body.as_str()])
+                    .flat_map(Marker::all_in)
+                    .collect()
+            }
+            Self::Edit(..) | Self::Resolve { .. } => Vec::new(),
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use git_quorum_forge::{Account, Answer, Post, PostKind, text};
 
-/// The word with which a command begins.
-pub(super) const PREFIX: &str = "/quorum";
+use super::near_miss::is_near_miss;
+use super::verb::{PREFIX, Verb};
 
 /// How many commands of one post are read.
 const PER_POST: usize = 5;
@@ -33,41 +33,12 @@ pub(crate) struct Command {
     pub is_near_start: bool,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Verb {
-    Dispute,
-    Accept,
-    Dismiss,
-    Waive,
-}
-
 /// The kind of post that has a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Place {
     Comment,
     Review,
     Reply,
-}
-
-impl Verb {
-    pub const ALL: [Self; 4] = [Self::Dispute, Self::Accept, Self::Dismiss, Self::Waive];
-
-    fn word(self) -> &'static str {
-        match self {
-            Self::Dispute => "dispute",
-            Self::Accept => "accept",
-            Self::Dismiss => "dismiss",
-            Self::Waive => "waive",
-        }
-    }
-
-    /// Returns the command as a code span, which gives no command itself.
-    pub fn usage(self, code: &str) -> String {
-        match self {
-            Self::Dispute => format!("`{PREFIX} {} WHY`", self.word()),
-            _ => format!("`{PREFIX} {} {code} WHY`", self.word()),
-        }
-    }
 }
 
 impl Place {
@@ -112,7 +83,7 @@ impl Command {
         let verb = Verb::ALL.into_iter().find(|it| it.word() == word);
         let (code, why) = match verb {
             None | Some(Verb::Dispute) => (String::new(), rest),
-            Some(_) => first_word(rest),
+            Some(_) => first_word(rest.trim_start()),
         };
         Self {
             verb,
@@ -134,15 +105,8 @@ impl Command {
     }
 }
 
-/// Returns whether a post begins with what was meant as a command, such as one pasted as code.
-fn is_near_miss(body: &str) -> bool {
-    let bare = body.trim_start_matches(|it: char| it.is_whitespace() || "`-*".contains(it));
-    bare.strip_prefix(PREFIX)
-        .is_some_and(|rest| rest.starts_with([' ', ':']))
-}
-
 /// Cuts off what a mail program or a bot has appended, because a reason is signed and published.
-/// A dispute may quote its evidence.
+/// Only a dispute goes on after the command's paragraph, and it may quote its evidence.
 fn without_trailer(why: &str, verb: Option<Verb>) -> String {
     let mut own = Vec::new();
     let mut lines = why.lines().peekable();
@@ -151,18 +115,45 @@ fn without_trailer(why: &str, verb: Option<Verb>) -> String {
         let wrapped = lines.peek().filter(|it| !it.starts_with("On "));
         let introduces_mail = line.starts_with("On ")
             && (line.ends_with("wrote:") || wrapped.is_some_and(|it| it.ends_with("wrote:")));
-        let is_foreign = line.starts_with('>') || line.starts_with("<!--");
-        if line == "-- " || introduces_mail || (is_foreign && verb != Some(Verb::Dispute)) {
+        let is_separator =
+            line == "-- " || line.starts_with("_____") || line.starts_with("-----Original");
+        // The first line is the rest of the command's own line.
+        let ends_paragraph = (line.trim().is_empty() && !own.is_empty())
+            || line.trim_end() == "--"
+            || line.trim_start().starts_with('>')
+            || line.trim_start().starts_with("<!--");
+        if is_separator || introduces_mail || (ends_paragraph && verb != Some(Verb::Dispute)) {
             break;
         }
         own.push(line);
     }
-    own.join("\n").trim_end().to_owned()
+    own.join("\n").trim().to_owned()
 }
 
 /// Returns the first word in lower case and without punctuation around it, and the rest.
 fn first_word(text: &str) -> (String, &str) {
-    let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    let (word, rest) = text.split_at(text.find(char::is_whitespace).unwrap_or(text.len()));
     let bare = word.trim_matches(|it: char| it.is_ascii_punctuation());
-    (bare.to_lowercase(), rest.trim())
+    (bare.to_lowercase(), rest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_dispute_goes_on_after_its_paragraph_and_never_into_a_quoted_mail() {
+        let mail = "\r\n \r\nBea, 555 0100\r\n\r\n________________\r\nFrom: Ann";
+        for (command, why) in [
+            ("accept 1234abcd We fix\r\nit later.", "We fix\nit later."),
+            ("dismiss 1234abcd\r\nIt is fine.", "It is fine."),
+            ("waive 1234abcd Flaky.\r\n--\r\nBea", "Flaky."),
+            ("waive 1234abcd", ""),
+            ("dispute No.", "No.\n \nBea, 555 0100"),
+        ] {
+            let mut post = Post::default();
+            post.body = format!("/quorum {command}{mail}");
+            assert_eq!(Command::all_in(&post)[0].why, why, "{command}");
+        }
+    }
 }

@@ -21,12 +21,16 @@ pub(crate) struct Conversation {
     /// The links to the panel's summaries, and to those of panels that are not its machines.
     pub summary_links: BTreeSet<String>,
     pub threads: Vec<OwnThread>,
+    /// Whether a rate limit hides which of them are resolved.
+    pub lacks_thread_states: bool,
     /// The oldest first.
     pub commands: Vec<Command>,
     /// The reviews that stand, one for each account at most.
     pub reviews: Vec<PersonsReview>,
     /// The oldest first. They are read only if maintainers or automatic merges need them.
     pub pushes: Vec<Push>,
+    /// Whether that record is incomplete, and will be read again soon.
+    pub awaits_pushes: bool,
     /// Whether a program has opened the request, which anybody may have told to do so.
     pub is_opened_by_agent: bool,
     /// The event that added the label. `None` unless a writer added it.

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum_forge::{Account, Answer, Forge, Kind, Post, PostKind, Push, Result};
+use git_quorum_forge::{Account, Answer, Error, Forge, Kind, Post, PostKind, Push, Result};
 
-use super::command::{Command, Place, Verb};
+use super::command::{Command, Place};
 use super::conversation::{Conversation, OwnThread, PersonsReview};
 use super::marker::{Marker, Purpose};
 use super::settings::RequestSettings;
+use super::verb::Verb;
 use super::view::{LABEL, SeenRequest};
 use crate::id::Oid;
 
@@ -60,7 +61,13 @@ impl ConversationReader {
         self.summary = conversation.summary.as_ref().map(|it| it.id);
         self.add_access(source, &posts, &mut conversation)?;
         if !conversation.threads.is_empty() {
-            let states = forge.threads(request.number)?.unwrap_or_default();
+            let states = match forge.threads(request.number) {
+                Err(Error::BudgetSpent) => {
+                    conversation.lacks_thread_states = true;
+                    Vec::new()
+                }
+                states => states?.unwrap_or_default(),
+            };
             for thread in &mut conversation.threads {
                 thread.state = states
                     .iter()
@@ -77,6 +84,7 @@ impl ConversationReader {
         if has_maintainers || settings.merges(request) {
             self.read_pushes(*forge, seen)?;
             conversation.pushes = self.pushes.clone();
+            conversation.awaits_pushes = self.retries > 0;
             if conversation.reviews.iter().any(|it| it.approves)
                 && let Some(time) = forge.retargeted_at(request.number)?
             {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-const START: &str = "<!-- git-quorum ";
+pub(super) const START: &str = "<!-- git-quorum ";
 const END: &str = " -->";
 
 /// What a post of the panel is for. A key has no white space.
@@ -66,6 +66,19 @@ impl Purpose {
 }
 
 impl Marker {
+    /// Returns whether one machine posts it for all. Each speaker has a summary of its own.
+    pub fn is_for_all_machines(&self) -> bool {
+        !matches!(self.purpose, Purpose::Summary | Purpose::End)
+    }
+
+    /// Returns whether a post with this marker is needless after one with `old`.
+    pub fn repeats(&self, old: &Self) -> bool {
+        let answers = |it: &Self| matches!(it.purpose, Purpose::Answer | Purpose::Refusal);
+        self.is_for_all_machines()
+            && self.key == old.key
+            && (self.purpose == old.purpose || (answers(self) && answers(old)))
+    }
+
     /// Returns the markers of a post. Each is a whole line, so a quotation has none.
     pub fn all_in(body: &str) -> impl Iterator<Item = Self> {
         body.lines().filter_map(|line| {

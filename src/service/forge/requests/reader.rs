@@ -13,7 +13,7 @@ use super::conversation_reader::{ConversationReader, Source};
 use super::failures::failed_call;
 use super::settings::RequestSettings;
 use super::view::{ForgeView, SeenRequest};
-use crate::backoff::time_between;
+use crate::backoff::{time_between, time_left};
 use crate::charter::RefName;
 use crate::client;
 use crate::id::Oid;
@@ -27,7 +27,8 @@ const ACTIVE: Duration = Duration::from_secs(900);
 /// How many unchanged requests have their posts read again in each poll.
 const CONVERSATIONS_PER_POLL: usize = 2;
 
-/// How often all open requests are listed, in case a poll has missed a change.
+/// How often all open requests are listed, in case a poll has missed a change. The maintainers are
+/// looked up as often.
 const FULL_LISTING: Duration = Duration::from_secs(3600);
 
 /// What a panel has read, and what it remembers between two polls.
@@ -41,6 +42,8 @@ pub(crate) struct Reader {
     /// When the forge last had news, or CI had no result yet.
     active_at: Option<i64>,
     listed_at: i64,
+    /// When a poll has last looked the maintainers up.
+    looked_up_at: Option<i64>,
 }
 
 /// What one poll needs.
@@ -72,6 +75,26 @@ impl Poll<'_> {
         self.branches
             .iter()
             .any(|it| it.short() == seen.request.target)
+    }
+
+    /// Notes an error that concerns only `what`, and returns any other.
+    fn tolerate(
+        &self,
+        result: Result<()>,
+        what: &str,
+        errors: &mut Vec<client::Error>,
+    ) -> Result<()> {
+        let Err(error) = result else {
+            return Ok(());
+        };
+        if matches!(error, Error::Unreachable { .. }) {
+            // One huge request can time out while the forge answers everything else.
+            self.forge.account()?;
+        } else if error.stops_all_calls() {
+            return Err(error);
+        }
+        errors.push(failed_call(&format!("read {what}"), &error));
+        Ok(())
     }
 }
 
@@ -152,7 +175,14 @@ impl Reader {
 
     /// Reads what has changed. An error that concerns one request is added to `errors`.
     pub fn poll(&mut self, poll: &Poll<'_>, errors: &mut Vec<client::Error>) -> Result<()> {
-        self.read_requests(poll)?;
+        for number in self.read_requests(poll)? {
+            let read = self.read_request(poll.forge, number);
+            poll.tolerate(read, &format!("pull request #{number}"), errors)?;
+        }
+        if time_left(self.looked_up_at, FULL_LISTING, poll.now).is_zero() {
+            poll.tolerate(self.read_logins(poll), "the maintainers' logins", errors)?;
+            self.looked_up_at = Some(poll.now);
+        }
         let mut heads = BTreeSet::new();
         let mut unread = Vec::new();
         for (number, seen) in &self.view.requests {
@@ -168,7 +198,7 @@ impl Reader {
         }
         for number in unread {
             let read = self.read_conversation(poll, number);
-            tolerate(read, &format!("pull request #{number}"), errors)?;
+            poll.tolerate(read, &format!("pull request #{number}"), errors)?;
         }
         heads.extend(&poll.wanted.commits);
         self.view.ci.retain(|commit, _| heads.contains(commit));
@@ -176,13 +206,26 @@ impl Reader {
         heads.retain(|commit| !self.ci.fresh.contains(commit));
         for commit in heads {
             let read = self.read_ci(poll, commit);
-            tolerate(read, &format!("the CI of {}", commit.short()), errors)?;
+            poll.tolerate(read, &format!("the CI of {}", commit.short()), errors)?;
         }
         Ok(())
     }
 
-    /// Learns of every request that has changed.
-    pub fn read_requests(&mut self, poll: &Poll<'_>) -> Result<()> {
+    /// Has the next poll look the maintainers up again.
+    pub fn forget_logins(&mut self) {
+        self.looked_up_at = None;
+    }
+
+    pub fn read_logins(&mut self, poll: &Poll<'_>) -> Result<()> {
+        for maintainer in &poll.settings.maintainers {
+            let login = poll.forge.present_login(maintainer)?;
+            self.view.logins.insert(maintainer.id.clone(), login);
+        }
+        Ok(())
+    }
+
+    /// Learns of every request that has changed. Returns those that must be read one by one.
+    fn read_requests(&mut self, poll: &Poll<'_>) -> Result<BTreeSet<u64>> {
         let forge = poll.forge;
         if let Some((_, cursor)) = &mut self.session {
             let changes = forge.changed_requests(cursor)?;
@@ -202,20 +245,18 @@ impl Reader {
             self.session = Some((account.id, cursor));
             self.listed_at = poll.now;
         }
+        let mut unread = poll.wanted.requests.clone();
+        unread.retain(|number| !self.view.requests.contains_key(number));
         if time_between(self.listed_at, poll.now) >= FULL_LISTING {
-            self.list_again(forge)?;
+            unread.extend(self.list_again(forge)?);
             self.listed_at = poll.now;
         }
-        for number in &poll.wanted.requests {
-            if !self.view.requests.contains_key(number) {
-                self.read_request(forge, *number)?;
-            }
-        }
-        Ok(())
+        Ok(unread)
     }
 
     /// Takes up what the polls have missed. No forge says how late its list of changes can be.
-    fn list_again(&mut self, forge: &dyn Forge) -> Result<()> {
+    /// Returns the requests that seem to be open no longer.
+    fn list_again(&mut self, forge: &dyn Forge) -> Result<BTreeSet<u64>> {
         let known = self.view.requests.iter();
         let open = known.filter(|(_, seen)| seen.is_open());
         let mut unlisted = BTreeSet::from_iter(open.map(|(number, _)| *number));
@@ -224,9 +265,7 @@ impl Reader {
                 self.update(request)?;
             }
         }
-        unlisted
-            .into_iter()
-            .try_for_each(|number| self.read_request(forge, number))
+        Ok(unlisted)
     }
 
     /// Returns whether the view has a request as it is now.
@@ -340,16 +379,5 @@ impl Reader {
         }
         self.view.ci.insert(commit, ci);
         Ok(())
-    }
-}
-
-/// Notes an error that concerns only `what`, and returns any other.
-fn tolerate(result: Result<()>, what: &str, errors: &mut Vec<client::Error>) -> Result<()> {
-    match result {
-        Err(error) if !error.stops_all_calls() => {
-            errors.push(failed_call(&format!("read {what}"), &error));
-            Ok(())
-        }
-        result => result,
     }
 }

@@ -45,6 +45,12 @@ pub(crate) struct RequestSettings {
     /// The workflow files and statuses whose results do not matter.
     #[serde(default)]
     pub ignore: Vec<String>,
+    /// The workflow files that were switched off when the owner signed.
+    #[serde(default)]
+    pub disabled: Vec<String>,
+    /// Whether neither other CI nor our advice workflow can stand in for the expected workflows.
+    #[serde(default)]
+    pub require_run: bool,
     /// `None` until the owner has signed a rule. See [`RequestSettings::ci_rule`].
     pub await_ci: Option<CiRule>,
     #[serde(default)]
@@ -107,6 +113,8 @@ impl RequestSettings {
         Choice {
             named: &self.expect,
             ignored: &self.ignore,
+            disabled: &self.disabled,
+            ignores_advice: self.require_run,
             awaits_workflows: self.ci_rule() == CiRule::Workflows,
         }
     }

@@ -31,6 +31,8 @@ pub(crate) struct ForgeView {
     pub merges: BTreeMap<u64, SeenMerge>,
     /// The CI of the heads of open requests, and of the other commits that were asked for.
     pub ci: BTreeMap<Oid, SeenCi>,
+    /// The present login of each maintainer by her id, or `None` if the account is gone.
+    pub logins: BTreeMap<String, Option<String>>,
     /// The local changes whose branches the forge has.
     pub own_branches: BTreeSet<EntryId>,
     /// What the panel intended when the visit began.
@@ -104,6 +106,20 @@ pub(crate) enum Intent {
     },
     Receipt(EntryId),
     Revoke(EntryId),
+}
+
+impl ForgeView {
+    /// Returns the present logins of those maintainers who still have an account.
+    pub fn logins_of<'a>(
+        &'a self,
+        maintainers: impl IntoIterator<Item = &'a Account>,
+    ) -> Vec<&'a str> {
+        let login_of = |account: &'a Account| match self.logins.get(&account.id) {
+            Some(present) => present.as_deref(),
+            None => Some(account.login.as_str()),
+        };
+        maintainers.into_iter().filter_map(login_of).collect()
+    }
 }
 
 impl SeenCi {

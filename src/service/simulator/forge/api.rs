@@ -47,6 +47,14 @@ impl<'a> Api<'a> {
         }
     }
 
+    fn read<T>(&self, number: u64, respond: impl FnOnce(&mut Site) -> T) -> Result<T> {
+        let response = self.call(respond)?;
+        match &self.site().unreadable {
+            Some((unreadable, error)) if *unreadable == number => Err(error.clone()),
+            _ => Ok(response),
+        }
+    }
+
     fn write<T>(&self, respond: impl FnOnce(&mut Site) -> T) -> Result<T> {
         if self.site().refuses_writes_of == Some(self.login) {
             let permission = "write".to_owned();
@@ -107,7 +115,15 @@ impl Forge for Api<'_> {
     }
 
     fn may_write(&self, who: &Account) -> Result<Answer> {
-        self.call(|_| Answer::from(*who == account(WRITER)))
+        self.call(|site| match site.hides_access_of {
+            Some(login) if login == who.login => Answer::Unknown,
+            _ => Answer::from(*who == account(WRITER)),
+        })
+    }
+
+    fn present_login(&self, who: &Account) -> Result<Option<String>> {
+        let changed = self.call(|site| site.new_logins.get(&who.id).cloned())?;
+        Ok(changed.unwrap_or_else(|| Some(who.login.clone())))
     }
 
     fn open_requests(&self) -> Result<Vec<Request>> {
@@ -115,7 +131,9 @@ impl Forge for Api<'_> {
     }
 
     fn request(&self, number: u64) -> Result<Request> {
-        let found = self.call(|site| site.pulls.get(&number).map(|it| it.request.clone()))?;
+        let found = self.read(number, |site| {
+            site.pulls.get(&number).map(|it| it.request.clone())
+        })?;
         found.ok_or(Error::NotFound)
     }
 
@@ -209,7 +227,7 @@ impl Forge for Api<'_> {
     }
 
     fn posts(&self, number: u64) -> Result<Vec<Post>> {
-        self.call(|site| {
+        self.read(number, |site| {
             // GitHub has three lists of them.
             site.calls += 2;
             site.pulls[&number].page.posts.clone()
@@ -246,6 +264,9 @@ impl Forge for Api<'_> {
     }
 
     fn threads(&self, number: u64) -> Result<Option<Vec<Thread>>> {
+        if !self.site().has_graphql_budget {
+            return Err(Error::BudgetSpent);
+        }
         self.call(|site| Some(site.pulls[&number].page.threads()))
     }
 
@@ -341,6 +362,10 @@ fn merge(site: &mut Site, number: u64, head: Oid) -> MergeOutcome {
     }
     if let RequestState::Merged { commit } = request.state {
         return MergeOutcome::Merged { commit };
+    }
+    if let Some(rule) = site.unmet_rule {
+        let message = rule.to_owned();
+        return MergeOutcome::Refused { message };
     }
     if site.requires_update && site.change_of(number).0 != site.main {
         return MergeOutcome::Behind;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use git_quorum_forge::{Post, PostKind, ReviewState, Thread};
 
-use super::site::{Site, account};
+use super::site::Site;
 use crate::service::forge::requests::marker::{Marker, Purpose};
 
 /// The most characters that GitHub takes in a post.
@@ -83,7 +83,7 @@ impl Site {
         assert!(body.chars().count() <= POST_CHARS);
         let mut post = Post::default();
         post.id = self.changes;
-        post.author = account(by);
+        post.author = self.holder_of(by);
         post.body = body.to_owned();
         let pull = self.edit(number);
         post.url = format!("{}#post-{}", pull.request.url, post.id);

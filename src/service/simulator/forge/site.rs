@@ -100,6 +100,15 @@ pub struct Site {
     pub refuses_calls_of: Option<&'static str>,
     /// What every call of the API fails with.
     pub outage: Option<Error>,
+    /// What the reads of one request fail with.
+    pub unreadable: Option<(u64, Error)>,
+    pub has_graphql_budget: bool,
+    /// The rule under which the API merges nothing.
+    pub unmet_rule: Option<&'static str>,
+    /// The logins that have changed, by the ids of their accounts. A deleted one has none.
+    pub new_logins: BTreeMap<String, Option<String>>,
+    /// The login whose permission the API does not tell.
+    pub hides_access_of: Option<&'static str>,
     /// What the next write reports, although it succeeds.
     pub lost_response: Option<Error>,
     /// What happens after so many more calls. A look at the branch counts as a call.
@@ -150,6 +159,11 @@ impl Site {
             refuses_writes_of: None,
             refuses_calls_of: None,
             outage: None,
+            unreadable: None,
+            has_graphql_budget: true,
+            unmet_rule: None,
+            new_logins: BTreeMap::new(),
+            hides_access_of: None,
             lost_response: None,
             interruption: None,
             calls: 0,
@@ -163,6 +177,18 @@ impl Site {
             entries: BTreeMap::new(),
             changes: 0,
         }
+    }
+
+    /// Returns the account that has a login now. A stranger takes each one that is given up.
+    pub fn holder_of(&self, login: &str) -> Account {
+        let mut holder = account(login);
+        let mut renamed = self.new_logins.iter();
+        if let Some((id, _)) = renamed.find(|(_, it)| it.as_deref() == Some(login)) {
+            holder.id.clone_from(id);
+        } else if self.new_logins.contains_key(&holder.id) {
+            holder.id += "-stranger";
+        }
+        holder
     }
 
     pub fn request(&self, number: u64) -> &Request {

@@ -131,6 +131,9 @@ impl Schedule {
                 request.branch.starts_with("bot/") && !request.is_fork && !request.is_draft;
             assert!(!(is_good && is_automatic), "#{number} is not merged");
         }
+        for number in self.waiting() {
+            self.world.follow_page(number);
+        }
     }
 
     /// Returns the open requests for the branch that nobody has merged by hand.

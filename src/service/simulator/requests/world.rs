@@ -250,6 +250,7 @@ impl World {
 
     /// Lets a panel take a step: first its driver, and then its planner and its members.
     fn step(&mut self, index: usize) {
+        let next_post = self.site.changes;
         let panel = &mut self.panels[index];
         let mut running = panel.running.take().unwrap();
         let reading = running.process.reading(&panel.machine);
@@ -259,6 +260,7 @@ impl World {
             &mut self.site,
             reading,
         );
+        self.check_calls(index, next_post);
         if let Some(Task::Requests(visit)) = task {
             let ledger = &self.panels[index].machine.disk.ledger;
             promises::check_actions(self, ledger, &visit.reader.view, &visit.actions);
@@ -363,10 +365,14 @@ impl World {
 
     /// The owner waives the forge's CI.
     pub fn waive(&mut self, proposal: EntryId) {
+        self.waive_check(proposal, CI_CHECK);
+    }
+
+    pub fn waive_check(&mut self, proposal: EntryId, check: &str) {
         let report = CheckReport {
             evidence: Vec::new(),
             log: None,
-            name: name(CI_CHECK),
+            name: name(check),
             passed: true,
             proposal,
             text: String::new(),

@@ -16,6 +16,10 @@ pub(crate) struct CiChoice {
     pub expect: Vec<String>,
     pub ignore: Vec<String>,
     pub outside: OutsideCi,
+    /// The workflows that were switched off when she last signed.
+    pub disabled: Vec<String>,
+    /// `false` in the settings of 0.5.0, in which any success stands in for skipped workflows.
+    pub requires_run: bool,
 }
 
 impl CiChoice {
@@ -25,6 +29,8 @@ impl CiChoice {
             expect: document.list(PULL_REQUESTS, "expect"),
             ignore: document.list(PULL_REQUESTS, "ignore"),
             outside: document.request_setting("outside_ci").unwrap_or_default(),
+            disabled: document.list(PULL_REQUESTS, "disabled"),
+            requires_run: document.request_setting("require_run").unwrap_or_default(),
         }
     }
 
@@ -33,7 +39,11 @@ impl CiChoice {
         let old = Self::of(document);
         document.set_list(PULL_REQUESTS, "expect", &self.expect)?;
         document.set_list(PULL_REQUESTS, "ignore", &self.ignore)?;
+        document.set_list(PULL_REQUESTS, "disabled", &self.disabled)?;
         let table = document.table(&[PULL_REQUESTS])?;
+        if self.requires_run != old.requires_run {
+            table.insert("require_run", value(self.requires_run));
+        }
         if let Some(rule) = self.rule
             && self.rule != old.rule
         {

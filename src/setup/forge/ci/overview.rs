@@ -21,6 +21,10 @@ pub(crate) struct CiOverview {
     pub unreadable: Vec<String>,
     /// The names whose results do not matter.
     pub ignored: Vec<String>,
+    /// The workflows that no request waits for, because they were disabled when the owner signed.
+    pub disabled: Vec<String>,
+    /// The workflows that are no CI, because they only post a review by git-quorum.
+    pub advice: Vec<String>,
     /// Whether a request needs a result of outside CI that the owner has not named.
     pub has_unnamed: bool,
     /// The other checks that the forge itself requires. Empty if this run has not read its rules.
@@ -46,12 +50,20 @@ impl CiOverview {
         let files = survey.files();
         let mut names = choice.expect.clone();
         if choice.rule == Some(CiRule::Workflows) {
-            names.extend(
-                files
-                    .keys()
-                    .filter(|it| !choice.expect.contains(it))
-                    .cloned(),
-            );
+            let advice = survey.workflows.advice();
+            for file in files
+                .keys()
+                .filter(|it| !choice.expect.contains(it))
+                .cloned()
+            {
+                if choice.disabled.contains(&file) {
+                    overview.disabled.push(file);
+                } else if choice.requires_run && advice.contains(&file) {
+                    overview.advice.push(file);
+                } else {
+                    names.push(file);
+                }
+            }
         }
         names.retain(|it| !choice.ignore.contains(it));
         for name in names {
@@ -105,6 +117,8 @@ impl CiOverview {
                 "Not expected, and ignored even after a failure",
                 &self.ignored,
             ),
+            ("Disabled on the forge, and so not expected", &self.disabled),
+            ("Only a review by git-quorum, and so no CI", &self.advice),
             ("The forge itself also requires", &self.required_by_forge),
         ] {
             if !names.is_empty() {

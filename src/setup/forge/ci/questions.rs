@@ -41,7 +41,7 @@ pub(crate) fn choose(
     choose_as(caller, earlier, request, survey).map(Some)
 }
 
-/// Only a new panel and `--pull-requests` change more than the options name.
+/// Only a new panel and `--pull-requests` change a rule that the options do not name.
 pub(super) fn choose_as(
     caller: Caller<'_>,
     earlier: Option<CiChoice>,
@@ -74,11 +74,18 @@ pub(super) fn choose_as(
         _ => choice.rule = choice.rule.or(Some(CiRule::Workflows)),
     }
     if choice.rule.is_some() {
+        choice.requires_run |= sets_up;
         if has_named {
             choice.outside = OutsideCi::Named;
         } else if sets_up || options.ignore.is_some() {
             note_outside_ci(&mut choice, survey);
         }
+    }
+    if can_sign
+        && choice.rule == Some(CiRule::Workflows)
+        && let Some(disabled) = &survey.disabled
+    {
+        choice.disabled.clone_from(disabled);
     }
     Ok(choice)
 }

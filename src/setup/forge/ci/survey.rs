@@ -21,6 +21,8 @@ pub(crate) struct CiSurvey {
     pub(super) workflows: Workflows,
     /// `None` if the forge was not asked.
     pub(super) sample: Option<api::Result<Sample>>,
+    /// The workflows for requests that are switched off. `None` if the forge has not told.
+    pub(super) disabled: Option<Vec<String>>,
 }
 
 /// What has reported on recent requests, and on the last commit of the branch.
@@ -43,6 +45,7 @@ impl CiSurvey {
             branch: branch.to_owned(),
             workflows: read_workflows(&repo.objects()?, kind, tip)?,
             sample: None,
+            disabled: None,
         })
     }
 
@@ -50,8 +53,26 @@ impl CiSurvey {
     pub fn of_forge(repo: &Repo, forge: &dyn Forge, branch: &str, tip: Oid) -> Result<Self> {
         Ok(Self {
             sample: Some(Sample::read(forge, branch, tip)),
-            ..Self::of_files(repo, forge.address().kind, branch, tip)?
+            ..Self::of_files(repo, forge.address().kind, branch, tip)?.with_states(forge)
         })
+    }
+
+    /// Asks the forge which workflows are switched off.
+    pub fn with_states(mut self, forge: &dyn Forge) -> Self {
+        let mut files = self.files();
+        files.retain(|_, applies| *applies != Applies::Never);
+        if files.is_empty() {
+            self.disabled = Some(Vec::new());
+            return self;
+        }
+        match forge.disabled_workflows() {
+            Ok(all) => {
+                self.disabled = Some(files.into_keys().filter(|it| all.contains(it)).collect())
+            }
+            // Not every forge has this list, and `start` must work while the forge is down.
+            Err(error) => tracing::info!(%error, "the states of the workflows were not read"),
+        }
+        self
     }
 
     pub(super) fn files(&self) -> BTreeMap<String, Applies> {

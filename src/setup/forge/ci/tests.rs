@@ -264,3 +264,42 @@ fn workflows_with_one_title_get_a_warning_if_the_token_sees_only_their_jobs() {
         .add(Kind::Gitea, "ci.yml", "{name: CI, on: push}");
     assert!(!problems(&choice, &survey).contains("apart"));
 }
+
+#[test]
+fn only_the_owners_start_leaves_a_disabled_workflow_out_or_takes_it_back() {
+    let mut survey = project(&[]);
+    let mut choice = by_script(None, &pull_requests(), &survey);
+    for (disabled, warning) in [(&["ci.yml"][..], "is disabled"), (&[], "is enabled again")] {
+        survey.disabled = Some(names(disabled));
+        let by_agent = choose_as(
+            Caller::Agent,
+            Some(choice.clone()),
+            &pull_requests(),
+            &survey,
+        );
+        assert_eq!(by_agent.unwrap(), choice);
+        assert!(problems(&choice, &survey).contains(warning));
+        choice = by_script(Some(choice), &Start::default(), &survey);
+        assert_eq!(CiOverview::of(&choice, &survey, None).disabled, disabled);
+        assert_eq!(problems(&choice, &survey), "");
+    }
+}
+
+#[test]
+fn advice_counts_as_ci_with_a_warning_until_the_owner_signs_the_stricter_rule() {
+    let mut survey = CiSurvey::default();
+    let text = "{on: pull_request, jobs: {a: {steps: [{uses: ann/git-quorum@1}]}}}";
+    survey.workflows.add(Kind::GitHub, "review.yml", text);
+    let old = CiChoice {
+        rule: Some(CiRule::Workflows),
+        ..CiChoice::default()
+    };
+    for (request, is_kept) in [(Start::default(), true), (pull_requests(), false)] {
+        let choice = by_script(Some(old.clone()), &request, &survey);
+        assert_eq!(
+            CiOverview::of(&choice, &survey, None).tests_changes(),
+            is_kept
+        );
+        assert_eq!(problems(&choice, &survey).contains("any success"), is_kept);
+    }
+}

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::choice::CiChoice;
+use super::overview::CiOverview;
 use super::survey::{CiSurvey, Sample};
 use crate::project::ci::workflows::Applies;
 use crate::quote;
-use crate::service::forge::requests::OutsideCi;
+use crate::service::forge::requests::{CiRule, OutsideCi};
 use crate::setup::forge::advice::Advice;
 use crate::wording::{with_and, with_commas};
 
@@ -25,6 +26,18 @@ pub(crate) fn warnings(choice: &CiChoice, survey: &CiSurvey) -> Vec<Advice> {
                 .to_owned(),
         });
     }
+    if choice.rule == Some(CiRule::Workflows) && !choice.requires_run {
+        warnings.push(Advice {
+            check: "forge-ci-skipped",
+            problem: "any success clears a request, even that of a scanner or a review while all \
+                      expected workflows were skipped"
+                .to_owned(),
+            cure: "let the owner run `git quorum start --pull-requests`, or with several machines \
+                   `git quorum machines settings --require-run`"
+                .to_owned(),
+        });
+    }
+    warnings.extend(switched_workflows(choice, survey));
     match &survey.sample {
         None => {}
         Some(Ok(sample)) => {
@@ -72,6 +85,36 @@ fn of_files(choice: &CiChoice, survey: &CiSurvey) -> Vec<Advice> {
         }
     }
     warnings
+}
+
+/// Compares the workflows that are disabled now with those that the settings leave out.
+fn switched_workflows(choice: &CiChoice, survey: &CiSurvey) -> Vec<Advice> {
+    let Some(disabled) = &survey.disabled else {
+        return Vec::new();
+    };
+    let overview = CiOverview::of(choice, survey, None);
+    let expected = overview.always.iter().chain(&overview.by_paths);
+    let awaited_in_vain = expected
+        .filter(|it| disabled.contains(it))
+        .map(|file| Advice {
+            check: "forge-ci-workflows",
+            problem: format!("{file} is disabled on the forge, but requests wait for it"),
+            cure: format!(
+                "enable it, or add {} to --ignore-ci",
+                quote::shell_word(file)
+            ),
+        });
+    let left_out = overview.disabled.iter();
+    let enabled = left_out
+        .filter(|it| !disabled.contains(it))
+        .map(|file| Advice {
+            check: "forge-ci-workflows",
+            problem: format!("{file} is enabled again, but no request waits for it"),
+            cure: "let the owner run `git quorum start`, or with several machines \
+               `git quorum machines settings --token-file FILE`"
+                .to_owned(),
+        });
+    awaited_in_vain.chain(enabled).collect()
 }
 
 fn unknown_names(choice: &CiChoice, survey: &CiSurvey, sample: &Sample) -> Vec<Advice> {

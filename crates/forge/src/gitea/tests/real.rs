@@ -187,7 +187,13 @@ fn the_repository_its_rules_and_its_writers_are_read() {
 #[cfg_attr(not(has_gitea), ignore = "needs gitea")]
 fn no_token_takes_a_writer_in_a_team_for_a_stranger() {
     use Answer::{No, Unknown, Yes};
-    let World { gitea, ann, bot, mut project, .. } = World::new();
+    let World {
+        gitea,
+        ann,
+        bot,
+        mut project,
+        ..
+    } = World::new();
     let [writer, reader, stranger] = ["dan", "eve", "sam"].map(|it| gitea.user(it));
     project.move_to_organization();
     project.add_team(&[&writer], "write");
@@ -200,9 +206,13 @@ fn no_token_takes_a_writer_in_a_team_for_a_stranger() {
         (&bot, [Unknown, Unknown, No]),
     ] {
         let forge = project.connect(user);
-        let answers = [&writer, &reader, &stranger].map(|it| forge.may_write(&it.account()).unwrap());
+        let answers =
+            [&writer, &reader, &stranger].map(|it| forge.may_write(&it.account()).unwrap());
         assert_eq!(answers, expected, "{}", user.name);
-        assert_eq!(forge.tells_who_may_write(), Ok(!expected.contains(&Unknown)));
+        assert_eq!(
+            forge.tells_who_may_write(),
+            Ok(!expected.contains(&Unknown))
+        );
     }
 }
 
@@ -312,6 +322,10 @@ fn the_owner_sees_a_workflow_run_and_a_writer_sees_its_status() {
 
     project.commit(ann, "main", ".gitea/workflows/old.yml", workflow);
     assert_eq!(forge.disabled_workflows(), Ok(Vec::new()));
-    ann.api("PUT", &project.path("/actions/workflows/old.yml/disable"), Value::Null);
+    ann.api(
+        "PUT",
+        &project.path("/actions/workflows/old.yml/disable"),
+        Value::Null,
+    );
     assert_eq!(forge.disabled_workflows().unwrap(), ["old.yml"]);
 }

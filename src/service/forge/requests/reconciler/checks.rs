@@ -11,6 +11,7 @@ use super::untrusted;
 use crate::audit::evidence_line::{EvidenceLine, NoCi};
 use crate::backoff::time_between;
 use crate::client::Result;
+use crate::client::changes::notices::needs_person;
 use crate::client::changes::objection::signed_report;
 use crate::consensus::{ConditionKind, ConditionReport, ProposalReport, head_evidence};
 use crate::id::Oid;
@@ -18,6 +19,11 @@ use crate::ledger::{CheckReport, Statement, limits};
 use crate::project::ci::workflows::Versions;
 use crate::service::forge::requests::settings::{CI_CHECK, CiRule};
 use crate::service::forge::requests::view::SeenRequest;
+use crate::service::state::request::CiHold;
+use crate::wording::{and_more, with_commas};
+
+/// How many runs a report names as passed, and as skipped.
+const NAMED: usize = 20;
 
 /// Plans the report on the CI of a request's head, and returns where that CI stands.
 ///
@@ -63,12 +69,16 @@ fn advance_checks(
     }
     planning.plan.commits.insert(seen.head);
     planning.plan.commits.extend(merge);
-    let ci = state_of(planning, seen, report, merge).unwrap_or_else(|error| {
+    let mut ci = state_of(planning, seen, report, merge).unwrap_or_else(|error| {
         planning.fail(seen, error);
         Ci::Pending(Wait::default())
     });
-    let (text, evidence) = match &ci {
-        Ci::Passed { links } => ("The forge's CI has passed.".to_owned(), web_links(links)),
+    let (text, evidence) = match &mut ci {
+        Ci::Passed {
+            passed,
+            skipped,
+            links,
+        } => describe_pass(passed, skipped, links),
         Ci::NothingRan(why) => (
             format!("No CI ran, because {}.", why.reason()),
             vec![EvidenceLine::NoCi(*why).text()],
@@ -83,7 +93,7 @@ fn advance_checks(
             web_links(link.as_slice()),
         ),
         Ci::Pending(wait) => {
-            keep_waiting(planning, seen, report, wait);
+            wait.overdue = keep_waiting(planning, seen, report, wait);
             return ci;
         }
         Ci::Waived => return ci,
@@ -146,38 +156,41 @@ fn state_of(
     }
 }
 
-/// Has each poll read the head's CI until the timeout, and calls the owner if a person must act.
+/// Has each poll read the head's CI until the timeout. After that, returns why a person must decide.
 fn keep_waiting(
     planning: &mut Planning<'_>,
     seen: &SeenRequest,
     report: &ProposalReport,
     wait: &Wait,
-) {
+) -> Option<String> {
     let input = planning.input;
+    let why = why_stuck(wait, seen.head);
     let ci = input.view.ci.get(&seen.head);
-    let is_late =
-        ci.is_some_and(|it| time_between(it.since, input.now) >= input.settings.ci_timeout());
-    if !is_late {
-        planning.plan.awaited_ci.insert(seen.head);
+    // A restart forgets the time, but must not take back what the panel has signed.
+    let is_late = ci
+        .is_some_and(|it| time_between(it.since, input.now) >= input.settings.ci_timeout())
+        || needs_person(input.tally, report.id).is_some_and(|it| it.ends_with(&why));
+    // The author of a local change waits in a clone, and does not see the page.
+    let is_unseen = wait.hold.is_some() && input.is_local_change(report.id);
+    if (is_late || is_unseen) && input.tally.is_reviewed(report.id) {
+        planning.leave_to_owner(report.id, &why);
     }
-    let why = if !wait.needs_person.is_empty() {
-        format!(
-            "somebody must start or approve {}",
-            wait.needs_person.join(", ")
-        )
-    } else if !is_late {
-        return;
-    } else if wait.names.is_empty() {
-        "no CI has succeeded, so it needs a waiver".to_owned()
-    } else {
-        format!(
-            "the forge's CI has had no result for too long ({})",
-            wait.names.join(", ")
-        )
+    if is_late {
+        return Some(why);
+    }
+    planning.plan.awaited_ci.insert(seen.head);
+    None
+}
+
+fn why_stuck(wait: &Wait, head: Oid) -> String {
+    let names = with_commas(&wait.names);
+    let cause = match wait.hold {
+        Some(CiHold::NeedsWriter) => format!("somebody must start or approve {names}"),
+        Some(CiHold::Skipped) => format!("CI has skipped {names}"),
+        None if names.is_empty() => "no CI has succeeded, so it needs a waiver".to_owned(),
+        None => format!("the forge's CI has had no result for too long ({names})"),
     };
-    if input.tally.is_reviewed(report.id) {
-        planning.leave_to_owner(report.id, &untrusted::title(&why));
-    }
+    untrusted::title(&format!("at {:.7}, {cause}", head.to_string()))
 }
 
 /// Returns the check that stands for the forge's CI. A charter of 0.4.0 may have none.
@@ -248,6 +261,22 @@ fn adds_to(new: &CheckReport, old: &CheckReport) -> bool {
     new.passed != old.passed
         || (is_waiver(new) && !is_waiver(old))
         || (NoCi::of(&old.evidence).is_some() && NoCi::of(&new.evidence).is_none())
+}
+
+/// Returns the text and the evidence of a pass.
+fn describe_pass(passed: &[String], skipped: &[String], links: &[String]) -> (String, Vec<String>) {
+    let list = |names: &[String]| {
+        let shown = with_commas(names.iter().take(NAMED));
+        untrusted::evidence(&(shown + &and_more(names.len().saturating_sub(NAMED))))
+    };
+    let mut text = format!("Passed: {}.", list(passed));
+    let mut evidence = vec![EvidenceLine::CiPassed(&list(passed)).text()];
+    if !skipped.is_empty() {
+        text += &format!(" Skipped: {}.", list(skipped));
+        evidence.push(EvidenceLine::CiSkipped(&list(skipped)).text());
+    }
+    evidence.extend(web_links(links));
+    (text, evidence)
 }
 
 /// Whoever posts a status chooses its link, which must not read as another kind of evidence.

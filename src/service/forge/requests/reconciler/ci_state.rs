@@ -1,30 +1,26 @@
 //! Compares what the forge reports for a head with what is expected (`ledger-spec/forge-ci.md`).
 
-use std::time::Duration;
-
-use git_quorum_forge::ci::{self, Policy, Verdict};
+use git_quorum_forge::ci::{self, Policy, Reports, Verdict};
 use git_quorum_forge::{CheckState, JobLog};
 
+use super::cure::Cure;
 use super::input::Input;
 use crate::audit::evidence_line::{MaintainerAct, NoCi};
 use crate::backoff::time_between;
 use crate::charter::MemberName;
 use crate::consensus::head_of_report;
 use crate::ledger::{CheckReport, Entry, Statement};
-use crate::project::ci::workflows::{Basis, Demand, Expectation};
+use crate::project::ci::workflows::{Demand, Expectation};
 use crate::service::forge::requests::settings::{CI_CHECK, CiRule, OutsideCi, STATUS};
 use crate::service::forge::requests::view::SeenCi;
-
-/// After how long a run that has not started is named with the cure.
-const START_TIMEOUT: Duration = Duration::from_secs(300);
-
-const NO_SUCCESS: &str = "No CI has succeeded for this commit. Push a commit that starts it, or \
-    ask for a waiver. If the project has no CI, the owner can run `git quorum start --expect ''`.";
+use crate::service::state::request::CiHold;
 
 /// Where the forge's CI stands for a proposal. All texts are untrusted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Ci {
     Passed {
+        passed: Vec<String>,
+        skipped: Vec<String>,
         /// The pages of what has succeeded.
         links: Vec<String>,
     },
@@ -46,12 +42,13 @@ pub(super) enum Ci {
 /// What has no result yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Wait {
-    /// It is empty if nothing in particular is awaited.
+    /// It is empty if nothing in particular is awaited. With a hold, it has only what is held.
     pub names: Vec<String>,
-    /// Those of them that somebody must start or approve.
-    pub needs_person: Vec<String>,
-    /// Sentences that say what to do, once waiting is unlikely to help.
-    pub cure: Option<String>,
+    pub hold: Option<CiHold>,
+    /// What to do about a run that has not started, once waiting is unlikely to help.
+    pub cure: Option<Cure>,
+    /// Why a person must decide. `None` before the timeout.
+    pub overdue: Option<String>,
 }
 
 impl Ci {
@@ -75,7 +72,17 @@ pub(super) fn judge(
     // Running a failed workflow again must not clear the head before there is a result.
     let has_failed = signed.map_or(seen.has_failed, |it| !it.passed);
     let quiet_for = time_between(seen.names_since, seen.read_at);
-    let result = match verdict(input, expectation, seen) {
+    let Results {
+        verdict,
+        passed,
+        skipped,
+    } = results(input, expectation, seen);
+    let awaited = &expectation.awaited;
+    let lacks_run = rule != CiRule::Nothing
+        && !awaited.is_empty()
+        && awaited.keys().all(|it| skipped.contains(it))
+        && (input.settings.require_run || is_silent(&verdict));
+    let result = match verdict {
         Verdict::Failed {
             name,
             state,
@@ -90,7 +97,12 @@ pub(super) fn judge(
                 log,
             };
         }
-        Verdict::Passed { links } => Ci::Passed { links },
+        _ if lacks_run => return held(awaited.keys().cloned().collect(), CiHold::Skipped),
+        Verdict::Passed { links } => Ci::Passed {
+            passed,
+            skipped,
+            links,
+        },
         Verdict::Pending {
             missing,
             running,
@@ -103,18 +115,13 @@ pub(super) fn judge(
                 && let Some(reason) = exception(input, expectation)
             {
                 Ci::NothingRan(reason)
+            } else if !needs_person.is_empty() {
+                return held(needs_person, CiHold::NeedsWriter);
             } else {
-                let mut cure = cure(expectation, &missing, !names.is_empty(), quiet_for);
-                if let Some(text) = &mut cure
-                    && input.has_peers()
-                {
-                    *text +=
-                        " CI must not use the account of a machine, whose passes do not count.";
-                }
                 return Ci::Pending(Wait {
+                    cure: Cure::of(expectation, &missing, !names.is_empty(), quiet_for),
                     names,
-                    needs_person,
-                    cure,
+                    ..Wait::default()
                 });
             }
         }
@@ -131,7 +138,23 @@ pub(super) fn judge(
     }
 }
 
-fn verdict(input: &Input<'_>, expectation: &Expectation, seen: &SeenCi) -> Verdict {
+fn held(names: Vec<String>, hold: CiHold) -> Ci {
+    Ci::Pending(Wait {
+        names,
+        hold: Some(hold),
+        ..Wait::default()
+    })
+}
+
+/// What counts of the reports on a head.
+struct Results {
+    verdict: Verdict,
+    passed: Vec<String>,
+    skipped: Vec<String>,
+}
+
+/// Returns the reports on a head, in which a run that says nothing about it is skipped.
+fn telling_reports(input: &Input<'_>, expectation: &Expectation, seen: &SeenCi) -> Reports {
     let mut reports = seen.reports.clone();
     if seen.hides_runs {
         // An ignored job shows that its workflow has started, and nothing more.
@@ -151,16 +174,41 @@ fn verdict(input: &Input<'_>, expectation: &Expectation, seen: &SeenCi) -> Verdi
             run.state = CheckState::Skipped;
         }
     }
+    reports
+}
+
+fn results(input: &Input<'_>, expectation: &Expectation, seen: &SeenCi) -> Results {
+    let reports = telling_reports(input, expectation, seen);
     // A workflow that the owner has not named must appear, but it may skip all of its jobs.
     let started = reports.workflows();
     let mut expected = Vec::from_iter(expectation.awaited.keys().cloned());
     expected.retain(|name| input.settings.expect.contains(name) || !started.contains(name));
     let policy = Policy {
         expected: &expected,
-        ignored: &input.settings.ignore,
+        ignored: &expectation.ignored,
         own_status: STATUS,
     };
-    ci::judge(&policy, &reports)
+    let mut skipped = ci::names_in_state(&policy, &reports, CheckState::Skipped);
+    skipped.retain(|name| {
+        let is_set_aside =
+            expectation.chores.contains(name) || expectation.on_closing.contains(name);
+        !is_set_aside || expectation.awaited.contains_key(name)
+    });
+    Results {
+        verdict: ci::judge(&policy, &reports),
+        passed: ci::names_in_state(&policy, &reports, CheckState::Success),
+        skipped,
+    }
+}
+
+/// Returns whether nothing has succeeded or failed, and nothing is still to come.
+fn is_silent(verdict: &Verdict) -> bool {
+    let silence = Verdict::Pending {
+        missing: Vec::new(),
+        running: Vec::new(),
+        needs_person: Vec::new(),
+    };
+    *verdict == silence
 }
 
 /// Returns why a head on which nothing is missing or running needs no success.
@@ -175,18 +223,13 @@ fn exception(input: &Input<'_>, expectation: &Expectation) -> Option<NoCi> {
 
 /// Returns whether any request is known to have had CI. `expectation` must await nothing.
 fn has_shown_ci(input: &Input<'_>, expectation: &Expectation) -> bool {
-    let silence = Verdict::Pending {
-        missing: Vec::new(),
-        running: Vec::new(),
-        needs_person: Vec::new(),
-    };
     // Any stranger can bring a workflow in a fork.
     let requests = input.view.requests.values();
     let admitted = requests.filter(|it| !it.request.is_fork || !input.proposals_of(it).is_empty());
     let mut heads = admitted.filter_map(|it| input.view.ci.get(&it.head));
     input.settings.outside_ci == OutsideCi::Seen
         || has_reported_ci(input)
-        || heads.any(|seen| verdict(input, expectation, seen) != silence)
+        || heads.any(|seen| !is_silent(&results(input, expectation, seen).verdict))
 }
 
 /// Asks the panel's last report on any head. That is enough, because each report which says that
@@ -233,78 +276,4 @@ fn last_report_shows_ci<'a>(lane: impl Iterator<Item = &'a Entry>) -> Option<boo
 /// Returns whether a report of the panel passes on a maintainer's word.
 pub(super) fn is_waiver(report: &CheckReport) -> bool {
     report.passed && !MaintainerAct::all_in(&report.evidence).is_empty()
-}
-
-/// Says what to do about CI that has not started. `None` while it may still come by itself.
-fn cure(
-    expectation: &Expectation,
-    missing: &[String],
-    awaits_any: bool,
-    quiet_for: Duration,
-) -> Option<String> {
-    let is_overdue = quiet_for >= START_TIMEOUT;
-    if is_overdue && !awaits_any {
-        return Some(NO_SUCCESS.to_owned());
-    }
-    let bases = expectation
-        .awaited
-        .iter()
-        .filter(|(name, _)| missing.contains(name));
-    let (name, basis) = bases.min_by_key(|(_, basis)| !matches!(basis, Basis::Unreadable(_)))?;
-    let advice = match basis {
-        Basis::Unreadable(text) => return Some(text.clone()),
-        _ if !is_overdue => return None,
-        Basis::Trigger => {
-            "Check that the workflow is enabled and valid, that the request has no conflict, and \
-             that the commit's message does not skip CI. Then push again, or ask for a waiver."
-        }
-        Basis::PathsOfPush => {
-            "It runs only if the last push changes one of its paths. Give it the trigger \
-             `pull_request`, or ask for a waiver."
-        }
-        Basis::NewOnTarget => {
-            "Its triggers are newer than this branch, so update the branch from its target."
-        }
-        Basis::NameOnly => {
-            "Start it, or ask for a waiver. If it no longer exists, the owner can add the name to \
-             the list in `git quorum start --ignore-ci LIST`."
-        }
-    };
-    Some(format!("{name} has not started. {advice}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_missing_run_gets_its_cure_after_five_minutes_and_a_broken_file_at_once() {
-        let names = ["a.yml".to_owned(), "b.yml".to_owned()];
-        let bases = [
-            Basis::NewOnTarget,
-            Basis::Unreadable("Repair it.".to_owned()),
-        ];
-        let expectation = Expectation {
-            awaited: names.iter().cloned().zip(bases).collect(),
-            ..Expectation::default()
-        };
-        let after = |seconds, missing: &[String], awaits_any| {
-            cure(
-                &expectation,
-                missing,
-                awaits_any,
-                Duration::from_secs(seconds),
-            )
-        };
-        assert_eq!(after(0, &names, true).unwrap(), "Repair it.");
-        assert_eq!(after(299, &names[..1], true), None);
-        assert!(
-            after(300, &names[..1], true)
-                .unwrap()
-                .starts_with("a.yml has not started. Its")
-        );
-        assert_eq!(after(300, &[], true), None, "it is running");
-        assert_eq!(after(299, &[], false), None);
-        assert_eq!(after(300, &[], false).unwrap(), NO_SUCCESS);
-    }
 }

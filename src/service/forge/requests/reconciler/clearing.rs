@@ -67,6 +67,7 @@ pub(super) fn advance<'a>(
         report,
         ci,
         maintainers,
+        is_from_fork: seen.request.is_fork,
         is_automatic: merging::is_automatic(input, seen, id),
         awaits_verdicts: matches!(verdicts, Verdicts::Awaited),
     };

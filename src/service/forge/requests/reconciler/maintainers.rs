@@ -11,17 +11,21 @@ use crate::audit::evidence_line::{MaintainerAct, Source};
 use crate::charter::MemberName;
 use crate::client::changes::request_versions::{SignedReview, rejections_of_version};
 use crate::consensus::{ConditionReport, ProposalReport};
-use crate::service::forge::requests::command::{Command, Place, Verb};
+use crate::service::forge::requests::command::{Command, Place};
+use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::settings::{CI_CHECK, MAINTAINER_REQUIREMENT};
+use crate::service::forge::requests::verb::Verb;
 use crate::service::state::request::Decision;
 
 /// What maintainers can decide about a live proposal, and what they have decided.
 pub(super) struct Maintainers<'a> {
     pub people: People<'a>,
     /// The maintainers who have not written the request.
-    pub qualified: Vec<&'a Account>,
-    /// How many of them a command takes.
-    pub needed: usize,
+    qualified: Vec<&'a Account>,
+    /// The present logins of those of them who still have an account.
+    pub logins: Vec<&'a str>,
+    /// Why a command takes two of them. It completes "because".
+    pub why_two: Option<&'static str>,
     /// The rejections of this version, whatever their members have signed for maintainers.
     pub rejections: Vec<SignedReview<'a>>,
     /// The members of other machines that object only because of earlier versions.
@@ -69,9 +73,15 @@ impl<'a> Maintainers<'a> {
                     .all(|it| it.account != Some(&maintainer.id))
                 && people.pusher(|it| it.id == maintainer.id).is_none()
         });
-        let is_author_known = !conversation.is_opened_by_agent
-            && seen.local_change().is_none()
-            && people.are_pushers_known();
+        let why_two = if conversation.is_opened_by_agent || seen.local_change().is_some() {
+            Some("a program has opened this request, and one of them may have told it to")
+        } else if people.are_pushers_known() {
+            None
+        } else if seen.request.is_fork {
+            Some("the forge does not tell who has pushed to this fork, and one of them may have")
+        } else {
+            Some("the forge does not tell who has made each push, and one of them may have")
+        };
         let mut rejections = rejections_of_version(input.tally, id);
         rejections.retain(|it| input.answers_to_maintainers(&it.entry.member));
         let is_witnessed = |name| {
@@ -83,8 +93,9 @@ impl<'a> Maintainers<'a> {
         };
         Self {
             people,
+            logins: input.view.logins_of(qualified.iter().copied()),
             qualified,
-            needed: if is_author_known { 1 } else { 2 },
+            why_two,
             rejections,
             earlier_objectors: BTreeSet::new(),
             codes: codes::for_findings(input, id),
@@ -97,9 +108,14 @@ impl<'a> Maintainers<'a> {
         }
     }
 
+    /// Returns how many maintainers a command takes.
+    pub fn needed(&self) -> usize {
+        if self.why_two.is_some() { 2 } else { 1 }
+    }
+
     /// Returns the code that the page shows for a command. `None` if maintainers cannot give it.
     pub fn code_for(&self, verb: Verb) -> Option<&str> {
-        if self.qualified.len() < self.needed {
+        if self.logins.len() < self.needed() {
             return None;
         }
         match verb {
@@ -118,7 +134,7 @@ impl<'a> Maintainers<'a> {
     pub fn can_make(&self, decision: Decision) -> bool {
         match decision {
             Decision::Approval => {
-                self.takes_approval && !self.qualified.is_empty() && !self.people.lacks_last_push()
+                self.takes_approval && !self.logins.is_empty() && !self.people.lacks_last_push()
             }
             Decision::Findings => self.code_for(Verb::Accept).is_some(),
             Decision::Ci => self.code_for(Verb::Waive).is_some(),
@@ -193,7 +209,10 @@ impl<'a> Maintainers<'a> {
             Some(Flaw::Edited)
         } else if !has_code {
             Some(Flaw::WrongCode)
-        } else if ["", "WHY"].contains(&command.why.as_str()) {
+        } else if ["", "WHY"].contains(&command.why.as_str())
+            // Version 0.5.0 also took a reason from a later paragraph.
+            && !self.people.conversation.has_posted(Purpose::Answer, command.key())
+        {
             Some(Flaw::NoReason)
         } else {
             None
@@ -205,7 +224,7 @@ impl<'a> Maintainers<'a> {
         let mut all = self.commands_with(code);
         // If one maintainer accepts what another dismisses, it stays on record as a defect.
         all.sort_by_key(|it| it.verb != Some(Verb::Accept));
-        let commands = all.get(..self.needed)?;
+        let commands = all.get(..self.needed())?;
         let deciding = commands.first()?;
         Some(Ruling {
             verb: deciding.verb?,

@@ -69,7 +69,7 @@ pub(super) fn advance(planning: &mut Planning<'_>) {
         if let Some(Refusal::Because { message, since }) = &seen.refusal
             && time_between(*since, input.now) >= REFUSAL_TIMEOUT
         {
-            let message = untrusted::title(message);
+            let message = untrusted::evidence(message);
             hold(planning, candidate, NotMerged::Refused { message });
         }
         match method(input, candidate) {
@@ -97,7 +97,7 @@ pub(super) fn advance(planning: &mut Planning<'_>) {
 fn is_next(input: &Input<'_>, candidate: &Candidate<'_>) -> bool {
     let is_under_way = matches!(
         candidate.state,
-        HeadState::WaitsForCi { .. } | HeadState::Deciding | HeadState::Cleared { .. }
+        HeadState::WaitsForCi { hold: None, .. } | HeadState::Deciding | HeadState::Cleared { .. }
     );
     is_under_way
         && candidate.base == input.value

@@ -9,6 +9,7 @@ mod checks;
 mod ci_state;
 mod clearing;
 mod codes;
+mod cure;
 mod input;
 mod intake;
 mod live;

@@ -137,6 +137,7 @@ pub(super) struct LiveVersion<'a> {
     pub ci: Ci,
     /// `None` while the posts cannot be read.
     pub maintainers: Option<Maintainers<'a>>,
+    pub is_from_fork: bool,
     /// Whether the panel merges it once it is green.
     pub is_automatic: bool,
     /// Whether the panel waits for the reviewer of some machine.

@@ -16,7 +16,7 @@ use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::service::forge::requests::settings::{MAINTAINER_REQUIREMENT, STATUS};
 use crate::service::forge::requests::view::SeenRequest;
-use crate::service::state::request::{Decision, HeadState, OpenRequest, UnprovableMerge};
+use crate::service::state::request::{CiHold, Decision, HeadState, OpenRequest, UnprovableMerge};
 
 /// Returns where a live proposal stands while it is not green.
 pub(super) fn of_undecided(input: &Input<'_>, version: &LiveVersion<'_>) -> HeadState {
@@ -52,9 +52,7 @@ pub(super) fn of_undecided(input: &Input<'_>, version: &LiveVersion<'_>) -> Head
         let name = name.to_owned();
         return HeadState::CheckFailed { name, link: None };
     }
-    if !has_owner_rejected
-        && let Some(reason) = needs_person(tally, id).or_else(|| unspoken_need(input, version))
-    {
+    if !has_owner_rejected && let Some(reason) = need_of_person(input, version, &objectors) {
         match pending_decision(input, report, ci, &objectors) {
             Some(decision) if maintainers.is_some_and(|it| it.can_make(decision)) => {
                 HeadState::NeedsMaintainer { decision }
@@ -66,13 +64,39 @@ pub(super) fn of_undecided(input: &Input<'_>, version: &LiveVersion<'_>) -> Head
         HeadState::Rejected { by }
     } else if let Ci::Pending(wait) = ci
         // After a failure, the review waits for the next run.
-        && (tally.is_reviewed(id) || !checks::can_pass(input, report))
+        && (tally.is_reviewed(id) || wait.hold.is_some() || !checks::can_pass(input, report))
     {
         HeadState::WaitsForCi {
             names: wait.names.join(", "),
+            hold: wait.hold,
         }
     } else {
         HeadState::Deciding
+    }
+}
+
+/// Returns why no program takes a proposal further.
+///
+/// A notice can outlast its cause, such as a conflict that a rebase has ended. So once a proposal
+/// lacks only checks that can run, the present state of CI decides.
+fn need_of_person(
+    input: &Input<'_>,
+    version: &LiveVersion<'_>,
+    objectors: &BTreeSet<MemberName>,
+) -> Option<String> {
+    let report = &version.report;
+    let lacks_only_runs = objectors.is_empty()
+        && input.is_reviewed(report)
+        && !live::awaits_owners_answer(input, report.id)
+        && (!version.is_from_fork || checks::have_others_passed(report));
+    if !lacks_only_runs {
+        return needs_person(input.tally, report.id).or_else(|| unspoken_need(input, version));
+    }
+    match &version.ci {
+        Ci::Pending(wait) if wait.hold != Some(CiHold::NeedsWriter) => {
+            Some(format!("{}: {}", input.proposer, wait.overdue.as_ref()?))
+        }
+        _ => None,
     }
 }
 

@@ -17,7 +17,7 @@ use crate::client::excerpt::clipped;
 use crate::consensus::{ConditionKind, ProposalReport, head_evidence};
 use crate::id::EntryId;
 use crate::ledger::{Review, Verdict, limits};
-use crate::service::forge::requests::command::Verb;
+use crate::service::forge::requests::verb::Verb;
 use crate::wording::with_and;
 
 /// How many marks of one review name the maintainers. Hundreds of such marks would not fit.

@@ -46,11 +46,13 @@ fn a_skipped_workflow_and_the_failure_of_an_unexpected_one_are_failures() {
 
 /// Manual jobs stalled marge-bot.
 #[test]
-fn a_run_that_needs_a_person_goes_to_the_owner_until_ci_has_a_result() {
+fn a_run_that_needs_a_person_waits_for_any_writer_until_it_starts() {
     let mut world = world();
     let number = world.site.open("a:1", "good");
     world.site.run_ci(number, CheckState::NeedsPerson);
-    world.expect(number, Pending, "must start or approve ci.yml");
+    world.expect(number, Pending, "write access must start or approve ci.yml");
+    world.site.run_ci(number, Pending);
+    world.expect(number, Pending, "Waiting for CI: ci.yml");
     world.site.run_ci(number, Success);
     world.expect_green(number);
     world.site.first_run = Some(Pending);

@@ -6,10 +6,12 @@ use git_quorum_forge::Status;
 use super::super::world::{Setup, World};
 use super::{world, world_with};
 use crate::audit::evidence_line::NoCi;
+use crate::client::changes::objection::signed_report;
 use crate::client::changes::test_result::test_results;
 use crate::ledger::Verdict;
 use crate::service::forge::requests::{CiRule, OutsideCi, RequestSettings};
 use crate::service::simulator::forge::site::WRITER;
+use crate::service::simulator::panel::minutes;
 
 const FOR_CODE: &str = "on: {pull_request: {paths-ignore: ['*.md']}}";
 
@@ -267,4 +269,57 @@ fn a_run_that_closing_started_does_not_fail_a_follow_up() {
     world.site.run(world.site.head(number), "tidy.yml", Failure);
     world.check();
     assert_eq!(world.gaps(), 0);
+}
+
+#[test]
+fn a_scanner_stands_in_for_skipped_tests_by_name_and_only_until_the_owner_requires_a_run() {
+    let mut world = project(&[("ci.yml", FOR_CODE)]);
+    world.site.first_run = Some(Skipped);
+    let before = world.site.open("a:1", "good");
+    world.site.run(world.site.head(before), "codeql", Success);
+    world.expect_green(before);
+    world.assert_summary(before, "Passed: `codeql`. Skipped: `ci.yml`.");
+    let id = world.only_proposal(before);
+    let result = world.tally().check_results(id).remove(0);
+    let evidence = &signed_report(world.tally(), id, &result).unwrap().evidence;
+    assert_eq!(evidence[1..3], ["CI passed: codeql", "CI skipped: ci.yml"]);
+
+    configure(&mut world, |it| it.require_run = true);
+    let after = world.site.open("b:1", "good");
+    for state in [Pending, Success] {
+        world.site.run(world.site.head(after), "codeql", state);
+        world.expect(after, Pending, "has skipped ci.yml");
+        world.assert_summary(after, "To merge this commit without CI");
+    }
+    world.site.run_ci(after, Success);
+    world.expect_green(after);
+}
+
+#[test]
+fn our_advice_workflow_neither_passes_nor_fails_a_request() {
+    let advice = "{on: pull_request, jobs: {a: {steps: [{uses: ann/git-quorum@1}]}}}";
+    let mut world = project(&[("review.yml", advice)]);
+    configure(&mut world, |it| it.require_run = true);
+    for (line, state) in [("a:1", Failure), ("b:1", Success)] {
+        let number = open_without_run(&mut world, line);
+        world.site.run(world.site.head(number), "review.yml", state);
+        expect_cleared(&mut world, number, Some(NoCi::NoneSoFar));
+    }
+}
+
+#[test]
+fn a_disabled_workflow_is_expected_until_the_owner_signs_that_and_can_still_fail() {
+    let mut world = project(&[("ci.yml", FOR_CODE), ("old.yml", FOR_CODE)]);
+    configure(&mut world, |it| it.ignore.push("a bot".to_owned()));
+    world.site.first_run = Some(Success);
+    let number = world.site.open("a:1", "good");
+    world.run_for(minutes(7));
+    world.assert_summary(
+        number,
+        "`git quorum start --ignore-ci 'a bot' --ignore-ci old.yml`",
+    );
+    configure(&mut world, |it| it.disabled.push("old.yml".to_owned()));
+    world.expect_green(number);
+    world.site.run(world.site.head(number), "old.yml", Failure);
+    world.expect(number, Failure, "old.yml");
 }

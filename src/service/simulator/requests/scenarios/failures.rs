@@ -1,7 +1,7 @@
 //! Crashes, outages and lost responses.
 
 use git_quorum_forge::CheckState::Failure;
-use git_quorum_forge::{CheckState, Error, Status};
+use git_quorum_forge::{CheckState, Error, RequestState, Status};
 
 use super::super::panel::BUG;
 use super::super::world::World;
@@ -150,4 +150,39 @@ fn red_requests_do_not_hide_a_late_failure_of_a_green_one() {
     let delay =
         world.time_until(|it| it.site.status(it.site.head(number)).unwrap().state == Failure);
     assert!(delay <= minutes(1), "{delay:?}");
+}
+
+#[test]
+fn a_request_that_cannot_be_read_holds_up_no_other() {
+    let reason = "timeout".to_owned();
+    for error in [
+        Error::TooLarge,
+        Error::BudgetSpent,
+        Error::Unreachable { reason },
+    ] {
+        let mut world = world();
+        let broken = world.cleared("a:1");
+        world.site.unreadable = Some((broken, error));
+        world.cleared("b:1");
+        // A new process must ask for it by its number.
+        world.site.set_state(broken, RequestState::Closed);
+        world.restart();
+        world.cleared("c:1");
+        assert!(!world.error_codes().is_empty());
+        world.site.unreadable = None;
+        world.check();
+    }
+}
+
+#[test]
+fn without_a_budget_for_graphql_only_the_threads_wait() {
+    let mut world = world();
+    let number = world.with_bug("a:1");
+    world.site.has_graphql_budget = false;
+    world.site.push(number, "a:1", "good");
+    world.expect_green(number);
+    world.assert_summary(number, "This request is cleared.");
+    world.site.has_graphql_budget = true;
+    world.wait();
+    assert_eq!(world.page(number).resolved.len(), 1);
 }

@@ -6,6 +6,7 @@ mod ci;
 mod commands;
 mod expected_ci;
 mod failures;
+mod help;
 mod intake;
 mod liar;
 mod liveness;

@@ -175,6 +175,17 @@ fn a_finding_without_a_line_stands_whole_in_the_summary() {
 }
 
 #[test]
+fn a_finding_with_a_thread_is_also_in_the_summary_in_full() {
+    let mut world = team();
+    world.set_findings("r1", "blocking: src/a:1: It leaks. Close it. When: Always.");
+    let number = world.with_bug("src/a:1");
+    world.assert_summary(
+        number,
+        "in full</summary>\n\n- `src/a:1`: It leaks. Close it. *When:* Always.",
+    );
+}
+
+#[test]
 fn the_owners_reason_appears_and_the_author_is_told() {
     let mut world = team();
     let number = world.cleared("a:1");

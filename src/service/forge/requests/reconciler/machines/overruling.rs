@@ -10,11 +10,11 @@ use crate::client::changes::notice_format::{Notice, OverrulingReason};
 use crate::client::changes::request_versions::{carried_rejections, rejections_of_version};
 use crate::id::EntryId;
 use crate::ledger::{Overrule, Review, Statement, Verdict};
-use crate::service::forge::requests::command::Verb;
 use crate::service::forge::requests::reconciler::input::Input;
 use crate::service::forge::requests::reconciler::maintainers::{Maintainers, Ruling};
 use crate::service::forge::requests::reconciler::plan::Planning;
 use crate::service::forge::requests::reconciler::untrusted;
+use crate::service::forge::requests::verb::Verb;
 use crate::service::forge::requests::waits::Awaited;
 
 /// How often a voter overrules one member on one proposal. A liar could otherwise reject without

@@ -12,19 +12,24 @@ use crate::client::changes::objection::signed_report;
 use crate::client::changes::request_versions::rejections_of_version;
 use crate::id::EntryId;
 use crate::ledger::Comment;
-use crate::service::forge::requests::command::{Command, Place, Verb};
+use crate::service::forge::requests::command::{Command, Place};
 use crate::service::forge::requests::conversation::Conversation;
-use crate::service::forge::requests::marker::Purpose;
+use crate::service::forge::requests::marker::{Marker, Purpose};
+use crate::service::forge::requests::reconciler::cure::settings_command;
 use crate::service::forge::requests::reconciler::machines::speaker;
 use crate::service::forge::requests::reconciler::maintainers::{Flaw, Maintainers};
 use crate::service::forge::requests::reconciler::plan::{PageWrite, Planning};
 use crate::service::forge::requests::reconciler::untrusted;
+use crate::service::forge::requests::verb::Verb;
 
 /// How many commands one comment answers.
 const PER_COMMENT: usize = 20;
 
 /// How many accounts without write access get an answer on one request.
 const STRANGERS: usize = 20;
+
+/// Up to how many answers on one request its author and possible writers get one for each command.
+const ANSWERS: usize = 20;
 
 /// What stands between the post and the author in the record of a dispute.
 const BY: &str = " on the forge, by ";
@@ -34,10 +39,11 @@ type Outcome = Result<String, String>;
 
 /// Returns one comment with the answers that are due.
 pub(super) fn advance(planning: &mut Planning<'_>, page: &Page<'_>) -> Option<PageWrite> {
-    let mut due = awaiting_answers(page.conversation);
+    let mut due = awaiting_answers(page);
     // 0.4.0 recorded disputes without an answer. Nobody waits for one on a request that is over.
     due.retain(|it| page.open.is_some() || !is_recorded(page, it));
     let mut parts = Vec::new();
+    let mut call = None;
     for command in due.into_iter().take(PER_COMMENT) {
         let (purpose, words) = match carry_out(planning, page, command) {
             Some(Ok(words)) => (Purpose::Answer, words),
@@ -55,16 +61,18 @@ pub(super) fn advance(planning: &mut Planning<'_>, page: &Page<'_>) -> Option<Pa
             markdown::mention(&command.author.login)
         ));
         parts.push(purpose.marker(command.key()).to_string());
-        if command.may_write != Answer::Yes {
+        if is_stranger(page, command) {
             parts.push(Purpose::Stranger.marker(&command.author.id).to_string());
         }
+        call = call.or_else(|| due_call(page, command));
     }
+    parts.extend(call.map(|marker| call_for_dispute(page, &marker)));
     (!parts.is_empty()).then(|| PageWrite::Comment(markdown::paragraphs(parts)))
 }
 
 /// Returns whether some commands will never get an answer.
-pub(super) fn ignores_some(conversation: &Conversation) -> bool {
-    unanswered(conversation).count() > awaiting_answers(conversation).len()
+pub(super) fn ignores_some(page: &Page<'_>) -> bool {
+    unanswered(page.conversation).count() > awaiting_answers(page).len()
 }
 
 fn unanswered(conversation: &Conversation) -> impl Iterator<Item = &Command> {
@@ -75,23 +83,61 @@ fn unanswered(conversation: &Conversation) -> impl Iterator<Item = &Command> {
 }
 
 /// A stranger can delete her command, so the panel counts its own answers.
-fn awaiting_answers(conversation: &Conversation) -> Vec<&Command> {
-    let answered = conversation
-        .markers
-        .iter()
-        .filter(|it| it.purpose == Purpose::Stranger);
-    let mut strangers = BTreeSet::from_iter(answered.map(|it| &it.key));
+fn awaiting_answers<'a>(page: &Page<'a>) -> Vec<&'a Command> {
+    let keys = |purpose: Purpose| {
+        let markers = page.conversation.markers.iter();
+        BTreeSet::from_iter(markers.filter(|it| it.purpose == purpose).map(|it| &it.key))
+    };
+    let mut strangers = keys(Purpose::Stranger);
+    let answers = keys(Purpose::Answer).len() + keys(Purpose::Refusal).len();
     let mut commands = Vec::new();
-    for command in unanswered(conversation) {
+    for command in unanswered(page.conversation) {
         let account = &command.author.id;
-        if command.may_write == Answer::Yes {
-            commands.push(command);
-        } else if strangers.len() < STRANGERS && !strangers.contains(account) {
-            strangers.insert(account);
+        if is_stranger(page, command) {
+            if strangers.len() < STRANGERS && !strangers.contains(account) {
+                strangers.insert(account);
+                commands.push(command);
+            }
+        } else if command.may_write == Answer::Yes
+            || answers + commands.len() < ANSWERS + strangers.len()
+            || due_call(page, command).is_some()
+        {
             commands.push(command);
         }
     }
     commands
+}
+
+fn is_stranger(page: &Page<'_>, command: &Command) -> bool {
+    command.may_write == Answer::No && !is_by_author(page, command)
+}
+
+fn is_by_author(page: &Page<'_>, command: &Command) -> bool {
+    command.author.id == page.seen.request.author.id
+}
+
+/// Returns the marker of the call that the dispute of an author without write access causes. `None`
+/// for any other command, and if this version has had its call.
+fn due_call(page: &Page<'_>, command: &Command) -> Option<Marker> {
+    let id = page.maintainers()?.people.id;
+    let change = page.input.tally.ref_change(id)?.change;
+    let marker = Purpose::Call.marker(format!("dispute-{change}"));
+    let is_due = command.verb == Some(Verb::Dispute)
+        && command.may_write != Answer::Yes
+        && is_by_author(page, command)
+        && !page.conversation.markers.contains(&marker)
+        && !page.all_maintainers().is_empty()
+        && obstacle_to_dispute(page, command, id).is_none();
+    is_due.then_some(marker)
+}
+
+fn call_for_dispute(page: &Page<'_>, marker: &Marker) -> String {
+    format!(
+        "{} The author disputes a finding. If you agree, decide as the summary says, or reply {} \
+         yourself.\n\n{marker}",
+        markdown::mentions(&page.all_maintainers()),
+        Verb::Dispute.usage("")
+    )
 }
 
 /// Returns the login and the words in the record of a dispute. `None` for any other comment.
@@ -121,6 +167,16 @@ fn carry_out(planning: &mut Planning<'_>, page: &Page<'_>, command: &Command) ->
     if let Some(why) = obstacle_to_dispute(page, command, proposal) {
         return Some(Err(why));
     }
+    if command.may_write != Answer::Yes {
+        let rule = "The reviewers judge a dispute only if its author is known to have write access";
+        return Some(if page.all_maintainers().is_empty() {
+            Err(format!("{rule}. Ask somebody who has it to repeat yours."))
+        } else {
+            Ok(format!(
+                "{rule}, so the maintainers are asked to read yours."
+            ))
+        });
+    }
     if !speaker::claim(planning, page.seen.head) {
         return None;
     }
@@ -138,6 +194,7 @@ fn carry_out(planning: &mut Planning<'_>, page: &Page<'_>, command: &Command) ->
 fn admit<'a>(page: &Page<'a>, command: &Command) -> Result<(Verb, &'a Maintainers<'a>), String> {
     match command.may_write {
         Answer::Yes => {}
+        _ if is_by_author(page, command) && matches!(command.verb, None | Some(Verb::Dispute)) => {}
         Answer::No => {
             return Err("Only people with write access can give commands here.".to_owned());
         }
@@ -175,7 +232,7 @@ fn help() -> String {
         format!("- {} {effect}.", verb.usage("CODE"))
     });
     format!(
-        "Check its spelling. Then write one of these in a new comment, as plain text, and copy \
+        "Check its spelling. Then begin a new comment with one of these, as plain text, and copy \
          CODE from the summary.\n\n{}",
         lines.join("\n")
     )
@@ -206,11 +263,7 @@ fn outcome_of_ruling(page: &Page<'_>, maintainers: &Maintainers<'_>, command: &C
         return Err(explain(page, flaw));
     }
     let words = match maintainers.ruling(&command.code).map(|it| it.verb) {
-        None if maintainers.qualified.len() < maintainers.needed => {
-            "Noted, but this request takes two maintainers, and nobody else qualifies. \
-             The summary has the owner's command."
-        }
-        None => "Noted. This request takes the same command from a second maintainer.",
+        None => return Ok(lacks_second(maintainers)),
         Some(Verb::Waive) => "You have waived CI for this commit. The audit will list the waiver.",
         Some(_)
             if maintainers
@@ -232,11 +285,24 @@ fn outcome_of_ruling(page: &Page<'_>, maintainers: &Maintainers<'_>, command: &C
     Ok(words.to_owned())
 }
 
+fn lacks_second(maintainers: &Maintainers<'_>) -> String {
+    let mut words = "Noted. It takes the same command from a second maintainer".to_owned();
+    if let Some(why) = maintainers.why_two {
+        words += &format!(", because {why}");
+    }
+    if maintainers.logins.len() < maintainers.needed() {
+        words += ". But nobody else qualifies, so the summary has the owner's command";
+    }
+    words + "."
+}
+
 fn explain(page: &Page<'_>, flaw: Flaw) -> String {
     let words = match flaw {
         Flaw::NoMaintainer if page.input.settings.maintainers.is_empty() => {
-            "It takes a maintainer, and this panel has none. Its owner can name one with \
-             `git quorum start --maintainer LOGIN`."
+            return format!(
+                "It takes a maintainer, and this panel has none. Its owner can name one with {}.",
+                settings_command(page.input, "--maintainer LOGIN")
+            );
         }
         Flaw::NoMaintainer => {
             "You are not one of this panel's maintainers. The summary says who can decide."
@@ -249,14 +315,16 @@ fn explain(page: &Page<'_>, flaw: Flaw) -> String {
         }
         Flaw::Edited => {
             "The comment was edited, which any writer could have done. Write a new one. Gitea can \
-             confirm an unedited comment only if your activity is not hidden."
+             confirm an unedited comment only if your activity is not hidden, and Forgejo only if \
+             the command is its first line."
         }
         Flaw::WrongCode => {
             "Its code is missing, or is not the one for the present version. Somebody may have \
              pushed meanwhile, so read the summary again and copy the command from there."
         }
         Flaw::NoReason => {
-            "Write a new comment with your reason after the code, because the audit shows it."
+            "Write a new comment with your reason right after the code, in the same paragraph. The \
+             audit shows it."
         }
     };
     words.to_owned()

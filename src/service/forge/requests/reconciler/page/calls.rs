@@ -8,14 +8,22 @@ use crate::audit::provenance::is_for_maintainer;
 use crate::client::changes::findings::latest_reviews;
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::reconciler::plan::PageWrite;
-use crate::service::state::request::{Actor, Decision, HeadState};
+use crate::service::state::request::{Actor, CiHold, Decision, HeadState};
 
 pub(super) fn write(page: &Page<'_>) -> Option<PageWrite> {
     let summary = page.conversation.any_summary()?;
     let open = page.open?;
-    let everybody = Vec::from_iter(&page.input.settings.maintainers);
-    let author = vec![&page.seen.request.author];
-    let (need, accounts, words) = match &open.state {
+    let everybody = page.all_maintainers();
+    let author = Vec::from_iter(author(page));
+    let (need, logins, words) = match &open.state {
+        // Who may decide depends on a push that the forge is about to record.
+        _ if page.conversation.awaits_pushes && page.maintainers()?.people.lacks_last_push() => {
+            return None;
+        }
+        HeadState::WaitsForCi { hold, .. } => match (*hold)? {
+            CiHold::NeedsWriter => ("run", everybody, "Please let the CI of this request run."),
+            CiHold::Skipped => ("skipped", author, "The CI of this request was skipped."),
+        },
         HeadState::NeedsMaintainer { decision, .. } => {
             let (need, words) = match decision {
                 Decision::Approval => ("approval", "This request needs your approval."),
@@ -24,7 +32,7 @@ pub(super) fn write(page: &Page<'_>) -> Option<PageWrite> {
                 }
                 Decision::Ci => ("ci", "This request is stuck on its CI."),
             };
-            (need, page.maintainers()?.qualified.clone(), words)
+            (need, page.maintainers()?.logins.clone(), words)
         }
         HeadState::WaitsForMachines { .. } | HeadState::NeedsOwner { .. } => (
             "owner",
@@ -37,34 +45,38 @@ pub(super) fn write(page: &Page<'_>) -> Option<PageWrite> {
             "The panel's owner has rejected this request.",
         ),
         _ => {
-            let is_for_author = open.not_merged.as_ref()?.actor()? == Actor::Author;
             // The author is often a bot, which reads no mentions.
-            let accounts = if is_for_author && everybody.is_empty() {
-                author
-            } else {
-                everybody
-            };
+            let mut logins = everybody;
+            if open.not_merged.as_ref()?.actor()? == Actor::Author {
+                logins.retain(|it| !author.contains(it));
+                logins.splice(..0, author);
+            }
             (
                 "merge",
-                accounts,
+                logins,
                 "This request is cleared, but its merge needs help.",
             )
         }
     };
     let key = format!("{need}-{}", versions_with_acts(page));
-    if !page.has_result()
-        || accounts.is_empty()
-        || page.conversation.has_posted(Purpose::Call, &key)
+    if !page.has_result() || logins.is_empty() || page.conversation.has_posted(Purpose::Call, &key)
     {
         return None;
     }
-    let mentions = Vec::from_iter(accounts.iter().map(|it| markdown::mention(&it.login)));
     Some(PageWrite::Comment(format!(
         "{} {words} {} says why, and what to do.\n\n{}",
-        mentions.join(" "),
+        markdown::mentions(&logins),
         markdown::link("The summary", &summary.url),
         Purpose::Call.marker(key)
     )))
+}
+
+/// Returns `None` for a local change, whose request a panel has opened.
+fn author<'a>(page: &Page<'a>) -> Option<&'a str> {
+    match page.seen.local_change() {
+        Some(_) => None,
+        None => Some(&page.seen.request.author.login),
+    }
 }
 
 /// Counts the earlier versions for which a maintainer has answered a call.

@@ -81,6 +81,11 @@ impl<'a> Page<'a> {
         self.live?.maintainers.as_ref()
     }
 
+    /// Returns the present logins of all maintainers, also of those who cannot decide here.
+    pub fn all_maintainers(&self) -> Vec<&'a str> {
+        self.input.view.logins_of(&self.input.settings.maintainers)
+    }
+
     /// Returns the commit for links and threads.
     pub fn commit(&self) -> String {
         self.reviewed.unwrap_or(self.seen.head).to_string()

@@ -5,10 +5,10 @@ use git_quorum_forge::Post;
 
 use super::context::Page;
 use super::markdown;
-use crate::service::forge::requests::command::Verb;
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::reconciler::machines::speaker;
 use crate::service::forge::requests::reconciler::plan::PageWrite;
+use crate::service::forge::requests::verb::Verb;
 
 /// How a summary begins that only links to another one.
 const REPLACED: &str = "Another machine has taken over.";

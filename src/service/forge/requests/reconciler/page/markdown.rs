@@ -3,6 +3,7 @@
 use git_quorum_forge::text;
 
 use crate::client::changes::findings::Finding;
+use crate::wording::and_more;
 
 /// The longest name or path, and the longest text by a model or a person, in bytes.
 const NAME_BYTES: usize = 200;
@@ -49,6 +50,16 @@ pub(super) fn mention(login: &str) -> String {
     } else {
         prose(login)
     }
+}
+
+pub(super) fn mentions(logins: &[&str]) -> String {
+    Vec::from_iter(logins.iter().map(|it| mention(it))).join(" ")
+}
+
+/// Lists the first few of some untrusted names, as code.
+pub(super) fn some_of(names: &[String], most: usize) -> String {
+    let shown = Vec::from_iter(names.iter().take(most).map(|it| code(it)));
+    shown.join(", ") + &and_more(names.len() - shown.len())
 }
 
 /// Returns the name of a finding's file, with its line.

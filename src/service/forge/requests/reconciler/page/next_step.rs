@@ -1,23 +1,27 @@
 //! The part of the summary that says who must act, and how.
 
+use std::time::Duration;
+
 use git_quorum_forge::text;
 
 use super::context::Page;
-use super::markdown::{self, paragraphs, prose};
+use super::markdown::{paragraphs, prose, some_of};
 use super::problems::Fate;
+use crate::backoff::time_between;
 use crate::client::changes::notices::is_disputed;
 use crate::client::changes::objection::signed_report;
 use crate::client::changes::request_versions::{
     VERSIONS, rejected_versions, rejections_of_version,
 };
 use crate::consensus::{ConditionKind, ConditionReport};
-use crate::service::forge::requests::command::Verb;
 use crate::service::forge::requests::reconciler::checks::{self, Ci};
-use crate::service::forge::requests::reconciler::live;
 use crate::service::forge::requests::reconciler::plan::LiveVersion;
+use crate::service::forge::requests::reconciler::{cure, live};
 use crate::service::forge::requests::settings::{CI_CHECK, MAINTAINER_REQUIREMENT};
-use crate::service::state::request::{Decision, HeadState, OpenRequest};
-use crate::wording::{and_more, with_and};
+use crate::service::forge::requests::verb::Verb;
+use crate::service::forge::requests::view::Refusal;
+use crate::service::state::request::{CiHold, Decision, HeadState, OpenRequest};
+use crate::wording::with_and;
 
 /// How many files, requirements and maintainers a sentence names.
 const NAMED: usize = 5;
@@ -25,6 +29,12 @@ const NAMED: usize = 5;
 /// The most lines from the end of a log, and the most bytes.
 const LOG_LINES: usize = 12;
 const LOG_BYTES: usize = 4200;
+
+/// For how long a forge may refuse a merge only because it is still looking for conflicts.
+const BRIEF_REFUSAL: Duration = Duration::from_secs(30);
+
+const SKIPPED: &str = "The author must start a run that is not skipped. If CI skips drafts, mark the \
+    request as ready and then push a commit, which may be empty. Marking it usually starts no run.";
 
 pub(super) fn text(page: &Page<'_>) -> String {
     let Some(open) = page.open else {
@@ -46,6 +56,12 @@ pub(super) fn text(page: &Page<'_>) -> String {
     }
     let mut steps = vec![on_findings(page, version), on_ci(page, version)];
     steps.extend(on_local_check(page, version));
+    if version.report.has_quorum() && live::awaits_owners_answer(page.input, version.report.id) {
+        steps.push(format!(
+            "An owner has rejected an earlier version. To allow this one, {}.",
+            owners_way(page, OwnersAct::Approve)
+        ));
+    }
     let conditions = version.report.conditions.iter();
     let lacking = conditions.filter(|it| it.kind == ConditionKind::Requirement && !it.satisfied);
     let for_files = Vec::from_iter(
@@ -80,9 +96,7 @@ fn on_state(page: &Page<'_>, open: &OpenRequest) -> String {
         } => match &open.not_merged {
             Some(why) => prose(&why.sentence(&open.branch)),
             None if *has_conflict || !avoid.is_empty() => prose(&open.sentence()),
-            None if page.live.is_some_and(|it| it.is_automatic) => {
-                "The panel will merge it.".to_owned()
-            }
+            None if page.live.is_some_and(|it| it.is_automatic) => on_merge(page),
             None if page.conversation.objector().is_some() => {
                 "The author should answer that review before anybody merges.".to_owned()
             }
@@ -90,6 +104,20 @@ fn on_state(page: &Page<'_>, open: &OpenRequest) -> String {
                 .to_owned(),
         },
         _ => prose(&open.sentence()),
+    }
+}
+
+fn on_merge(page: &Page<'_>) -> String {
+    match &page.seen.refusal {
+        Some(Refusal::Because { message, since })
+            if time_between(*since, page.input.now) >= BRIEF_REFUSAL =>
+        {
+            format!(
+                "The panel will merge it once the forge allows that. {}",
+                prose(message)
+            )
+        }
+        _ => "The panel will merge it.".to_owned(),
     }
 }
 
@@ -155,6 +183,7 @@ fn on_findings(page: &Page<'_>, version: &LiveVersion<'_>) -> String {
             Verb::Dismiss.usage(code)
         );
     }
+    step += &why_two(page);
     let mut parts = vec![for_author];
     for member in silent {
         parts.push(format!(
@@ -167,15 +196,9 @@ fn on_findings(page: &Page<'_>, version: &LiveVersion<'_>) -> String {
 }
 
 fn on_ci(page: &Page<'_>, version: &LiveVersion<'_>) -> String {
-    let is_referred = page.input.tally.is_reviewed(version.report.id)
-        && matches!(
-            page.state(),
-            Some(HeadState::NeedsOwner { .. } | HeadState::NeedsMaintainer { .. })
-        )
-        && !live::awaits_owners_answer(page.input, version.report.id);
     let mut parts = Vec::new();
     match &version.ci {
-        Ci::Failed { log, .. } => {
+        Ci::Failed { name, log, .. } => {
             parts.extend(log.iter().map(|it| end_of_log(&it.tail)));
             let is_unread = version.report.opinions.is_empty() && !page.is_being_read();
             let review = if is_unread {
@@ -184,39 +207,42 @@ fn on_ci(page: &Page<'_>, version: &LiveVersion<'_>) -> String {
                 ""
             };
             parts.push(format!("Push a fix, or run CI again.{review}"));
-        }
-        Ci::Pending(wait) => parts.push(match &wait.cure {
-            Some(cure) => prose(cure),
-            None if !wait.needs_person.is_empty() => {
-                format!(
-                    "Somebody with write access must start or approve {}.",
-                    some_of(&wait.needs_person)
-                )
+            if checks::ci_check(&version.report).is_none() {
+                parts.push(prose(&cure::way_to_ignore(page.input, name)));
             }
-            None if is_referred && !wait.names.is_empty() => format!(
-                "CI still has no result for {}. Check that it has a runner.",
-                some_of(&wait.names)
-            ),
-            None => return String::new(),
-        }),
+        }
+        Ci::Pending(wait) => {
+            let names = some_of(&wait.names, NAMED);
+            parts.push(match (wait.hold, &wait.cure) {
+                (Some(CiHold::NeedsWriter), _) => {
+                    format!("Somebody with write access must start or approve {names}.")
+                }
+                (Some(CiHold::Skipped), _) => SKIPPED.to_owned(),
+                (None, Some(cure)) => prose(&cure.text(page.input)),
+                (None, None) if wait.overdue.is_some() && !names.is_empty() => {
+                    format!("CI still has no result for {names}. Check that it has a runner.")
+                }
+                (None, None) => return String::new(),
+            });
+        }
         Ci::Passed { .. } | Ci::NothingRan(_) | Ci::Waived => return String::new(),
     }
     if checks::ci_check(&version.report).is_some() {
         let waive = way_to(page, Verb::Waive)
             .unwrap_or_else(|| owners_way(page, OwnersAct::Waive(CI_CHECK)));
-        parts.push(format!("To merge this commit without CI, {waive}."));
-    } else {
-        parts.push(
-            "If it does not matter, the owner can add it to `git quorum start --ignore-ci LIST`."
-                .to_owned(),
-        );
+        parts.push(format!(
+            "To merge this commit without CI, {waive}.{}",
+            why_two(page)
+        ));
     }
     paragraphs(parts)
 }
 
 fn on_local_check(page: &Page<'_>, version: &LiveVersion<'_>) -> Option<String> {
     let report = &version.report;
-    let name = checks::failed_check(report)?;
+    let Some(name) = checks::failed_check(report) else {
+        return on_check_of_fork(page, version);
+    };
     let failure = report
         .checks
         .iter()
@@ -228,6 +254,18 @@ fn on_local_check(page: &Page<'_>, version: &LiveVersion<'_>) -> Option<String> 
         end_of_log(output),
         format!("Push a fix. To merge without this check, {waive}."),
     ]))
+}
+
+fn on_check_of_fork(page: &Page<'_>, version: &LiveVersion<'_>) -> Option<String> {
+    if !version.is_from_fork || !page.input.tally.is_reviewed(version.report.id) {
+        return None;
+    }
+    let due = page.input.tally.due_checks(&version.report);
+    let name = due.iter().find(|it| it.has_command)?.name.as_str();
+    Some(format!(
+        "The panel's own check `{name}` does not run the code of a fork. To merge without it, {}.",
+        owners_way(page, OwnersAct::Waive(name))
+    ))
 }
 
 fn on_requirement(
@@ -271,14 +309,15 @@ fn on_requirement(
         )
     } else {
         format!(
-            "{} can do that with `git quorum approve ID`",
-            with_and(&requirement.missing)
+            "{} can do that with `git quorum approve '#{}'`",
+            with_and(&requirement.missing),
+            page.seen.request.number
         )
     };
     let files = if paths.is_empty() {
         "this branch".to_owned()
     } else {
-        some_of(&paths)
+        some_of(&paths, NAMED)
     };
     format!("A person must approve the change to {files}: {how}.")
 }
@@ -288,11 +327,22 @@ fn way_to(page: &Page<'_>, verb: Verb) -> Option<String> {
     let maintainers = page.maintainers()?;
     let command = verb.usage(maintainers.code_for(verb)?);
     let logins = qualified(page);
-    Some(match (maintainers.needed, logins.len()) {
+    Some(match (maintainers.needed(), logins.len()) {
         (1, _) => format!("{} can comment {command}", logins.join(" or ")),
         (_, 2) => format!("{} must both comment {command}", with_and(logins)),
         _ => format!("two of {} must each comment {command}", with_and(logins)),
     })
+}
+
+/// Returns a sentence to append. It is empty if one maintainer is enough, or if there is none.
+fn why_two(page: &Page<'_>) -> String {
+    if let Some(maintainers) = page.maintainers()
+        && let Some(why) = maintainers.why_two
+        && !maintainers.logins.is_empty()
+    {
+        return format!(" A command here takes two maintainers, because {why}.");
+    }
+    String::new()
 }
 
 #[derive(Clone, Copy)]
@@ -304,30 +354,30 @@ enum OwnersAct<'a> {
 
 fn owners_way(page: &Page<'_>, act: OwnersAct<'_>) -> String {
     let charter = page.input.charter;
-    let mut names = charter.members().iter().map(|it| &it.name);
-    let owner = names
-        .find(|it| charter.may_override(it))
-        .map_or("NAME", |it| it.as_str());
+    let names = charter.members().iter().map(|it| &it.name);
+    let owners = Vec::from_iter(names.filter(|it| charter.may_override(it)));
     let number = page.seen.request.number;
     let command = match act {
         OwnersAct::Approve => format!("git quorum approve '#{number}'"),
         OwnersAct::Override => format!("git quorum approve '#{number}' --override"),
         OwnersAct::Waive(check) => format!("git quorum check '#{number}' {check} --pass"),
     };
-    format!(
-        "the panel's owner (the person who has set up these reviews) can run this in a clone: \
-         `{command} --as {owner} -m WHY`"
-    )
+    match owners.as_slice() {
+        [owner] => format!(
+            "the panel's owner (the person who has set up these reviews) can run this in a clone: \
+             `{command} --as {owner} -m WHY`"
+        ),
+        _ => format!(
+            "one of the panel's owners ({}) can run this in a clone, with her name: \
+             `{command} --as NAME -m WHY`",
+            with_and(&owners)
+        ),
+    }
 }
 
 fn qualified(page: &Page<'_>) -> Vec<String> {
-    let accounts = page.maintainers().into_iter().flat_map(|it| &it.qualified);
-    accounts.take(NAMED).map(|it| prose(&it.login)).collect()
-}
-
-fn some_of(names: &[String]) -> String {
-    let shown = Vec::from_iter(names.iter().take(NAMED).map(|it| markdown::code(it)));
-    shown.join(", ") + &and_more(names.len() - shown.len())
+    let logins = page.maintainers().into_iter().flat_map(|it| &it.logins);
+    logins.take(NAMED).map(|it| prose(it)).collect()
 }
 
 fn end_of_log(log: &str) -> String {

@@ -192,7 +192,7 @@ pub(super) fn what_was_read(page: &Page<'_>) -> Vec<String> {
             items.push(format!("- No verdict from {}.", machine.name));
         }
     }
-    if ignores_some(page.conversation) {
+    if ignores_some(page) {
         items.push("- Further commands by people without write access get no answer.".to_owned());
     }
     items.extend(omissions);

@@ -4,17 +4,23 @@ use git_quorum_forge::{CheckState, RequestState};
 
 use super::context::Page;
 use super::layout::{self, LIST_BYTES, PROBLEM_BYTES, Reported, with_details};
-use super::markdown::{self, folded, limited, paragraphs, prose};
+use super::markdown::{self, folded, limited, paragraphs, prose, some_of};
 use super::problems::{Fate, Problem};
 use super::{next_step, record, threads};
 use crate::client::changes::finding_state::{Mark, TrackedFinding};
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::reconciler::checks::Ci;
-use crate::service::state::request::{Decision, HeadState};
+use crate::service::state::request::{CiHold, Decision, HeadState};
 use crate::wording::{counted, with_and};
 
 /// How many judgements of one problem are shown.
 const JUDGEMENTS: usize = 4;
+
+/// How many runs are named as passed, and as skipped.
+const RUNS: usize = 8;
+
+/// The full findings get what the other parts leave of this. GitHub allows 65,536 characters.
+const SUMMARY_BYTES: usize = 64_000;
 
 pub(super) fn text_of(page: &Page<'_>) -> String {
     let mut opening = vec![format!("**{}**", result(page))];
@@ -23,18 +29,44 @@ pub(super) fn text_of(page: &Page<'_>) -> String {
     let decisions = record::decisions(page)
         .into_iter()
         .map(|it| format!("> {it}"));
-    paragraphs([
+    let start = paragraphs([
         opening.join(" "),
         problem_list(page, Fate::Open, PROBLEM_BYTES),
         known_defects(page),
         limited(decisions, "\n\n", LIST_BYTES),
         next_step::text(page),
+    ]);
+    let end = paragraphs([
         notes(page),
         earlier_problems(page),
         signed_record(page),
         Purpose::Summary.marker(page.commit()).to_string(),
         page.end().map_or_else(String::new, |it| it.to_string()),
-    ])
+    ]);
+    let room = SUMMARY_BYTES.saturating_sub(start.len() + end.len());
+    paragraphs([start, full_findings(page, room), end])
+}
+
+/// Repeats what the threads say, because many agents read only plain comments.
+fn full_findings(page: &Page<'_>, bytes: usize) -> String {
+    let mut items = Vec::new();
+    for tracked in threads::threaded(page)
+        .into_iter()
+        .flat_map(Problem::findings)
+    {
+        let finding = &tracked.finding;
+        let place = format!("{}:{}", finding.file, finding.line.unwrap_or_default());
+        let words = markdown::explanation(finding, " ");
+        items.push(format!(
+            "- {}: {words} *({})*",
+            markdown::code(&place),
+            tracked.member
+        ));
+    }
+    folded(
+        "The findings in full",
+        &limited(items.into_iter(), "\n", bytes),
+    )
 }
 
 fn result(page: &Page<'_>) -> String {
@@ -108,7 +140,15 @@ fn reviewers(page: &Page<'_>) -> Option<String> {
 
 fn ci_sentence(ci: &Ci) -> String {
     match ci {
-        Ci::Passed { .. } => "CI has passed.".to_owned(),
+        Ci::Passed {
+            passed, skipped, ..
+        } => {
+            let mut text = format!("Passed: {}.", some_of(passed, RUNS));
+            if !skipped.is_empty() {
+                text += &format!(" Skipped: {}.", some_of(skipped, RUNS));
+            }
+            text
+        }
         Ci::NothingRan(why) => format!("No CI ran, because {}.", why.reason()),
         Ci::Waived => "CI is waived.".to_owned(),
         Ci::Failed {
@@ -120,6 +160,12 @@ fn ci_sentence(ci: &Ci) -> String {
                 CheckState::Skipped => format!("CI has skipped {run}, which must run."),
                 _ => format!("CI has failed in {run}."),
             }
+        }
+        Ci::Pending(wait) if wait.hold == Some(CiHold::Skipped) => {
+            format!(
+                "All expected CI was skipped: {}.",
+                some_of(&wait.names, RUNS)
+            )
         }
         // Naming what still runs would cost an edit for each job.
         Ci::Pending(_) => "CI has no result yet.".to_owned(),
@@ -222,6 +268,7 @@ fn earlier_problems(page: &Page<'_>) -> String {
     }
     let mut list = limited(items.into_iter(), "\n", LIST_BYTES);
     if !list.is_empty()
+        && !page.conversation.lacks_thread_states
         && page
             .conversation
             .threads

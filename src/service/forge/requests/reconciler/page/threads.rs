@@ -81,7 +81,10 @@ fn new_reviews(page: &Page<'_>) -> Vec<NewReview> {
 /// only when it has news, and never fights a person who disagrees.
 fn update(page: &Page<'_>, thread: &OwnThread, problem: &Problem) -> Option<PageWrite> {
     let text = text_of(problem);
-    if problem.fate == Fate::Unchecked || markdown::is_shown(&thread.post.body, &text) {
+    if problem.fate == Fate::Unchecked
+        || page.conversation.lacks_thread_states
+        || markdown::is_shown(&thread.post.body, &text)
+    {
         return None;
     }
     let is_resolved = problem.fate != Fate::Open;

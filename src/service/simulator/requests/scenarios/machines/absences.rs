@@ -4,8 +4,9 @@ use git_quorum_forge::CheckState::{Failure, Pending};
 use git_quorum_forge::RequestState;
 
 use super::super::super::panel::BUG;
-use super::{WAIT, four_machines};
+use super::{WAIT, WITNESSES, four_machines};
 use crate::service::forge::MirrorCondition;
+use crate::service::forge::requests::marker::Purpose;
 use crate::service::simulator::panel::minutes;
 
 #[test]
@@ -130,4 +131,21 @@ fn an_outage_of_the_forge_makes_nobody_absent() {
             .count(),
         0
     );
+}
+
+#[test]
+fn a_slow_speaker_drops_the_answer_that_another_machine_has_posted_meanwhile() {
+    let mut world = four_machines();
+    let number = world.cleared("a:1");
+    let command = world.site.comment(number, "bea", "/quorum help").id;
+    world.time_until(|it| {
+        let plan = it.panel().tasks().driver.requests().unwrap().plan();
+        !plan.actions.is_empty()
+    });
+    let answer = Purpose::Answer.marker(format!("Comment-{command}-0"));
+    world
+        .site
+        .comment(number, WITNESSES[1], &answer.to_string());
+    world.wait();
+    assert_eq!(world.page(number).answers(), [""; 0]);
 }
