@@ -65,7 +65,10 @@ pub fn catch_up(session: &mut Session, panel: Option<&PanelHealth>) -> Result<()
     }
     let polling = Session::open(session.repo.polling(), &shell::context())?;
     match Participant::observe(polling, &WriteOptions::default()) {
-        Ok(observer) => *session = observer.into_session(),
+        Ok(observer) => {
+            *session = observer.into_session();
+            session.refresh_line()?;
+        }
         Err(error) => note_if_possible(format!("This may be out of date. {error}")),
     }
     Ok(())

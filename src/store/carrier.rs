@@ -116,15 +116,6 @@ impl<'a> Carrier<'a> {
         })
     }
 
-    /// Returns whether a change would conflict once another one has landed.
-    pub(crate) fn conflicts_after(
-        mut self,
-        first: &RefProposal,
-        change: &RefProposal,
-    ) -> Result<bool, RepoError> {
-        Ok(self.take(first)? && self.fit(change)? == Fit::Conflicts)
-    }
-
     /// Carries a change in memory. Returns `false` if it conflicts.
     pub(super) fn take(&mut self, change: &RefProposal) -> Result<bool, RepoError> {
         let plan = self.plan(change)?;

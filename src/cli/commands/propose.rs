@@ -50,6 +50,9 @@ const FILES_NAMED: usize = 3;
 /// again, it waits for the same change, or replaces it if the branch has new commits. After the
 /// landing, a clean branch moves to the landed commit.
 ///
+/// After `start`, changes of the same lines take turns. Yours is pending (8) until its turn comes,
+/// and only then are you told to resolve a conflict (4). Do not merge before that.
+///
 /// If a forge merges the branch, your commits become one commit on top of their merge base. Once it is
 /// approved, the panel opens a pull request, waits for CI, and merges it. Such a change cannot be
 /// stacked, and --rewrite, --delete, --ratify and --keep-commits do not apply.
@@ -187,6 +190,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         keep_commits: args.keep_commits,
         overrides: args.overrides && owner.is_none(),
         asks_owner: args.ask_owner || owner.is_some(),
+        joins_line: args.wait && !args.overrides,
     };
     if args.wait {
         let repo = shell::open_repo()?;

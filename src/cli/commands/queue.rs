@@ -4,11 +4,11 @@ use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell, texts};
+use crate::cli::{CommandResult, panel_health, shell, texts};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::queue::{Conflict, Queue, QueuedChange, queue};
 use crate::client::changes::status::Blocker;
-use crate::client::{Bounded, SHOWN};
+use crate::client::{Bounded, SHOWN, has_service};
 use crate::quote;
 use crate::wording::and_more;
 
@@ -20,6 +20,9 @@ const PARTS_SHOWN: usize = 8;
 /// Approved changes on other files wait while one is decided. Then they go in together, as one
 /// batch, and nobody reviews them again. If two changes touch the same file, the author of the
 /// later one proposes it again. Reads only this clone; `git quorum sync` fetches first.
+///
+/// In a clone of `git quorum start`, the command fetches from the panel first. It also shows the line
+/// in which changes of the same lines take turns.
 #[derive(Debug, clap::Args)]
 pub struct QueueArgs {
     /// List all changes, not only fifty.
@@ -35,14 +38,23 @@ pub const EXAMPLES: Examples = &[(
 pub const DATA: Data = Data::of::<Queue>();
 
 pub fn run(args: QueueArgs) -> CommandResult {
-    let session = shell::open_session_to_read()?;
+    let mut session = shell::open_session_to_read()?;
+    if has_service(&session.repo) {
+        let panel = panel_health::read(&session.repo);
+        panel_health::catch_up(&mut session, panel.as_ref())?;
+    }
     let limit = if args.all { usize::MAX } else { SHOWN };
     reply(queue(&session, limit)?, text, never)
 }
 
 fn text(queue: &Queue) -> Text {
     let mut lines = Vec::new();
-    if queue.refs.is_empty() {
+    let has_line = queue
+        .waiting_for_authors
+        .shown
+        .iter()
+        .any(|it| it.status.line.is_some());
+    if queue.refs.is_empty() && !has_line {
         lines.push(Text::from("the queue is empty"));
     }
     for line in &queue.refs {

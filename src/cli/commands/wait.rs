@@ -20,7 +20,7 @@ use crate::wording::with_commas;
 /// remote is unreachable, it keeps trying. Exit status 0: it is decided, or its ref has everything
 /// that it would bring. 6: it will not be decided, or not in time. Your own change also ends the
 /// wait if a reviewer program rejects it, or leaves it to the person. The id may be that of a
-/// stacked change.
+/// stacked change. After `start`, a conflict ends the wait only when its turn has come.
 ///
 /// If a forge merges the branch, the wait goes on until the merge, and ends earlier on an objection,
 /// a failed check or a conflict. With '#17', it follows each new version of that pull request.
@@ -72,7 +72,9 @@ fn waiting_line(waited: &Waited) -> String {
     ) {
         return format!("Waiting for {}: it {words}", request.link());
     }
-    if let Some(words) = texts::request::waits_for(proposal) {
+    if let Some(words) =
+        texts::request::waits_for(proposal).or_else(|| texts::line::place(proposal))
+    {
         return format!("Waiting for {}: it {words}", proposal.change_id.short());
     }
     format!(
@@ -110,6 +112,9 @@ fn not_decided(waited: &Waited) -> String {
                 stack.waits_for.short()
             ),
         };
+    }
+    if proposal.status.waits_in_line() {
+        return format!("Proposal {id} is in line: {}.", texts::line::DO_NOT_MERGE);
     }
     if let Some(lost) = &waited.lost
         && let Some(obstacle) = lost.obstacle()

@@ -79,14 +79,6 @@ pub fn jobs(health: &PanelHealth, now: u64) -> Vec<String> {
     health.work.jobs.iter().map(line).collect()
 }
 
-/// Names the change that goes before this one, if there is one.
-pub fn waiting(health: &PanelHealth, view: &ProposalView) -> Option<String> {
-    let other = health.work.waiting.get(&view.change_id)?.short();
-    Some(format!(
-        "it waits a few minutes at most for {other}, which changes the same files"
-    ))
-}
-
 /// Says what works on a change, or what it waits for in the panel. `None` if the panel has nothing
 /// to say, so that the ledger says it best.
 pub fn work_on(health: &PanelHealth, view: &ProposalView, now: u64) -> Option<String> {
@@ -94,7 +86,6 @@ pub fn work_on(health: &PanelHealth, view: &ProposalView, now: u64) -> Option<St
         return Some(state(&health.state));
     }
     let mut parts = Vec::from_iter(health.jobs_on(view).map(|it| job(it, now)));
-    parts.extend(waiting(health, view));
     for (name, it) in &health.work.reviewers {
         let has_failed = it.cause.is_some() && it.state == ReviewerState::Ready;
         if (has_failed || it.retry_at.is_some()) && view.missing.contains(name) {

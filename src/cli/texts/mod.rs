@@ -9,6 +9,7 @@ pub mod event;
 pub mod fault;
 pub mod flow;
 pub mod health;
+pub mod line;
 pub mod machines;
 pub mod merges;
 pub mod needs;

@@ -50,7 +50,6 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
             text.push_str(&format!("\n    {}", request.link_with_author()));
         }
         let usage = panel.and_then(|it| it.usage_of(tally, change.change_id));
-        let waiting = panel.and_then(|it| health::waiting(it, &change));
         let request = panel.and_then(|it| it.work.request_of(change.id));
         let progress = Progress::of(session, change)?;
         let state = match request {
@@ -58,7 +57,7 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
             Some(request) if !request.state.is_green() || progress.stage != Stage::NeedsPerson => {
                 quote::line(&request.sentence())
             }
-            _ => state(&progress, waiting),
+            _ => state(&progress),
         };
         text.push_str(&format!("\n    {state}"));
         if let Some(usage) = usage {
@@ -90,14 +89,15 @@ fn design_line(design: &Design<'_>) -> Option<String> {
     ))
 }
 
-fn state(progress: &Progress, waiting: Option<String>) -> String {
+fn state(progress: &Progress) -> String {
     let who = progress
         .complaints
         .iter()
         .map(|it| it.check.as_ref().unwrap_or(&it.member));
     let who = with_and(Vec::from_iter(who));
+    let view = &progress.proposal;
     if matches!(progress.stage, Stage::Pending | Stage::Outdated)
-        && let Some(words) = super::request::pending(&progress.proposal)
+        && let Some(words) = super::request::pending(view).or_else(|| super::line::place(view))
     {
         return format!("it {words}");
     }
@@ -111,6 +111,6 @@ fn state(progress: &Progress, waiting: Option<String>) -> String {
         }
         Stage::Outdated => "its author must propose it again".to_owned(),
         Stage::Ended => "it cannot land".to_owned(),
-        Stage::Pending => waiting.unwrap_or("it waits for the panel".to_owned()),
+        Stage::Pending => "it waits for the panel".to_owned(),
     }
 }

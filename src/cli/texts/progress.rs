@@ -112,6 +112,15 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
     }
     match progress.stage {
         Stage::Landed => {}
+        Stage::Pending if view.status.waits_in_line() => {
+            lines.extend(super::line::place(view).map(|it| format!("{id} is pending: it {it}")));
+            lines.push(super::line::DO_NOT_MERGE.to_owned());
+        }
+        Stage::Outdated if view.status.line.is_some() => {
+            lines.push(format!(
+                "{id} conflicts, and it is your turn to resolve that"
+            ));
+        }
         Stage::Pending => {
             // The panel's other jobs do not delay a change that waits for the forge.
             let has_turn =

@@ -171,7 +171,9 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
     if let Some(why) = &status.needs_person {
         return Some(format!("needs the owner ({})", quote::line(why)));
     }
-    if let Some(words) = super::request::waits_for(proposal) {
+    if let Some(words) =
+        super::request::waits_for(proposal).or_else(|| super::line::place(proposal))
+    {
         return Some(words);
     }
     if status.waits_for_author() {
@@ -288,6 +290,11 @@ pub fn lost(lost: &Bounded<LostProposal>) -> Vec<Text> {
 
 fn lost_line(lost: &LostProposal) -> Text {
     let id = lost.change_id.short();
+    if lost.waits_in_line() {
+        let advice = super::line::DO_NOT_MERGE;
+        let text = format!(" \"{}\" is in line: {advice}", lost.title);
+        return Text::of(Role::Pending, format!("your proposal {id}")).with(Role::Plain, text);
+    }
     let against = with_commas(&lost.rejections);
     let why = match &lost.winner {
         _ if !against.is_empty() => format!("was rejected by {against} ({})", lost.reason),

@@ -5,6 +5,7 @@
 
 use super::branch::Branch;
 use super::forge::clearance::merge_of;
+use super::known_line::ask_for_line;
 use super::origins::Origins;
 use super::progress::is_outdated;
 use super::proposal::{ProposalState, ProposalView};
@@ -225,6 +226,12 @@ impl<'a> Search<'a> {
             && view.subject.ref_name() != Some(&choose_ref(self.session, Some(onto))?)
         {
             return Ok(None);
+        }
+        if let Some(view) = &found
+            && view.status.needs_turn()
+        {
+            ask_for_line(&self.session.repo, Some(view.change_id));
+            return self.session.change_view(view.change_id).map(Some);
         }
         Ok(found)
     }

@@ -11,6 +11,7 @@ use crate::store::{ProposedMove, compute_binding};
 
 /// A proposal without the fields that [`bind`] computes from its objects, and without those of a
 /// renewal or batch.
+#[derive(Clone)]
 pub(crate) struct Wanted {
     pub(crate) name: RefName,
     pub(crate) base: EntryId,

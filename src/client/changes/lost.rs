@@ -57,7 +57,8 @@ pub struct LostProposal {
     /// The requirement that asks for a cited answer, if the proposal cites none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lacks_answer_for: Option<MemberName>,
-    /// How to propose it again. `None` for a charter, whose file only its author has.
+    /// How to propose it again. `None` for a charter, whose file only its author has, and while
+    /// the change waits for its turn to resolve a conflict.
     #[serde(skip)]
     pub repeat: Option<Repeat>,
 }
@@ -111,10 +112,16 @@ impl LostProposal {
         }
     }
 
+    /// Returns whether it conflicts, and waits for its turn.
+    pub(crate) fn waits_in_line(&self) -> bool {
+        self.repeat.is_none() && self.subject.ref_name().is_some()
+    }
+
     /// What its author can do about it.
     pub fn next(&self) -> NextStep {
         match &self.repeat {
             Some(repeat) => NextStep::Repeat(*repeat),
+            None if self.waits_in_line() => NextStep::ProposeAndWait,
             None => NextStep::Withdraw(self.change_id),
         }
     }
@@ -199,6 +206,9 @@ impl Session {
             lacks_answer_for: self.lacks_answer_for(view.id).cloned(),
             rejections: view.rejections.clone(),
         };
+        if view.status.waits_in_line() {
+            lost.repeat = None;
+        }
         if !self.builds_on_last_decision(&lost) {
             lost.conflicting_lines = self.conflicting_lines(view.id);
         }

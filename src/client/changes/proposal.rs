@@ -106,9 +106,12 @@ impl ProposalView {
     }
 
     /// Returns whether the change can still land without a new proposal, and needs more than `land`
-    /// for that. A clearance is under way until the forge merges it.
+    /// for that. A clearance is under way until the forge merges it, and a conflicting change
+    /// until its turn comes.
     pub(crate) fn is_under_way(&self) -> bool {
-        self.state.is_open() || (self.status.is_for_forge && self.state == ProposalState::Decided)
+        self.state.is_open()
+            || self.status.waits_in_line()
+            || (self.status.is_for_forge && self.state == ProposalState::Decided)
     }
 
     /// Returns whether nothing can stop the change any more.

@@ -40,7 +40,8 @@ impl Session {
         {
             return step.on_own_branch();
         }
-        if matches!(step.clone().on_own_branch(), NextStep::CatchUp { .. })
+        let is_merge = matches!(step.clone().on_own_branch(), NextStep::CatchUp { .. });
+        if (is_merge || step == NextStep::ProposeAndWait)
             && let Ok(Some(to)) = self.branch_left(proposal)
         {
             return NextStep::SwitchBack { to, detach: false };

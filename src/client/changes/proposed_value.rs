@@ -5,9 +5,12 @@ use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_va
 use super::file_sizes::check_file_sizes;
 use super::forge::clearance::forge_state;
 use super::forge::local_change::{cannot_stack, check_options, starting_commit};
+use super::known_line::{ask_for_line, known_line};
+use super::old_base::old_base;
 use super::own_hooks;
 use super::own_merge::Merger;
 use super::propose_request::Target;
+use super::renewable::NextMove;
 use super::review::{ReviewOptions, review_with};
 use super::squash::Squash;
 use super::stack::Below;
@@ -22,6 +25,7 @@ use crate::consensus::State;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Statement, Withdraw};
 use crate::quote::shell_word;
+use crate::store::{Fit, holds_first_versions};
 
 /// A request whose names are looked up.
 pub(super) struct Order<'a> {
@@ -31,6 +35,8 @@ pub(super) struct Order<'a> {
     pub keep_commits: bool,
     /// The changes that it does not wait for, because it replaces them.
     pub replaces: &'a [EntryId],
+    /// Whether a conflict with the ref leads to a place in the line, if the service has one.
+    pub joins_line: bool,
     /// The time of a merge, in seconds since 1970.
     pub seconds: u64,
 }
@@ -60,8 +66,48 @@ pub(super) struct Ready {
 impl Order<'_> {
     /// Makes the commit to propose. Signs nothing, and moves no ref.
     pub fn prepare(&self, writer: &Writer) -> Result<Prepared> {
-        let (session, name) = (writer.session(), &self.intent.name);
-        let (base, from) = expected_value(writer, name)?;
+        let (base, from) = expected_value(writer, &self.intent.name)?;
+        let latest = NextMove { base, from };
+        match self.prepare_on(writer, latest) {
+            Err(conflict) if conflict.code == Code::MergeConflict && self.joins_line => {
+                let ready = self.prepare_for_line(writer, latest)?;
+                ready.map(Prepared::Ready).ok_or(conflict)
+            }
+            prepared => prepared,
+        }
+    }
+
+    /// Makes the commit on an earlier decision, where the panel finds it and gives it a place in
+    /// its line. Returns `None` if the author should hear of the conflict at once.
+    fn prepare_for_line(&self, writer: &Writer, latest: NextMove) -> Result<Option<Box<Ready>>> {
+        let session = writer.session();
+        let tally = &session.loaded.tally;
+        let name = &self.intent.name;
+        let outlives_slot = holds_first_versions(tally) && session.charter()?.1.rules().carry_over;
+        if !outlives_slot || tally.period(name).is_some() {
+            return Ok(None);
+        }
+        ask_for_line(&session.repo, self.replaces.first().copied());
+        if let Some(line) = known_line(&session.repo)
+            && !self.replaces.iter().any(|old| line.holders().contains(old))
+            && let Some(tip) = self.commit(session, latest.from)?
+            && let Some(slot) = old_base(session, name, latest, tip)?
+            // Whatever fails on the old base, resolving the conflict is the way on.
+            && let Ok(Prepared::Ready(ready)) = self.prepare_on(writer, slot)
+            && !is_proposed(writer, &ready.wanted)
+            // Git sees conflicts that the charter does not, such as a file in a renamed directory.
+            && let change = bind(session, ready.wanted.clone())?
+            && session.carrier(latest.base)?.fit(&change)? == Fit::Conflicts
+        {
+            return Ok(Some(ready));
+        }
+        Ok(None)
+    }
+
+    fn prepare_on(&self, writer: &Writer, slot: NextMove) -> Result<Prepared> {
+        let session = writer.session();
+        let name = &self.intent.name;
+        let NextMove { base, from } = slot;
         if let Some(period) = session.loaded.tally.period(name) {
             check_options(&period, self.target, self.ratify, self.keep_commits)?;
             if from.is_none() {
@@ -532,6 +578,15 @@ fn contained(name: &RefName, commit: Oid) -> Error {
     let advice = "nothing is left to do if your change has landed; if somebody reverted it, or the commit \
                   is empty, make a new commit that changes a file; a merge that only joins histories needs --keep-commits";
     Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice.to_owned()))
+}
+
+/// Returns whether a proposal asks for the same, even one that has lost its slot.
+fn is_proposed(writer: &Writer, wanted: &Wanted) -> bool {
+    let tally = &writer.session().loaded.tally;
+    tally
+        .unsettled()
+        .filter_map(|it| tally.ref_change(it.id))
+        .any(|change| wanted.is_proposed_by(change))
 }
 
 /// The member's own open proposal that asks for the same.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::known_line::known_line;
 use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::Blocker;
@@ -93,7 +94,13 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
             name,
         });
     }
-    let lost = session.lost_changes(limit, |it| it.slot.subject.ref_name().is_some())?;
+    let mut lost = session.lost_changes(limit, |it| it.slot.subject.ref_name().is_some())?;
+    if let Some(line) = known_line(&session.repo) {
+        lost.shown.sort_by_key(|view| {
+            let index = line.0.iter().position(|it| it.change_id == view.change_id);
+            index.unwrap_or(usize::MAX)
+        });
+    }
     let view = Queue {
         refs,
         more,

@@ -5,14 +5,18 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::draft::{Wanted, append_proposal, bind};
+use super::notice_format::Notice;
 use crate::client::error::Result;
 use crate::client::session::remote::Remote;
+use crate::client::session::service::has_service;
 use crate::client::session::workspace::{MemberClone, Workspace};
 use crate::client::session::writer::Writer;
-use crate::consensus::{Group, Slot, TimerEvent};
+use crate::consensus::{Group, Slot, Tally, TimerEvent};
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
-use crate::store::{can_form_batch, fitting_parts, merge_parts};
+use crate::store::{
+    can_form_batch, charter_in_force, fitting_parts, holds_first_versions, merge_parts,
+};
 
 /// Renewals are pushed as soon as their merges cost this many bytes. A gate limits what all merges of
 /// one push cost.
@@ -31,6 +35,11 @@ pub trait Merges: Workspace {
 
     /// Makes a batch of those changes that fit together. An earlier one goes before a later one.
     fn batch(&self, parts: &[EntryId], slot: &Slot) -> Result<Option<RefProposal>>;
+
+    /// Whether a panel reviews and tests the member's changes, even after they have lost their slot.
+    fn has_panel(&self) -> bool {
+        false
+    }
 }
 
 /// What a member has carried over, and what it waits for.
@@ -88,6 +97,10 @@ fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Resu
             let tally = workspace.tally();
             let own_turn = tally.turn_for_batch(slot, writer.member());
             let makers = tally.batch_makers(slot).len();
+            if writer.test_queue.has_all_votes && own_turn.is_none() && makers > 0 {
+                // Another member of the panel makes this batch in the same step.
+                return Ok(Move::Nothing);
+            }
             if let Some(left) = time_until(writer, slot, turns + own_turn.unwrap_or(makers))? {
                 return Ok(Move::Wait(left));
             }
@@ -167,8 +180,12 @@ fn waiting_groups<W: Merges, R: Remote<W>>(
         return Ok(Vec::new());
     }
     let mut renewable = Vec::new();
+    let workspace = writer.workspace();
     for id in waiting {
-        if needs_renewal(writer.workspace(), id, slot)? {
+        // A panel would not test the renewal.
+        let is_in_vain =
+            workspace.has_panel() && workspace.tally().version_that_cannot_pass(id).is_some();
+        if !is_in_vain && needs_renewal(workspace, id, slot)? {
             renewable.push(id);
         }
     }
@@ -181,6 +198,9 @@ fn time_until<W: Merges, R: Remote<W>>(
     slot: &Slot,
     turns: usize,
 ) -> Result<Option<Duration>> {
+    if writer.test_queue.has_all_votes {
+        return Ok(None);
+    }
     let left = writer.wait_in_queue(slot, TimerEvent::Vacant, turns)?;
     Ok(Some(left).filter(|left| !left.is_zero()))
 }
@@ -200,16 +220,49 @@ fn own_in_order<W: Merges, R: Remote<W>>(
     own.into_iter().map(|first| first.id).collect()
 }
 
-/// Renews the member's changes that lack approvals, so that reviews and checks can go on.
+/// Returns whether a panel cannot take a change to its approvals on the base that it has.
+pub(crate) fn is_stuck_on_its_base(tally: &Tally, change: EntryId) -> bool {
+    let Some(charter) = charter_in_force(tally) else {
+        return false;
+    };
+    let version = tally.current_version(change);
+    let workflow = charter.workflow();
+    // An approval can then depend on a check that runs only in the open slot.
+    let has_order =
+        !workflow.review_after.is_empty() || workflow.steps.iter().any(|it| !it.after.is_empty());
+    let has_old_charter = tally
+        .proposal(version)
+        .is_some_and(|it| it.charter != tally.charter_in_force());
+    let may_have_red_base = tally
+        .comments(version)
+        .iter()
+        .any(|(_, it)| matches!(Notice::parse(&it.text), Some(Notice::CouldNotCheck { .. })))
+        && tally
+            .versions(change)
+            .all(|it| tally.check_results(it).is_empty());
+    (has_order || has_old_charter || may_have_red_base)
+        && tally.slot_for_renewal(change).is_some()
+        && !tally.is_reviewed(change)
+        && tally.version_that_cannot_pass(change).is_none()
+}
+
+/// Renews changes that lack approvals, so that reviews and checks can go on.
 fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Result<Vec<EntryId>> {
     let tally = writer.workspace().tally();
     let unsettled = tally.unsettled().map(|proposal| proposal.id);
-    let own = own_in_order(
+    let mut due = own_in_order(
         writer,
         unsettled.filter(|id| tally.first_version(*id) == *id),
     );
-    let (mut made, mut unpushed_cost) = (Vec::new(), 0);
-    for id in own {
+    if writer.workspace().has_panel() {
+        due.retain(|id| is_stuck_on_its_base(tally, *id));
+    }
+    if charter_in_force(tally).is_some_and(|it| it.votes(writer.member())) {
+        due.extend(&writer.test_queue.to_renew);
+    }
+    let mut made = Vec::new();
+    let mut unpushed_cost = 0;
+    for id in due {
         let workspace = writer.workspace();
         if let Some(slot) = workspace.tally().slot_for_renewal(id)
             && !workspace.tally().is_reviewed(id)
@@ -231,6 +284,11 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
 }
 
 impl Merges for MemberClone {
+    fn has_panel(&self) -> bool {
+        // Before format 3, a gate drops the commit of a version that has lost its slot.
+        has_service(&self.session.repo) && holds_first_versions(self.tally())
+    }
+
     fn can_renew(&self, change: EntryId, slot: &Slot) -> Result<bool> {
         let Some(name) = slot.subject.ref_name() else {
             return Ok(false);

@@ -116,6 +116,9 @@ impl Session {
         for _ in 0..DEPTH {
             let (state, with) = if self.loaded.tally.proposal(id).is_some() {
                 let view = self.view(self.latest_version(id))?;
+                if view.status.waits_in_line() {
+                    return Ok(Below::Open(id));
+                }
                 let waiting = files.waiting()?;
                 let mut replacements = waiting.iter().filter(|it| {
                     it.intent.withdraws.map(|old| self.change_id(old)) == Some(view.change_id)

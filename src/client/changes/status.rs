@@ -11,6 +11,8 @@ use serde::Serialize;
 use super::forge::clearance::forge_state;
 use super::forge::relayed::Relayed;
 use super::forge::request::RequestView;
+use super::known_line::known_line;
+use super::line::{ConflictLine, LinePlace};
 use super::no_result::could_not_check;
 use super::notices::{could_not_review, needs_person};
 use super::objection::ObjectionView;
@@ -137,6 +139,9 @@ pub struct Status {
     /// What a stacked change waits for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stack: Option<StackStatus>,
+    /// Where it stands in a panel's line for conflicts. Absent if it is not in line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) line: Option<LinePlace>,
     /// Its pull request. Absent unless a forge merges the ref, and until a local change has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request: Option<RequestView>,
@@ -194,6 +199,7 @@ impl Status {
             no_result: None,
             needs_person: None,
             stack: None,
+            line: None,
             request: None,
             origin: None,
             is_for_forge: false,
@@ -262,6 +268,39 @@ impl Status {
             Some(Blocker::FailedCheck) => self.has_turn_of_author(),
             _ => self.state.is_lost() && self.has_turn_of_author(),
         }
+    }
+
+    /// Returns whether a panel may hold the change back for another one.
+    pub(super) fn can_be_in_line(&self) -> bool {
+        use Blocker::{Checks, Conflict, Reviews};
+        matches!(self.blocker, Some(Checks | Conflict | Reviews))
+            && !self.is_for_forge
+            && self.overridden_by.is_empty()
+    }
+
+    /// Returns whether the change has a conflict that its author resolves only in her turn, if the
+    /// panel has a line.
+    pub(crate) fn needs_turn(&self) -> bool {
+        self.blocker == Some(Blocker::Conflict) && self.can_be_in_line()
+    }
+
+    /// Adds the change's place. A conflict that the panel has not seen yet waits too.
+    pub(crate) fn add_place(&mut self, line: &ConflictLine, change: EntryId) {
+        self.line = match line.place_of(change) {
+            place if self.needs_turn() => place.or(Some(LinePlace::Ready)),
+            place @ Some(LinePlace::Behind(_)) if self.can_be_in_line() => place,
+            _ => None,
+        };
+    }
+
+    /// Returns whether the change waits for its turn, so that its author should not merge.
+    pub(crate) fn waits_in_line(&self) -> bool {
+        matches!(self.line, Some(LinePlace::Ready | LinePlace::Behind(_)))
+    }
+
+    /// Returns the members from whom the next step is missing.
+    pub(crate) fn awaited_members(&self) -> &BTreeSet<MemberName> {
+        &self.lacks.1
     }
 
     pub(super) fn has_turn_of_author(&self) -> bool {
@@ -421,6 +460,11 @@ impl Session {
                     status.add_notices(tally, id);
                 }
             }
+        }
+        if status.can_be_in_line()
+            && let Some(line) = known_line(&self.repo)
+        {
+            status.add_place(&line, tally.first_version(id));
         }
         status
     }

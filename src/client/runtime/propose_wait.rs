@@ -191,7 +191,10 @@ fn follow(
         let session = &step.member.session;
         let progress = match known.take() {
             Some(known) if step.tick.is_skipped && step.member.is_subscribed() => known,
-            _ => Progress::of(session, session.change_view(id)?)?,
+            _ => {
+                session.refresh_line_for(repo, id, step.is_last)?;
+                Progress::of(session, session.change_view(id)?)?
+            }
         };
         // The receipt of a merge can arrive before its commit.
         let lacks_merge = match progress.commit {

@@ -79,6 +79,9 @@ pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
     };
     participant.fetch_landings()?;
     let session = participant.session();
+    if participant.has_remote() {
+        session.refresh_line()?;
+    }
     let renewed = renewed.into_iter().map(|id| session.view(id));
     let proposals = session.open_proposals(SHOWN)?;
     let (lost, agenda) = match participant.member() {

@@ -78,6 +78,14 @@ pub fn wait(
     CloneNode::open(repo, context, options, plan)?.run(|step| {
         let (session, member) = (&step.member.session, step.member.name.as_ref());
         let origins = Origins::of(session)?;
+        // An unknown id is reported below.
+        let awaited = match session.stacked(&request.proposal)? {
+            Some(stacked) => Some(stacked.id),
+            None => session.current_proposal(&request.proposal).ok(),
+        };
+        if let Some(id) = awaited {
+            session.refresh_line_for(repo, id, step.is_last)?;
+        }
         if let Some(stacked) = session.stacked(&request.proposal)? {
             let view = Waited {
                 id: stacked.id,

@@ -17,6 +17,10 @@ pub(crate) struct TestQueue {
     pub deferred: BTreeSet<EntryId>,
     /// The proposals whose last run had no result.
     pub without_result: BTreeSet<EntryId>,
+    /// The changes that lack approvals, and cannot get them without a renewal.
+    pub to_renew: BTreeSet<EntryId>,
+    /// Whether the panel signs for every voter. Its members then wait for no turn.
+    pub has_all_votes: bool,
 }
 
 impl TestQueue {

@@ -29,6 +29,7 @@ mod reach;
 mod rev_list;
 pub(crate) mod stacks;
 pub(super) mod submodule_pointers;
+pub(crate) mod text_merge;
 mod tree;
 
 pub use database::{MAX_BYTES, Object, ObjectKind, Objects, blob_id, commit_id, keep_no_copies};

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use flate2::read::GzDecoder;
 
+use crate::client::changes::line::LINE_HEADER;
 use crate::client::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADER};
 use crate::gate::clone::POLL_HEADER;
 use crate::gate::pkt_line;
@@ -16,6 +17,8 @@ use crate::id::{ObjectFormat, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{Environment, GitService, HttpCall};
 use crate::service::panel::{Wake, Waker, Wakers};
+use crate::service::state::StateFile;
+use crate::service::state::directory::Recorded;
 use crate::service::state::home::{Home, PanelHome};
 
 /// The largest request of a fetch and of a push, in bytes. GitHub takes no larger push.
@@ -64,6 +67,9 @@ pub(super) fn respond(
             ObjectFormat::Sha1.empty_tree(),
             format!("{STAMP_PREFIX}{stamp}"),
         )]);
+    }
+    if let Some(header) = request.header(LINE_HEADER) {
+        return announce_line(&panel, wakers, header);
     }
     let mut call = HttpCall {
         service,
@@ -120,6 +126,21 @@ fn await_news(panel: &Waker, header: &str, request: &Request) -> Result<String, 
             && !request.is_abandoned()
             && !panel.stop_flag().load(Ordering::Relaxed)
     }))
+}
+
+/// Answers with the panel's line, and records that the author of the named change is present.
+fn announce_line(panel: &PanelHome, wakers: &Wakers, change: &str) -> Result<Response, Response> {
+    if let (Ok(change), Some(waker)) = (change.parse(), wakers.get(&panel.settings())) {
+        waker.waiters.saw(change);
+        // The time of a turn begins with this request.
+        waker.send(Wake::Awaited);
+    }
+    let recorded: Option<Recorded> = StateFile::HEALTH.read(&panel.0).map_err(failed)?;
+    let names = recorded.unwrap_or_default().health.line.to_names();
+    let unused = ObjectFormat::Sha1.empty_tree();
+    listing(&Vec::from_iter(
+        names.into_iter().map(|name| (unused, name)),
+    ))
 }
 
 /// Answers `git ls-remote` with made-up refs, whose ids must have the length of SHA-1.

@@ -7,6 +7,7 @@ use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::findings::SignedFinding;
 use crate::client::changes::forge::relayed::RelayedAct;
+use crate::client::changes::line::LinePlace;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::test_result::{TestResult, TestedAs, test_results};
 use crate::consensus::{ConditionKind, ConditionReport};
@@ -56,7 +57,14 @@ pub(crate) enum StepState {
 }
 
 impl Reader {
-    pub(super) fn progress(&self, view: ProposalView) -> Result<Progress> {
+    pub(super) fn progress(&self, mut view: ProposalView) -> Result<Progress> {
+        // A change with nobody ahead of it and no turn just waits for its author.
+        if let Some(health) = &self.health
+            && let Some(LinePlace::Turn | LinePlace::Behind(_)) =
+                health.work.line.place_of(view.change_id)
+        {
+            view.status.add_place(&health.work.line, view.change_id);
+        }
         let mut steps = self.reviews(&view)?;
         let results = test_results(&self.session.loaded.tally, view.id);
         for condition in &view.conditions {

@@ -9,6 +9,7 @@ use super::keys::CloneKeys;
 use super::members::Members;
 use super::notify::Notifier;
 use super::opening::{check_members, fetched_session, open_clone, open_programs, start_driver};
+use super::overlaps::Overlaps;
 use super::planner::{OpenChange, Plan, Planner, Roster, checks_with_commands, pause_after_step};
 use super::publisher::Publisher;
 use super::queue::Wake;
@@ -24,7 +25,7 @@ use crate::client::runtime::landing::Lander;
 use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
 use crate::client::runtime::tick::{Tick, Ticker};
 use crate::client::{Context, Error, Result, Session, WriteOptions};
-use crate::id::Oid;
+use crate::id::{EntryId, Oid};
 use crate::service::forge::RunningDriver;
 use crate::service::forge::driver::Driver;
 use crate::service::state::directory::Directory;
@@ -69,6 +70,7 @@ pub(crate) struct Panel<'a> {
     moment: (Moment, usize),
     roster: Roster,
     survey: Survey,
+    overlaps: Overlaps,
     guards: Guards,
     planner: Planner,
     memory: Memory,
@@ -79,6 +81,8 @@ pub(crate) struct Panel<'a> {
     publisher: Publisher<'a>,
     /// The proposed commits whose files of Git LFS were copied from the sources.
     copied: BTreeSet<Oid>,
+    /// The changes whose turns were announced.
+    holders: BTreeSet<EntryId>,
     opened: Instant,
     is_interrupted: fn() -> bool,
     /// Exports the main branch for the reviewers, while no change waits for that.
@@ -122,6 +126,7 @@ impl<'a> Panel<'a> {
             hears_disputes: settings.hear_disputes,
             testers: testers.roles(),
             main_tester: testers.for_main().cloned(),
+            mirror: settings.mirror.as_ref().map(|it| it.member.clone()),
             reviews_per_day: settings.reviews_per_day,
             wait_for_reviewer: Duration::from_secs(settings.wait_for_reviewer),
         };
@@ -151,6 +156,7 @@ impl<'a> Panel<'a> {
             moment: (Moment::of(&session)?, 0),
             observer: CloneNode::of(session, context, &options, duties)?,
             survey: Survey::default(),
+            overlaps: Overlaps::default(),
             guards: Guards::new(settings.mirror.clone(), settings.guard_binaries),
             planner: Planner::new(roster.clone()),
             roster,
@@ -160,6 +166,7 @@ impl<'a> Panel<'a> {
             forge,
             publisher,
             copied: BTreeSet::new(),
+            holders: BTreeSet::new(),
             opened: Instant::now(),
             is_interrupted: request.is_interrupted,
             _first_export: first_export,
@@ -377,6 +384,7 @@ impl<'a> Panel<'a> {
             memory: around.memory,
             roster: &self.roster,
             live: &live,
+            last_seen: link.queue.waker.waiters.last_seen(),
             clock,
         };
         let mut situation = self
@@ -386,6 +394,10 @@ impl<'a> Panel<'a> {
         self.guards
             .advance(session, &mut situation.changes, wake, errors);
         keep_lfs_files(session, &situation.changes, &mut self.copied);
+        self.overlaps.forget_outdated(situation.tally);
+        self.planner.take_turns(&situation, |one, other| {
+            self.overlaps.between(session, one, other)
+        });
 
         // No other panel starts a job between this plan and its permits.
         let mut load = link.load.lock();
@@ -420,6 +432,7 @@ impl<'a> Panel<'a> {
             jobs: self.jobs.descriptions(),
             main: self.planner.results_on_main().cloned().collect(),
             waiting: std::mem::take(&mut plan.waiting),
+            line: std::mem::take(&mut plan.line),
             week: self.memory.usage_of_week(date(clock)),
             limits: Some(Limits {
                 parallel_reviews: self.settings.parallel_reviews,
@@ -434,6 +447,12 @@ impl<'a> Panel<'a> {
         let mut unsigned = health.clone();
         unsigned.jobs.extend(ended);
         errors.extend(self.directory.record(unsigned).err());
+        // A waiter that wakes gets the line from the recorded health.
+        let holders = health.line.holders();
+        for change in holders.difference(&self.holders) {
+            link.queue.waker.waiters.announce(*change);
+        }
+        self.holders = holders;
         Ok((plan, health))
     }
 

@@ -14,7 +14,7 @@ use crate::client::runtime::tick::{Merges, Node, Ticker};
 use crate::client::session::test_queue::TestQueue;
 use crate::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
 use crate::consensus::{State, Tally};
-use crate::id::Digest;
+use crate::id::{Digest, EntryId};
 use crate::ledger::{Statement, Verdict};
 use crate::service::forge::requests::SigningPlan;
 use crate::store::charter_in_force;
@@ -197,7 +197,7 @@ impl MemberState {
         !self.has_failed
             && (has_statements
                 || self.forge.are_due(tally, is_voter)
-                || (is_voter && self.has_new_queue && has_free_slot(tally, &self.queue))
+                || (is_voter && self.has_new_queue && has_work_to_carry(tally, &self.queue))
                 || (has_news
                     && (uptime >= ticked + HEARTBEAT || has_work_for_voters(tally, &self.queue))))
     }
@@ -321,10 +321,16 @@ fn is_approval(statement: &Statement) -> bool {
     matches!(statement, Statement::Review(review) if review.verdict == Verdict::Approve)
 }
 
-/// Returns whether a proposal waits for votes, or a free slot for a batch or a renewal.
+/// Returns whether a proposal waits for votes, or a change for a batch or a renewal.
 fn has_work_for_voters(tally: &Tally, queue: &TestQueue) -> bool {
     let mut unsettled = tally.unsettled();
-    unsettled.any(|it| tally.state(it.id) == Some(State::Approved)) || has_free_slot(tally, queue)
+    unsettled.any(|it| tally.state(it.id) == Some(State::Approved))
+        || has_work_to_carry(tally, queue)
+}
+
+fn has_work_to_carry(tally: &Tally, queue: &TestQueue) -> bool {
+    let is_unrenewed = |id: &EntryId| tally.renewals_by_others(*id).is_empty();
+    queue.to_renew.iter().any(is_unrenewed) || has_free_slot(tally, queue)
 }
 
 /// Returns whether a change that can still pass waits for a slot which nothing holds.

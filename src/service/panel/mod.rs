@@ -19,6 +19,7 @@ mod main_branch;
 pub(super) mod members;
 mod notify;
 pub(crate) mod opening;
+mod overlaps;
 pub(super) mod planner;
 mod preflight;
 pub(crate) mod proof;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::planner::{
-    Guard, History, MainBranch, OpenChange, Roster, SentBack, Situation, budget_holder,
+    Guard, History, MainBranch, OpenChange, Roster, Situation, budget_holder,
     candidates_for_landing, kept_findings, order_changes, was_merged_before,
 };
 use super::repetition;
@@ -17,7 +17,7 @@ use crate::client::runtime::events::Moment;
 use crate::client::runtime::jobs::is_safe_to_check;
 use crate::client::session::Session;
 use crate::client::{Clock, Code, Error, Result};
-use crate::consensus::{State, Subject};
+use crate::consensus::State;
 use crate::id::{Digest, EntryId, Oid};
 use crate::repo::objects::patch::Pathspecs;
 use crate::reviewer::prompt::review_key;
@@ -25,15 +25,11 @@ use crate::reviewer::reading::Reading;
 use crate::reviewer::rules::{Exemptions, commit_with_rules};
 use crate::service::forge::requests::LiveProposal;
 use crate::service::state::memory::Memory;
-use crate::store::Fit;
 
 /// How many paths of a change are remembered.
 const PATHS: usize = 200;
 
-/// How many changes that were sent back are remembered.
-const SENT_BACK: usize = 64;
-
-/// What was read from objects about open proposals, and which ones a conflict has closed.
+/// What was read from objects about open proposals.
 #[derive(Default)]
 pub(super) struct Survey {
     /// The paths of the changes that match their objects.
@@ -41,12 +37,9 @@ pub(super) struct Survey {
     safe_to_check: BTreeSet<EntryId>,
     /// Those of open changes, and of the changes that the owner does not want.
     fingerprints: BTreeMap<EntryId, Option<Digest>>,
-    /// Whether the second change conflicts once the first one has landed.
-    conflicts: BTreeMap<(EntryId, EntryId), bool>,
     kept_findings: BTreeMap<EntryId, Vec<TrackedFinding>>,
     /// The exempt files of changes, each with the commit whose rules say so.
     exempt_files: BTreeMap<EntryId, (Option<Oid>, BTreeSet<String>)>,
-    sent_back: Vec<SentBack>,
 }
 
 /// Where a survey reads.
@@ -56,6 +49,8 @@ pub(super) struct Sources<'a> {
     pub memory: &'a Memory,
     pub roster: &'a Roster,
     pub live: &'a BTreeMap<EntryId, LiveProposal>,
+    /// How long ago somebody last waited or polled for each change.
+    pub last_seen: BTreeMap<EntryId, Duration>,
     pub clock: &'a dyn Clock,
 }
 
@@ -70,7 +65,7 @@ impl Survey {
     ) -> Result<Situation<'a>> {
         let (session, open) = (sources.session, &sources.moment.open);
         let (tally, now) = (&session.loaded.tally, sources.clock.now());
-        self.forget_closed(sources, uptime)?;
+        self.forget_closed(open);
         let mut unwanted = BTreeSet::new();
         if !open.is_empty() {
             unwanted = repetition::unwanted(tally, session.charter()?.1);
@@ -99,13 +94,7 @@ impl Survey {
                 }
             }
         }
-        order_changes(tally, &mut changes, |older, newer| {
-            // If they cannot be compared, the newer change just does not wait.
-            *self
-                .conflicts
-                .entry((older, newer))
-                .or_insert_with(|| conflicts_after(session, older, newer).unwrap_or(false))
-        });
+        order_changes(tally, &mut changes);
         if !sources.roster.testers.is_empty() {
             self.find_safe_to_check(session, errors);
         }
@@ -117,30 +106,18 @@ impl Survey {
             live: sources.live.clone(),
             main: main_branch(session)?,
             paused: session.paused_reviewers(),
-            sent_back: self.sent_back.clone(),
+            conflicting: conflicting(session, open)?,
+            last_seen: sources.last_seen.clone(),
             rejections: sources.memory.rejections().collect(),
             now,
             uptime,
         })
     }
 
-    fn forget_closed(&mut self, sources: &Sources<'_>, since: Duration) -> Result<()> {
-        let (session, open) = (sources.session, &sources.moment.open);
-        self.conflicts
-            .retain(|(a, b), _| open.contains_key(a) && open.contains_key(b));
+    fn forget_closed(&mut self, open: &BTreeMap<EntryId, ProposalView>) {
         self.exempt_files.retain(|id, _| open.contains_key(id));
         self.kept_findings.retain(|id, _| open.contains_key(id));
-        self.sent_back
-            .retain(|it| it.awaits_author(&session.loaded.tally));
-        for (id, paths) in std::mem::take(&mut self.paths) {
-            if open.contains_key(&id) {
-                self.paths.insert(id, paths);
-            } else if session.change_view(id)?.status.blocker == Some(Blocker::Conflict) {
-                self.sent_back.insert(0, SentBack { id, paths, since });
-            }
-        }
-        self.sent_back.truncate(SENT_BACK);
-        Ok(())
+        self.paths.retain(|id, _| open.contains_key(id));
     }
 
     fn change(
@@ -178,7 +155,7 @@ impl Survey {
             blocker: view.status.blocker,
             kind_for_person: kind_for_person(session, view),
             paths: self.paths.get(&id).cloned().unwrap_or_default(),
-            conflicts: BTreeSet::new(),
+            needs_outsider: sources.roster.leaves_to_outsiders(&view.status),
             exempt_files: self.exempt_files(session, id, &verdicts)?,
             verdicts,
             kept_findings: self.kept_findings(sources, id)?,
@@ -288,25 +265,17 @@ fn has_same_file(session: &Session, old: &TrackedFinding, id: EntryId) -> Option
     Some(content_in(old.change)? == content_in(id)?)
 }
 
-/// Returns whether a change would conflict once the change `id` has landed.
-fn conflicts_after(session: &Session, id: EntryId, change: EntryId) -> Result<bool> {
-    let tally = &session.loaded.tally;
-    let (Some(first), Some(change)) = (tally.ref_change(id), tally.ref_change(change)) else {
-        return Ok(false);
-    };
-    // Pull requests compete for no slot, so none waits for another.
-    if tally.is_for_forge(id) {
-        return Ok(false);
-    }
-    let slot = tally.next_slot(&Subject::Ref(change.name.clone()));
-    let (Some(slot), true) = (slot, first.name == change.name) else {
-        return Ok(false);
-    };
-    // Nothing can be carried into the first slot of a ledger.
-    if first.base == slot.base {
-        return Ok(session.carrier(id)?.fit(change)? == Fit::Conflicts);
-    }
-    Ok(session.carrier(slot.base)?.conflicts_after(first, change)?)
+/// Returns the changes that only a conflict with their branch stops.
+fn conflicting(
+    session: &Session,
+    open: &BTreeMap<EntryId, ProposalView>,
+) -> Result<BTreeSet<EntryId>> {
+    let lost = session.lost_changes(usize::MAX, |it| {
+        !open.contains_key(&session.change_id(it.id))
+            && session.why_not_renewed(it.id, None) == Some(Blocker::Conflict)
+    })?;
+    let waiting = lost.shown.into_iter().filter(|it| it.status.needs_turn());
+    Ok(waiting.map(|it| it.change_id).collect())
 }
 
 /// Returns `main` or `master`, or else the first protected branch.

@@ -163,6 +163,8 @@ fn row(change: &Progress, board: &Board, place: &Place<'_>) -> Markup {
                     @if let Some(time) = change.proposed { (ago(time, place.now)) }
                     @if let Some(open) = on_forge {
                         span { (line(&open.sentence())) }
+                    } @else if let Some(words) = texts::line::place(view) {
+                        span { (words) }
                     } @else if view.status.waits_for_author() && view.status.needs_person.is_none() {
                         span { "waits for its author" }
                     }

@@ -150,7 +150,7 @@ impl Attempts {
     pub fn end_unwanted(&mut self, planning: &mut Planning<'_>, rejected: &[&Rejection]) {
         let (tally, situation) = (planning.tally, planning.situation);
         let mut ids = Vec::from_iter(situation.changes.iter().map(|it| it.id));
-        ids.extend(situation.sent_back.iter().map(|it| it.id));
+        ids.extend(&situation.conflicting);
         ids.extend(rejected.iter().map(|it| it.change));
         ids.retain(|it| !is_rejected_by_owner(situation, *it));
         let mut wanted = BTreeSet::new();

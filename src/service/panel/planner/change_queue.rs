@@ -9,9 +9,11 @@ use std::time::Duration;
 use super::main_checks::checks_with_commands;
 use super::plan::Planning;
 use super::situation::{OpenChange, Situation};
+use crate::client::changes::renew::is_stuck_on_its_base;
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::consensus::{Slot, Tally};
 use crate::id::EntryId;
+use crate::store::holds_first_versions;
 
 /// How many changes on their way to one branch make a queue. Two changes cannot share a run, because
 /// the first one lands alone.
@@ -88,6 +90,29 @@ impl ChangeQueue {
         let key = (slot.clone(), tally.carried_into(slot).len());
         let since = *self.waits.entry(key).or_insert(situation.uptime);
         planning.waits_for(WAIT_FOR_OLDER.saturating_sub(situation.uptime - since))
+    }
+}
+
+/// Lets the members renew changes in place of their authors, who hold no key while they wait.
+pub(super) fn plan_renewals(planning: &mut Planning<'_>) {
+    let tally = planning.tally;
+    if !holds_first_versions(tally) {
+        return;
+    }
+    let situation = planning.situation;
+    let roster = planning.roster;
+    let queue = &mut planning.plan.queue;
+    queue.has_all_votes = situation
+        .charter
+        .voters()
+        .all(|it| roster.has_member(&it.name));
+    for change in &situation.changes {
+        if change.blocker != Some(Blocker::Objection)
+            && !tally.is_for_forge(change.id)
+            && is_stuck_on_its_base(tally, change.id)
+        {
+            queue.to_renew.insert(change.id);
+        }
     }
 }
 

@@ -84,6 +84,14 @@ impl Checks {
         running.map(|(id, _)| &id.check)
     }
 
+    /// Returns the changes whose last run had no result.
+    pub fn unchecked_changes(&self, tally: &Tally) -> BTreeSet<EntryId> {
+        self.without_result
+            .iter()
+            .map(|id| tally.first_version(*id))
+            .collect()
+    }
+
     /// Takes note of how long a check takes on the main branch.
     pub fn observe(&mut self, result: &Result<MainCheck>) {
         if let Ok(main) = result

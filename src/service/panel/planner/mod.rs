@@ -2,12 +2,11 @@
 //!
 //! The planner compares a [`Situation`] with the results of its jobs, and returns a [`Plan`]. It
 //! knows no file, thread or clock, so the simulator runs it too. Everything that must outlast a
-//! crash is in the situation: a new planner loses only running jobs and pauses.
+//! crash is in the situation: a new planner loses only running jobs, pauses and turns.
 
 mod attempts;
 mod change_queue;
 mod checks;
-mod conflicts;
 mod design;
 mod disputes;
 mod history;
@@ -22,11 +21,12 @@ mod remembered;
 mod review_text;
 mod reviews;
 mod situation;
+mod ticket;
+mod turns;
 
 use attempts::Attempts;
 use checks::Checks;
 pub(crate) use checks::candidates_for_landing;
-use conflicts::ConflictWaits;
 pub(crate) use history::History;
 pub(crate) use kept_findings::kept_findings;
 pub(crate) use load::{Load, Priority};
@@ -38,18 +38,20 @@ use plan::Planning;
 pub(crate) use plan::ReviewId;
 pub(crate) use plan::{JobId, JobResult, NewJob, Plan, ReviewKind, Work, is_due, pause_after_step};
 pub(crate) use situation::{
-    Guard, MainBranch, OpenChange, Roster, SentBack, Situation, TestEnvironment, Tester,
-    budget_holder, was_merged_before,
+    Guard, MainBranch, OpenChange, Roster, Situation, TestEnvironment, Tester, budget_holder,
+    was_merged_before,
 };
+use turns::Turns;
 
 use crate::charter::MemberName;
+use crate::id::EntryId;
 use crate::service::state::{MainCheck, ReviewerHealth};
 
 /// The jobs of a panel, and their results.
 pub(crate) struct Planner {
     roster: Roster,
     attempts: Attempts,
-    waits: ConflictWaits,
+    turns: Turns,
     checks: Checks,
     main: MainChecks,
 }
@@ -59,10 +61,22 @@ impl Planner {
         Self {
             roster,
             attempts: Attempts::default(),
-            waits: ConflictWaits::default(),
+            turns: Turns::default(),
             checks: Checks::default(),
             main: MainChecks::default(),
         }
+    }
+
+    /// Ends and grants the turns that the next plan respects. `overlap` says whether two changes edit
+    /// the same lines. That takes merges, so it is only called for a waiter and those ahead of it.
+    pub fn take_turns(
+        &mut self,
+        situation: &Situation<'_>,
+        overlap: impl FnMut(EntryId, EntryId) -> bool,
+    ) {
+        let unchecked = self.checks.unchecked_changes(situation.tally);
+        self.turns
+            .advance(situation, &self.roster, &unchecked, overlap);
     }
 
     /// Takes the `results` of the jobs that have ended, and returns what to do now. `load` counts the
@@ -85,19 +99,15 @@ impl Planner {
         planning.tests = Vec::from_iter(self.checks.running().chain(self.main.running()).cloned());
         let rejected = rejections::unsettled(situation);
         self.attempts.end_unwanted(&mut planning, &rejected);
-        self.waits.forget_closed(situation);
+        self.turns.announce(&mut planning);
+        change_queue::plan_renewals(&mut planning);
         self.checks.end_unwanted(&mut planning);
         self.checks.report(&mut planning);
         self.checks.test_again(&mut planning);
         self.checks.test_for_landing(&mut planning);
         for change in &situation.changes {
             let tests = self.checks.test_early(&mut planning, change);
-            reviews::advance(
-                &mut planning,
-                (&mut self.attempts, &mut self.waits),
-                change,
-                tests,
-            );
+            reviews::advance(&mut planning, &mut self.attempts, change, tests);
         }
         for rejection in rejected {
             rejections::advance(&mut planning, &mut self.attempts, rejection);

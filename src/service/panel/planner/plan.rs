@@ -11,6 +11,7 @@ use super::review_text::Remarks;
 use super::situation::{MainBranch, Roster, Situation};
 use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
+use crate::client::changes::line::ConflictLine;
 use crate::client::changes::notice_format::Notice;
 use crate::client::changes::notices::needs_person;
 use crate::client::changes::request_versions::standing_verdict;
@@ -45,6 +46,8 @@ pub(crate) struct Plan {
     pub events: Vec<Event>,
     /// The changes that wait for another one, each with that change.
     pub waiting: BTreeMap<EntryId, EntryId>,
+    /// What authors are told about their turns.
+    pub line: ConflictLine,
     /// What the members need to know when they make batches and renewals.
     pub queue: TestQueue,
     /// When to plan again, even if nothing happens. `None` if nothing waits for a time.
@@ -154,6 +157,8 @@ pub(super) struct Planning<'a> {
     pub tests: Vec<MemberName>,
     /// The further runs of reviewers that are due, and start if there is room in the end.
     pub retries: Vec<(ReviewId, Work)>,
+    /// The changes that get no review and no approval, because another one goes first.
+    pub held: BTreeSet<EntryId>,
     pub plan: Plan,
     design_digest: OnceCell<Option<Digest>>,
 }
@@ -167,6 +172,7 @@ impl<'a> Planning<'a> {
             load,
             tests: Vec::new(),
             retries: Vec::new(),
+            held: BTreeSet::new(),
             plan: Plan::default(),
             design_digest: OnceCell::new(),
         }

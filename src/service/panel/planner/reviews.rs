@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::attempts::{Attempts, StandInRun};
 use super::checks::Tests;
-use super::conflicts::ConflictWaits;
 use super::design::{is_outdated, waits_for_design};
 use super::history::{History, is_rejected_by_owner};
 use super::load::Priority;
@@ -52,7 +51,7 @@ struct Standing<'a> {
 /// Takes one open change a step further.
 pub(super) fn advance<'a>(
     planning: &mut Planning<'a>,
-    (attempts, waits): (&mut Attempts, &mut ConflictWaits),
+    attempts: &mut Attempts,
     change: &'a OpenChange,
     tests: Tests,
 ) {
@@ -91,7 +90,7 @@ pub(super) fn advance<'a>(
     let is_signed = standing.unread.is_empty() && standing.unsigned.is_empty();
     if !is_signed
         && !planning.tally.is_reviewed(change.version)
-        && (waits_for_design(planning, change) || waits.hold(planning, change))
+        && (waits_for_design(planning, change) || planning.held.contains(&change.id))
     {
         return;
     }

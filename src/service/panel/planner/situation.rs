@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::client::changes::finding_state::TrackedFinding;
 use crate::client::changes::guards::Hazard;
-use crate::client::changes::status::{Blocker, ProposalState};
+use crate::client::changes::status::{Blocker, ProposalState, Status};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
 use crate::reviewer::reading::Reading;
@@ -25,10 +25,28 @@ pub(crate) struct Roster {
     pub testers: BTreeMap<MemberName, Tester>,
     /// The tester of the main branch.
     pub main_tester: Option<MemberName>,
+    /// The member that proposes the merges of commits from the forge.
+    pub mirror: Option<MemberName>,
     /// How many runs of reviewers the changes of one author get in a day.
     pub reviews_per_day: u32,
     /// After how long without a reviewer's result a quorum is enough.
     pub wait_for_reviewer: Duration,
+}
+
+impl Roster {
+    pub fn has_member(&self, name: &MemberName) -> bool {
+        self.reviewers.contains(name) || self.testers.contains_key(name)
+    }
+
+    pub fn is_mirror(&self, name: &MemberName) -> bool {
+        self.mirror.as_ref() == Some(name)
+    }
+
+    /// Returns whether a change waits for members outside the panel alone.
+    pub fn leaves_to_outsiders(&self, status: &Status) -> bool {
+        let awaited = status.awaited_members();
+        !awaited.is_empty() && !awaited.iter().any(|it| self.has_member(it))
+    }
 }
 
 /// A member that can run the command of a check.
@@ -83,8 +101,10 @@ pub(crate) struct Situation<'a> {
     pub main: Option<MainBranch>,
     /// The reviewers that the owner has paused.
     pub paused: BTreeSet<MemberName>,
-    /// The changes that a conflict has sent back, and that their authors have not replaced yet.
-    pub sent_back: Vec<SentBack>,
+    /// The changes that only a conflict with their branch stops.
+    pub conflicting: BTreeSet<EntryId>,
+    /// How long ago somebody last waited or polled for each change. Zero during a wait.
+    pub last_seen: BTreeMap<EntryId, Duration>,
     /// The last rejections, the newest first.
     pub rejections: Vec<&'a Rejection>,
     /// Milliseconds since 1970.
@@ -128,8 +148,8 @@ pub(crate) struct OpenChange {
     /// A change with that fingerprint which the owner does not want.
     pub repeats: Option<EntryId>,
     pub guard: Guard,
-    /// Older open changes after whose landing it would conflict.
-    pub conflicts: BTreeSet<EntryId>,
+    /// Whether it waits for members outside the panel alone.
+    pub needs_outsider: bool,
     /// The remembered verdicts on its content.
     pub verdicts: BTreeMap<MemberName, Reading>,
     /// The labels of its files that are exempt from review now. `None` if no verdict depends on that.
@@ -157,21 +177,6 @@ pub(crate) enum Guard {
     /// That is not known yet, as while the address of a submodule has not answered.
     Unknown,
     Held(Hazard),
-}
-
-#[derive(Debug, Clone)]
-pub(crate) struct SentBack {
-    pub id: EntryId,
-    pub paths: BTreeSet<String>,
-    /// The uptime at which that happened.
-    pub since: Duration,
-}
-
-impl SentBack {
-    /// Returns whether its author has neither replaced nor withdrawn it.
-    pub fn awaits_author(&self, tally: &Tally) -> bool {
-        !tally.is_withdrawn(self.id)
-    }
 }
 
 /// `main` or `master`, or else the first protected branch.

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use ed25519_dalek::{Signer as _, SigningKey};
 
+use super::edits::conflicts;
 use crate::charter::{Charter, MemberName, PublicKey};
 use crate::client::runtime::tick::Merges;
 use crate::client::{Clock, Error, Note, Remote, Result, Timers, Workspace, Writer};
@@ -241,10 +242,9 @@ impl Workspace for Desk {
     fn note(&mut self, _: Note) {}
 }
 
-/// No change conflicts with another one.
 impl Merges for Desk {
-    fn can_renew(&self, _: EntryId, slot: &Slot) -> Result<bool> {
-        Ok(self.tally().ref_change(slot.base).is_some())
+    fn can_renew(&self, change: EntryId, slot: &Slot) -> Result<bool> {
+        Ok(self.tally().ref_change(slot.base).is_some() && !conflicts(self.tally(), change))
     }
 
     fn can_batch(&self, _: &[EntryId], _: &Slot) -> Result<bool> {

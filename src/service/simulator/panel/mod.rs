@@ -2,6 +2,8 @@
 //!
 //! Entries are signed and judged by the production code. Programs, commits and files are simulated.
 
+mod authors;
+mod edits;
 mod ledger;
 mod process;
 mod programs;

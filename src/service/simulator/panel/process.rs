@@ -4,14 +4,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::edits::{conflicts, overlap};
 use super::ledger::{Desk, Ledger, NoRemote, Power, SimWriter, commit};
 use super::programs::Programs;
 use crate::charter::MemberName;
 use crate::client::changes::finding_state::TrackedFinding;
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::guards::HazardKind;
+use crate::client::changes::line::ConflictLine;
 use crate::client::changes::pause::paused_reviewers;
-use crate::client::changes::status::{ProposalState, Status};
+use crate::client::changes::status::{Blocker, ProposalState, Status};
 use crate::client::changes::stopped::kind_for_person_in;
 use crate::client::runtime::events::Event;
 use crate::client::{Code, Error, Result, Retry, Timers};
@@ -24,7 +26,7 @@ use crate::service::forge::requests::{LiveProposal, SigningPlan};
 use crate::service::panel::members::{Keys, Members};
 use crate::service::panel::planner::{
     Guard, History, JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId,
-    Roster, SentBack, Situation, Work, candidates_for_landing, kept_findings, order_changes,
+    Roster, Situation, Work, candidates_for_landing, kept_findings, order_changes,
     pause_after_step, was_merged_before,
 };
 use crate::service::state::memory::{Rejection, last_rejections};
@@ -38,9 +40,6 @@ impl JobId {
 }
 
 pub const MAIN: &str = "refs/heads/main";
-
-/// The planner is told that all changes of this file conflict. They land all the same.
-pub const CONTESTED: &str = "contested";
 
 /// The path of a link that leaves the repository.
 pub const ESCAPING: &str = "escaping";
@@ -62,8 +61,6 @@ pub struct Disk {
     pub timers: BTreeMap<MemberName, Timers>,
     /// The value to which somebody has moved the main branch past the gate.
     pub forced_main: Option<Oid>,
-    /// The changes that a story has closed with a conflict.
-    pub sent_back: Vec<SentBack>,
     /// The forge proposals that add a bug. The file of a finding changes when the bug comes or goes.
     pub with_bug: BTreeSet<EntryId>,
 }
@@ -129,6 +126,9 @@ pub struct Process {
     jobs: BTreeMap<JobId, Running>,
     started: i64,
     timer: Option<i64>,
+    /// When the author of each change last asked for it.
+    last_seen: BTreeMap<EntryId, i64>,
+    pub line: ConflictLine,
     pub health: BTreeMap<MemberName, ReviewerHealth>,
 }
 
@@ -148,6 +148,8 @@ impl Process {
             jobs: BTreeMap::new(),
             started: now,
             timer: Some(now),
+            last_seen: BTreeMap::new(),
+            line: ConflictLine::default(),
             health: BTreeMap::new(),
         }
     }
@@ -189,6 +191,14 @@ impl Process {
         self.timer = Some(time);
     }
 
+    /// Records a request of an author. It wakes the panel if she was away, or hears of her turn.
+    pub fn see_author(&mut self, change: EntryId, now: i64) {
+        let before = self.last_seen.insert(change, now);
+        if before.is_none_or(|it| now - it >= 60_000) || self.line.holders().contains(&change) {
+            self.wake_at(now);
+        }
+    }
+
     pub fn results_on_main(&self) -> Vec<MainCheck> {
         self.planner.results_on_main().cloned().collect()
     }
@@ -205,10 +215,19 @@ impl Process {
         let results = self.collect(machine)?;
         let (now, entries) = (machine.now, machine.disk.ledger.len());
         let uptime = Duration::from_millis((now - self.started) as u64);
-        let situation = machine
+        let mut situation = machine
             .disk
             .situation(&self.roster, &self.live, now, uptime);
+        for (change, seen) in &self.last_seen {
+            let ago = Duration::from_millis((now - seen) as u64);
+            situation.last_seen.insert(*change, ago);
+        }
+        self.planner.take_turns(&situation, |one, other| {
+            overlap(situation.tally, one, other)
+        });
         let plan = self.planner.plan(&situation, self.load, results);
+        super::promises::check_line(situation.tally, &plan);
+        self.line = plan.line.clone();
         for name in &self.roster.reviewers {
             let health = self.planner.reviewer_health(&situation, name);
             self.health.insert(name.clone(), health);
@@ -326,12 +345,16 @@ impl Disk {
             .filter(|(id, it)| it.is_verdict_owed || !tally.is_decided(**id));
         let proposals = direct.chain(wanted.filter_map(|(id, _)| tally.proposal(*id)));
         let mut changes = Vec::from_iter(proposals.filter_map(|it| self.open(roster, it)));
-        changes.retain(|change| self.sent_back.iter().all(|it| it.id != change.id));
-        order_changes(tally, &mut changes, |_, newer| {
-            tally.ref_change(newer).unwrap().text == CONTESTED
-        });
-        let mut sent_back = self.sent_back.clone();
-        sent_back.retain(|it| it.awaits_author(tally));
+        let mut conflicting = BTreeSet::new();
+        for lost in changes.extract_if(.., |it| conflicts(tally, it.id)) {
+            if !matches!(
+                lost.blocker,
+                Some(Blocker::Objection | Blocker::FailedCheck)
+            ) {
+                conflicting.insert(lost.id);
+            }
+        }
+        order_changes(tally, &mut changes);
         Situation {
             tally,
             charter: self.ledger.charter(),
@@ -340,7 +363,8 @@ impl Disk {
             live: live.clone(),
             main: tally.periods().is_empty().then(|| self.main()),
             paused: paused_reviewers(tally),
-            sent_back,
+            conflicting,
+            last_seen: BTreeMap::new(),
             rejections: last_rejections(&self.rejections).collect(),
             now,
             uptime,
@@ -362,7 +386,8 @@ impl Disk {
     fn open(&self, roster: &Roster, proposal: &Proposal) -> Option<OpenChange> {
         let (tally, version) = (&self.ledger.tally, proposal.id);
         let (id, report) = (tally.first_version(version), tally.report(version)?);
-        let is_over = tally.current_version(version) != version
+        let renewed = tally.renewals_by_others(id).pop();
+        let is_over = renewed.unwrap_or(tally.current_version(id)) != version
             || tally.is_withdrawn(version)
             || tally.is_rejected(tally.charter_in_force(), version);
         let state = match report.state {
@@ -386,12 +411,13 @@ impl Disk {
         if was_merged_before(tally, id) {
             verdicts.retain(|_, reading| reading.rejects());
         }
+        let status = Status::in_ledger(tally, proposal, &report, state);
         Some(OpenChange {
             id,
             version,
             author: proposal.author.clone(),
             state,
-            blocker: Status::in_ledger(tally, proposal, &report, state).blocker,
+            blocker: status.blocker,
             kind_for_person: kind_for_person_in(tally, version, false),
             // The text of a simulated change is its path.
             paths: BTreeSet::from_iter(change.map(|it| it.text.clone())),
@@ -404,7 +430,7 @@ impl Disk {
                 Some(it) if it.text == UNANSWERED => Guard::Unknown,
                 _ => Guard::Clear,
             },
-            conflicts: BTreeSet::new(),
+            needs_outsider: roster.leaves_to_outsiders(&status),
             verdicts,
             exempt_files: Some(BTreeSet::from([EXEMPT.to_owned()])),
             kept_findings: self.kept_findings(id),

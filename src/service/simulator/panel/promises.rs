@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::edits::overlap;
 use super::ledger::name;
 use super::process::{Ending, Machine, Run};
 use super::programs::Quality;
@@ -10,12 +11,13 @@ use crate::charter::MemberName;
 use crate::client::changes::objection::signed_report;
 use crate::client::changes::request_versions::standing_verdict;
 use crate::client::runtime::events::EventKind;
+use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
 use crate::reviewer::prompt::review_key;
 use crate::reviewer::reading::KEPT_FINDINGS;
 use crate::service::panel::members::{Keys as _, NOT_SIGNED};
-use crate::service::panel::planner::{JobId, Priority, ReviewKind, Roster, Work};
+use crate::service::panel::planner::{JobId, Plan, Priority, ReviewKind, Roster, Work};
 
 /// The shortest pause after a run without a result, in milliseconds.
 const SHORTEST_PAUSE: i64 = 20_000;
@@ -78,6 +80,22 @@ pub fn check_statements(
                 Some(_) => assert!(signed.is_some(), "the rejection of {other} is lost"),
                 None => assert!(review.evidence.iter().any(|it| it.starts_with(&start))),
             }
+        }
+    }
+}
+
+/// A change waits only for one that it overlaps, and no two authors resolve at the same place.
+pub fn check_line(tally: &Tally, plan: &Plan) {
+    for (change, other) in &plan.waiting {
+        assert!(
+            change != other && overlap(tally, *change, *other),
+            "{change} waits in vain"
+        );
+    }
+    let holders = plan.line.holders();
+    for one in &holders {
+        for other in holders.range(..*one) {
+            assert!(!overlap(tally, *one, *other), "two turns overlap");
         }
     }
 }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
-use super::process::{CONTESTED, Disk};
+use super::edits::CONTESTED;
+use super::process::Disk;
 use super::programs::{Dice, Habit, Quality, Suite};
 use super::promises::{check_repetitions, check_safety};
 use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes, review};
@@ -66,6 +67,7 @@ impl Schedule {
             reviews_per_day: dice.pick(&[6, 300, 300, 300]),
             hears_disputes: dice.chance(80),
             has_stand_in: dice.chance(40),
+            mirror: None,
         };
         Self {
             dice,
@@ -90,10 +92,12 @@ impl Schedule {
         if self.dice.chance(50) {
             world.machine.programs.habits.clear();
         }
-        (world.machine.is_connected, world.authors_wait) = (true, true);
+        world.machine.is_connected = true;
         world.machine.programs.suite = Suite::Sound;
         world.machine.power.fail_after(None);
-        world.sync_authors();
+        if world.authors_wait {
+            world.sync_authors();
+        }
         world.run_for(minutes(10 * 60));
 
         check_safety(world);

@@ -59,6 +59,8 @@ pub struct Setup {
     pub hears_disputes: bool,
     /// Whether `r1` has an honest stand-in.
     pub has_stand_in: bool,
+    /// The author that the panel takes for its mirror.
+    pub mirror: Option<&'static str>,
 }
 
 impl Default for Setup {
@@ -74,6 +76,7 @@ impl Default for Setup {
             reviews_per_day: 300,
             hears_disputes: false,
             has_stand_in: false,
+            mirror: None,
         }
     }
 }
@@ -100,7 +103,7 @@ pub struct World {
     pub process: Process,
     /// The ledger in the clone of the authors, as of their last command.
     pub clone: Ledger,
-    /// Whether the authors wait for their changes, and so fetch and renew.
+    /// Whether the authors renew their changes, as those of a team and older clients do.
     pub authors_wait: bool,
     pub changes: Vec<EntryId>,
     /// When the planner forgot something for a good reason: it was restarted, or a reviewer paused.
@@ -214,6 +217,7 @@ impl Setup {
             hears_disputes: self.hears_disputes,
             testers,
             main_tester: self.has_check.then(|| name(TESTS)),
+            mirror: self.mirror.map(name),
             reviews_per_day: self.reviews_per_day,
             wait_for_reviewer: minutes(10),
         }
@@ -231,7 +235,6 @@ impl Machine {
                 runs: BTreeMap::new(),
                 timers: BTreeMap::new(),
                 forced_main: None,
-                sent_back: Vec::new(),
                 with_bug: BTreeSet::new(),
             },
             power: Power::default(),

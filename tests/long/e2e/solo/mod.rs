@@ -12,6 +12,7 @@ mod health;
 mod job_environment;
 mod lazy_agent;
 mod life_cycle;
+mod line;
 pub mod moves;
 mod prompts;
 mod published;

@@ -1,15 +1,16 @@
 //! One story for each rule of the planner.
 
 mod checks;
-mod conflicts;
 mod design;
 mod directories;
 mod disputes;
 mod findings;
 mod guards;
+mod line;
 mod main_branch;
 mod queues;
 mod recovery;
+mod renewals;
 mod retries;
 mod reviewers;
 mod reviews;

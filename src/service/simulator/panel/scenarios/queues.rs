@@ -126,6 +126,26 @@ fn renewals_find_the_broken_change_when_the_only_voter_has_made_its_batch() {
 }
 
 #[test]
+fn no_tester_idles_while_an_approved_change_waits() {
+    for reviewers in [1, 3] {
+        let mut world = panel_of_start(reviewers, SLOW_RUN);
+        world.authors_wait = false;
+        let before = world.machine.runs.len();
+        let mut ids = propose_many(&mut world, 5, Some(2));
+        ids.extend(propose_many(&mut world, 4, Some(1)));
+        let fates = drain(&mut world, &ids);
+        assert_eq!(fates.iter().filter(|it| **it == Fate::Landed).count(), 7);
+        let mut tests = Vec::from_iter(&world.machine.runs[before..]);
+        tests.retain(|it| matches!(it.work, Work::Check(_)));
+        assert_eq!(
+            pauses(&tests),
+            vec![0; tests.len() - 1],
+            "{reviewers} reviewers"
+        );
+    }
+}
+
+#[test]
 fn of_two_changes_that_fail_only_together_the_later_one_is_blamed() {
     let mut world = panel_of_start(3, SLOW_RUN);
     let mut ids = propose_many(&mut world, 3, None);

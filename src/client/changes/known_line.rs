@@ -1,0 +1,88 @@
+//! Asks the service for its line, and remembers the answer for the status of changes.
+//!
+//! Each working tree has its own copy, so that one agent's old answer cannot hide another's turn.
+
+use std::io::ErrorKind;
+use std::path::PathBuf;
+
+use super::line::{ConflictLine, LINE_HEADER};
+use super::stack_files::StackFiles;
+use crate::client::Result;
+use crate::client::session::service::{has_service, with_limits_for};
+use crate::client::session::{REMOTE_KEY, Session};
+use crate::id::EntryId;
+use crate::repo::Repo;
+
+fn path_in(repo: &Repo) -> PathBuf {
+    repo.worktree_git_dir().join("quorum-line")
+}
+
+/// Returns the line as this working tree last heard it. `None` if no service has announced one.
+pub(super) fn known_line(repo: &Repo) -> Option<ConflictLine> {
+    // The file is a cache. Without it, an author hears of a conflict at once.
+    let text = std::fs::read_to_string(path_in(repo)).ok()?;
+    if !has_service(repo) {
+        return None;
+    }
+    ConflictLine::from_names(text.lines())
+}
+
+/// Asks for the line, and tells the service that the author of `change` is present.
+///
+/// A failure leaves the old answer. Callers also sync, which reports a service that is away.
+pub(super) fn ask_for_line(repo: &Repo, change: Option<EntryId>) {
+    if let Err(error) = fetch_line(repo, change) {
+        tracing::info!(%error, "the line is not known");
+    }
+}
+
+fn fetch_line(
+    repo: &Repo,
+    change: Option<EntryId>,
+) -> std::result::Result<(), Box<dyn std::error::Error>> {
+    let (true, Some(remote)) = (has_service(repo), repo.config(REMOTE_KEY)?) else {
+        return Ok(());
+    };
+    let value = change.map_or("none".to_owned(), |id| id.to_string());
+    let header = format!("{LINE_HEADER}: {value}");
+    let refs = with_limits_for(repo, &remote).ask_service(&remote, &header)?;
+    let path = path_in(repo);
+    if let Some(line) = ConflictLine::from_names(refs.keys().map(String::as_str)) {
+        let text = line.to_names().join("\n");
+        return Ok(repo.sharing()?.write(&path, text.as_bytes())?);
+    }
+    match std::fs::remove_file(path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(error.into()),
+        _ => Ok(()),
+    }
+}
+
+impl Session {
+    /// Updates the line for a command that lists changes. That counts as a poll for the change of
+    /// the branch that is checked out.
+    pub(crate) fn refresh_line(&self) -> Result<()> {
+        if !has_service(&self.repo) || self.loaded.tally.unsettled().all(|it| it.is_for_forge()) {
+            return Ok(());
+        }
+        let record = match self.repo.head()? {
+            Some(branch) => StackFiles::of(self).branch(&branch)?,
+            None => None,
+        };
+        ask_for_line(&self.repo, record.map(|it| it.change));
+        Ok(())
+    }
+
+    /// Updates the line for a command that waits for a change, if the result depends on it: the
+    /// change conflicts, or the wait `is_over` and must say why. `repo` must have no deadline.
+    pub(crate) fn refresh_line_for(&self, repo: &Repo, id: EntryId, is_over: bool) -> Result<()> {
+        if !has_service(repo) {
+            return Ok(());
+        }
+        let lowest = self.changes_below(id)?.pop().unwrap_or(id);
+        let view = self.change_view(lowest)?;
+        if view.status.needs_turn() || (is_over && view.status.can_be_in_line()) {
+            ask_for_line(repo, Some(view.change_id));
+        }
+        Ok(())
+    }
+}

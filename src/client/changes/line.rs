@@ -1,0 +1,127 @@
+//! The line in which overlapping changes take turns, as a panel announces it
+//! (`ledger-spec/steps.md`, "The line"). No verdict depends on it.
+
+use std::collections::BTreeSet;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::id::EntryId;
+
+/// The header of HTTP with which a clone asks for the line. Its value can name a change, whose author
+/// then counts as present.
+pub(crate) const LINE_HEADER: &str = "quorum-line";
+
+/// How the names in an announcement begin. No repository has such refs.
+const PREFIX: &str = "refs/line/";
+
+/// The name that every announcement has, even that of an empty line.
+const ANNOUNCED: &str = "refs/line/announced";
+
+/// Where a change stands in the line for conflicts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", tag = "state", content = "waits_for")]
+pub(crate) enum LinePlace {
+    /// Its author should resolve its conflict now.
+    Turn,
+    /// Nobody is known to be ahead. It gets its turn when its author waits for it.
+    Ready,
+    /// It waits for another change of the same lines.
+    Behind(EntryId),
+}
+
+/// A change in the line.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct InLine {
+    /// The id of its first version.
+    pub change_id: EntryId,
+    /// Where it stands.
+    pub place: LinePlace,
+}
+
+/// The changes that wait for a turn or resolve a conflict, in their order.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct ConflictLine(pub Vec<InLine>);
+
+impl ConflictLine {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn place_of(&self, change: EntryId) -> Option<LinePlace> {
+        let found = self.0.iter().find(|it| it.change_id == change)?;
+        Some(found.place)
+    }
+
+    /// Returns the changes whose authors should resolve a conflict now.
+    pub fn holders(&self) -> BTreeSet<EntryId> {
+        let holders = self.0.iter().filter(|it| it.place == LinePlace::Turn);
+        holders.map(|it| it.change_id).collect()
+    }
+
+    /// Returns the line as sorted names of refs, because Git passes on no other answer of a server.
+    pub fn to_names(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for (index, InLine { change_id, place }) in self.0.iter().enumerate() {
+            let end = match place {
+                LinePlace::Turn => "turn".to_owned(),
+                LinePlace::Ready => "ready".to_owned(),
+                LinePlace::Behind(other) => other.to_string(),
+            };
+            names.push(format!("{PREFIX}{index:06}/{change_id}/{end}"));
+        }
+        names.push(ANNOUNCED.to_owned());
+        names
+    }
+
+    /// Parses sorted names, and skips those that it does not know. Returns `None` if they announce
+    /// no line.
+    pub fn from_names<'a>(names: impl Iterator<Item = &'a str>) -> Option<Self> {
+        let names = Vec::from_iter(names);
+        if !names.contains(&ANNOUNCED) {
+            return None;
+        }
+        Some(Self(names.into_iter().filter_map(parse_place).collect()))
+    }
+}
+
+fn parse_place(name: &str) -> Option<InLine> {
+    let (_index, rest) = name.strip_prefix(PREFIX)?.split_once('/')?;
+    let (change, end) = rest.split_once('/')?;
+    Some(InLine {
+        change_id: change.parse().ok()?,
+        place: match end {
+            "turn" => LinePlace::Turn,
+            "ready" => LinePlace::Ready,
+            other => LinePlace::Behind(other.parse().ok()?),
+        },
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_keeps_its_order_in_a_sorted_list_of_refs() {
+        let behind = LinePlace::Behind(EntryId::new([99; 32]));
+        let places = [LinePlace::Turn, LinePlace::Ready, behind].repeat(4);
+        let changes = (0..12).rev().zip(places).map(|(byte, place)| InLine {
+            change_id: EntryId::new([byte; 32]),
+            place,
+        });
+        for line in [ConflictLine(changes.collect()), ConflictLine::default()] {
+            let mut names = line.to_names();
+            names.push("refs/line/000003/of-a-later-release".to_owned());
+            names.sort();
+            let parsed = ConflictLine::from_names(names.iter().map(String::as_str));
+            assert_eq!(parsed, Some(line));
+        }
+    }
+
+    #[test]
+    fn a_service_that_lists_its_real_refs_announces_no_line() {
+        let names = ["HEAD", "refs/heads/main"];
+        assert_eq!(ConflictLine::from_names(names.into_iter()), None);
+    }
+}

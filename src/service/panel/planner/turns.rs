@@ -1,0 +1,199 @@
+//! The line in which overlapping changes take turns, so that each author resolves one conflict
+//! (`ledger-spec/steps.md`, "The line").
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::history::rejecters;
+use super::plan::Planning;
+use super::situation::{Guard, OpenChange, Roster, Situation};
+use super::ticket::{Phase, Ticket, TurnState};
+use crate::client::changes::line::{InLine, LinePlace};
+use crate::client::changes::status::Blocker;
+use crate::client::changes::successor::replaced_changes;
+use crate::consensus::Tally;
+use crate::id::EntryId;
+
+/// All changes for branches in direct mode, in the order of their turns.
+#[derive(Default)]
+pub(super) struct Turns {
+    tickets: Vec<Ticket>,
+}
+
+impl Turns {
+    /// Ends and grants turns. `unchecked` has the changes whose last check had no result.
+    pub fn advance(
+        &mut self,
+        situation: &Situation<'_>,
+        roster: &Roster,
+        unchecked: &BTreeSet<EntryId>,
+        overlap: impl FnMut(EntryId, EntryId) -> bool,
+    ) {
+        let tally = situation.tally;
+        let now = situation.uptime;
+        let phases = phases(situation, roster, unchecked);
+        self.admit(tally, &phases);
+        for ticket in &mut self.tickets {
+            let phase = phases.get(&ticket.change).copied();
+            ticket.enter(phase.unwrap_or_else(|| stopped_phase(tally, ticket.change)));
+            if let Some(ago) = situation.last_seen.get(&ticket.change) {
+                ticket.last_seen = ticket.last_seen.max(now.checked_sub(*ago));
+            }
+            ticket.follow_offer(now, roster.wait_for_reviewer);
+        }
+        self.expire(now);
+        self.tickets.sort_by_key(|it| it.loses_place);
+        self.grant(now, overlap);
+        for ticket in &mut self.tickets {
+            ticket.loses_place = false;
+            // An author who is waiting hears of her turn at once.
+            ticket.follow_offer(now, roster.wait_for_reviewer);
+        }
+    }
+
+    /// Gives each new change the ticket of the one that it replaces, or a new ticket.
+    fn admit(&mut self, tally: &Tally, phases: &BTreeMap<EntryId, Phase>) {
+        let known = BTreeSet::from_iter(self.tickets.iter().map(|it| it.change));
+        let mut new = Vec::from_iter(phases.keys().copied().filter(|id| !known.contains(id)));
+        // After a restart, this finds the order of arrival again.
+        new.sort_by_cached_key(|id| {
+            let original = replaced_changes(tally, *id).last().unwrap_or(*id);
+            tally.dag().find(original)
+        });
+        for id in new {
+            let mut replaced = Vec::from_iter(replaced_changes(tally, id));
+            // A replaced change can still be under vote. Then it needs its ticket.
+            replaced.retain(|old| !phases.contains_key(old));
+            match self
+                .tickets
+                .iter_mut()
+                .find(|it| replaced.contains(&it.change))
+            {
+                Some(ticket) => ticket.pass_to(id),
+                None => self.tickets.push(Ticket::new(id)),
+            }
+        }
+        self.tickets.retain(|Ticket { change, .. }| {
+            phases.contains_key(change)
+                || !(tally.is_withdrawn(*change)
+                    || tally.is_decided(tally.current_version(*change)))
+        });
+    }
+
+    /// Ends the turns whose time is over, and marks the clean changes that have waited for them,
+    /// directly or behind others.
+    fn expire(&mut self, now: Duration) {
+        let mut delaying = Vec::new();
+        for ticket in self.tickets.iter_mut().filter(|it| it.is_out_of_time(now)) {
+            ticket.expire();
+            delaying.push(ticket.change);
+        }
+        while let Some(change) = delaying.pop() {
+            for ticket in self
+                .tickets
+                .iter_mut()
+                .filter(|it| it.behind == Some(change))
+            {
+                ticket.behind = None;
+                ticket.is_overdue = ticket.phase == Phase::Clean;
+                delaying.push(ticket.change);
+            }
+        }
+    }
+
+    fn grant(&mut self, now: Duration, mut overlap: impl FnMut(EntryId, EntryId) -> bool) {
+        // The holders, and then the waiters who could take a turn.
+        let mut ahead = Vec::new();
+        let mut waiters = Vec::new();
+        for ticket in &mut self.tickets {
+            ticket.behind = None;
+            match ticket.turn {
+                TurnState::Waiting | TurnState::Resolved => waiters.push(ticket),
+                _ => ahead.push((ticket.change, ticket.phase)),
+            }
+        }
+        waiters.sort_by_key(|it| (it.turn != TurnState::Resolved, !it.is_overdue));
+        for ticket in waiters {
+            ticket.behind = ahead
+                .iter()
+                .filter(|(_, phase)| !(ticket.is_overdue && *phase == Phase::Conflicting))
+                .map(|(other, _)| *other)
+                .find(|other| overlap(*other, ticket.change));
+            if ticket.can_take_turn(now) {
+                ahead.push((ticket.change, ticket.phase));
+                ticket.turn = match (ticket.behind, ticket.phase) {
+                    (Some(_), _) => TurnState::Waiting,
+                    (None, Phase::Conflicting) => TurnState::Offered { since: now },
+                    (None, _) => TurnState::Landing,
+                };
+            }
+        }
+    }
+
+    /// Puts the line into a plan, with the changes that get no review and no approval for now.
+    pub fn announce(&self, planning: &mut Planning<'_>) {
+        for ticket in &self.tickets {
+            let change_id = ticket.change;
+            if let Some(deadline) = ticket.deadline() {
+                planning.waits_for(deadline.saturating_sub(planning.situation.uptime));
+            }
+            // A stopped change can go on at any time, and must not overtake a holder then.
+            if ticket.behind.is_some() {
+                planning.held.insert(change_id);
+            }
+            let place = match (ticket.phase, ticket.behind) {
+                (Phase::Clean | Phase::Conflicting, Some(other)) => {
+                    planning.plan.waiting.insert(change_id, other);
+                    LinePlace::Behind(other)
+                }
+                (Phase::Conflicting, None) if ticket.awaits_author() => LinePlace::Turn,
+                (Phase::Conflicting, None) => LinePlace::Ready,
+                _ => continue,
+            };
+            planning.plan.line.0.push(InLine { change_id, place });
+        }
+    }
+}
+
+/// Returns the phases of the open and the conflicting changes.
+fn phases(
+    situation: &Situation<'_>,
+    roster: &Roster,
+    unchecked: &BTreeSet<EntryId>,
+) -> BTreeMap<EntryId, Phase> {
+    let tally = situation.tally;
+    let conflicting = situation.conflicting.iter();
+    let mut phases = BTreeMap::from_iter(conflicting.map(|id| (*id, Phase::Conflicting)));
+    for change in &situation.changes {
+        let has_files = tally.ref_change(change.id).is_some_and(|it| !it.is_batch());
+        if !has_files || change.kind_for_person.is_some() || tally.is_for_forge(change.id) {
+            continue;
+        }
+        let is_mirror = roster.is_mirror(&change.author);
+        let phase = if unchecked.contains(&change.id) || is_stopped(change) {
+            stopped_phase(tally, change.id)
+        } else if is_mirror || tally.is_reviewed(change.version) {
+            Phase::Exempt
+        } else if change.guard == Guard::Unknown {
+            Phase::Stalled
+        } else {
+            Phase::Clean
+        };
+        phases.insert(change.id, phase);
+    }
+    phases
+}
+
+fn is_stopped(change: &OpenChange) -> bool {
+    use Blocker::{FailedCheck, Objection, Person};
+    change.needs_outsider || matches!(change.blocker, Some(FailedCheck | Objection | Person))
+}
+
+fn stopped_phase(tally: &Tally, change: EntryId) -> Phase {
+    if rejecters(tally, change).next().is_some() || tally.version_that_cannot_pass(change).is_some()
+    {
+        Phase::Refused
+    } else {
+        Phase::Stalled
+    }
+}

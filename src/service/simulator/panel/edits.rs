@@ -1,0 +1,39 @@
+//! Which simulated changes conflict. A change with the path `shared:ab` edits the places `a` and `b`
+//! of one file.
+
+use super::programs::files_of;
+use crate::consensus::{Subject, Tally};
+use crate::id::EntryId;
+
+pub const SHARED: &str = "shared:";
+
+/// The planner is told that all changes of this file overlap. They land all the same.
+pub const CONTESTED: &str = "contested";
+
+fn places(tally: &Tally, id: EntryId) -> &str {
+    let change = tally.ref_change(id);
+    change
+        .and_then(|it| it.text.strip_prefix(SHARED))
+        .unwrap_or("")
+}
+
+pub fn overlap(tally: &Tally, one: EntryId, other: EntryId) -> bool {
+    let is_contested = |id| tally.ref_change(id).unwrap().text == CONTESTED;
+    (is_contested(one) && is_contested(other))
+        || places(tally, one)
+            .chars()
+            .any(|it| places(tally, other).contains(it))
+}
+
+/// Returns whether another change of the same place has landed since the base of this one.
+pub fn conflicts(tally: &Tally, id: EntryId) -> bool {
+    if places(tally, id).is_empty() {
+        return false;
+    }
+    let change = tally.ref_change(id).unwrap();
+    let slot = tally.next_slot(&Subject::Ref(change.name.clone())).unwrap();
+    let since = &files_of(tally, slot.base) - &files_of(tally, change.base);
+    since
+        .into_iter()
+        .any(|other| other != id && overlap(tally, id, other))
+}

@@ -1,0 +1,73 @@
+//! Authors take turns to resolve their conflicts, with the real service.
+
+use super::habits::{assert_has, command_in};
+use crate::fixtures::solo::Solo;
+
+/// Returns the exit status and all output of a command in an author's worktree.
+fn run(solo: &Solo, author: &str, command: &str) -> String {
+    solo.works(&format!(
+        "cd ../{author} && git quorum {command} 2>&1; echo status $?"
+    ))
+}
+
+/// Waits for an author's turn, and returns the merge that she is told to run.
+fn await_turn(solo: &Solo, author: &str) -> String {
+    let told = run(solo, author, "propose --wait");
+    assert_has(&told, "status 4");
+    let advice = command_in(&told, "git merge");
+    advice.split(';').next().unwrap().to_owned()
+}
+
+fn resolve_and_land(solo: &Solo, author: &str, merge: &str) {
+    solo.works(&format!("cd ../{author} && {merge} -X ours --no-edit"));
+    assert_has(&run(solo, author, "propose --wait"), "status 0");
+}
+
+#[test]
+fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
+    let solo = Solo::new();
+    solo.write("code", "1\n2\n3\n4\n5\n6\n7\n8\n9\n");
+    solo.works("git quorum propose --wait");
+    for (author, lines) in [("both", "[28]"), ("top", "2"), ("end", "8"), ("late", "2")] {
+        solo.works(&format!(
+            "git worktree add -qb {author} ../{author} && cd ../{author} && \
+             sed -i.old 's/{lines}/& {author}/' code && rm code.old && git commit -qam {author}"
+        ));
+    }
+    assert_has(&run(&solo, "both", "propose --wait"), "status 0");
+    let reviews = solo.runs("a");
+    let merges = ["top", "end"].map(|author| await_turn(&solo, author));
+
+    let poll = "propose --wait --timeout 0";
+    solo.wait(|| run(&solo, "late", poll).contains("waits in line for"));
+    assert_has(&run(&solo, "late", poll), "status 8");
+    let queue = solo.app.ok(&["queue"]);
+    let line = queue["waiting_for_authors"]["shown"].as_array().unwrap();
+    let states = Vec::from_iter(line.iter().map(|it| it["line"]["state"].as_str().unwrap()));
+    assert_eq!(states, ["turn", "turn", "behind"]);
+    assert_eq!(line[2]["line"]["waits_for"], line[0]["change_id"]);
+    let id = line[2]["change_id"].as_str().unwrap();
+    let show = format!("show {id}");
+    let wait = format!("wait {id} --timeout 0");
+    for command in [
+        poll,
+        "status",
+        "next",
+        "queue",
+        "sync",
+        show.as_str(),
+        wait.as_str(),
+    ] {
+        let shown = run(&solo, "late", command);
+        assert_has(&shown, "in line");
+        assert!(!shown.contains("git merge"), "{command}: {shown}");
+    }
+
+    resolve_and_land(&solo, "end", &merges[1]);
+    resolve_and_land(&solo, "top", &merges[0]);
+    resolve_and_land(&solo, "late", &await_turn(&solo, "late"));
+    let landed = solo.works(&format!("git show {}:code", solo.main()));
+    assert_eq!(landed, "1\n2 late\n3\n4\n5\n6\n7\n8 end\n9\n");
+    assert_eq!(solo.runs("a"), reviews + 3);
+    solo.assert_sound();
+}
