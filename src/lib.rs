@@ -152,7 +152,10 @@ pub use crate::{
     client::changes::review::{ReviewOptions, review, review_with},
     client::changes::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn},
     client::evidence::records,
-    client::evidence::verify::{Verified, Verify, verify},
+    client::evidence::verify::{
+        Verified, VerifiedWithRecords, Verify, verify, verify_with_records,
+    },
+    client::evidence::why::{Why, WhyView, WhyWithRecords, why_with_records},
     client::runtime::sync::{Synced, sync},
     client::runtime::wait::{Wait, Waited, wait},
     client::runtime::watch::{Event, EventKind, News, Watch, Watched, watch},

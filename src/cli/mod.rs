@@ -21,6 +21,7 @@ mod person;
 mod progress;
 mod quoted_output;
 mod reply;
+mod report;
 mod run_options;
 mod sandbox;
 mod shell;

@@ -8,3 +8,4 @@ mod checkpoint;
 mod compare;
 mod export;
 pub mod merges;
+mod report;

@@ -2,30 +2,31 @@
 
 use std::time::Duration;
 
-use crate::audit::{Backing, RefAudit};
 use crate::cli::reply::reply;
-use crate::cli::style::{Role, Text};
+use crate::cli::report::document::{Block, Section, Severity};
+use crate::cli::report::parts::facts::Facts;
+use crate::cli::report::parts::{attention, changes, details, verdict};
+use crate::cli::report::terminal;
+use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::SHOWN;
-use crate::client::evidence::merges::branch::BranchView;
+use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::verify::{
-    AuditedDecision, VerifiedWithMerges, Verify, require_evidence, verify_with_merges,
+    AuditedDecision, VerifiedWithRecords, Verify, require_evidence, verify_with_records,
 };
 use crate::client::evidence::verify_wait::verify_waiting;
 use crate::client::session::published::{Refresh, fetch_published};
 use crate::client::session::service::has_service;
-use crate::id::EntryId;
+use crate::client::{NextStep, SHOWN};
 use crate::quote;
-use crate::wording::{override_clause, with_commas};
+use crate::wording::override_clause;
 
-/// Verify that protected refs hold what was decided.
+/// Check that a quorum approved everything on the protected refs.
 ///
 /// Recomputes every decision from the entries. Uses no cache. In a clone of `git quorum start`, it
 /// first fetches from the panel and the forge, and says so if that fails. Elsewhere it uses the
-/// network only with --wait, or with --genesis in a plain clone: it then fetches that ledger, and
-/// those that it continues.
-/// In pull-request mode, --genesis also fetches in a clone that has joined as an observer.
+/// network only with --wait, or with --genesis, which fetches that ledger and those that it
+/// continues.
 ///
 /// A branch of this clone may be behind what the remote showed: that is not a violation. It may
 /// have commits that have not landed. They are a violation only if you name the branch. origin/main
@@ -53,10 +54,10 @@ pub struct VerifyArgs {
     /// looks like a ledger without decisions.
     #[arg(long)]
     backed: bool,
-    /// The ledger id, if this clone has not pinned it. A plain clone fetches that ledger.
+    /// The ledger id. The command fetches that ledger first, so it works in a plain clone.
     #[arg(long, value_name = "ID")]
     genesis: Option<String>,
-    /// List all values, decisions and faults, not only fifty of each.
+    /// List every change, value and decision. In JSON, lift the limit of fifty of each.
     #[arg(long)]
     all: bool,
     /// Fetch first. While a branch in pull-request mode does not pass, fetch and verify again for up
@@ -77,7 +78,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<VerifiedWithMerges>();
+pub const DATA: Data = Data::of::<VerifiedWithRecords>();
 
 pub fn run(args: VerifyArgs) -> CommandResult {
     let request = Verify {
@@ -97,18 +98,28 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     };
     let mut answer = match args.wait.map(Duration::from_secs) {
         Some(wait) => verify_waiting(repo.clone(), &context, &request, wait)?,
-        None => verify_with_merges(repo.clone(), &context, &request)?,
+        None => verify_with_records(repo.clone(), &context, &request)?,
     };
-    if args.wait.is_none() && answer.view.forge_branches.iter().any(|it| !it.passes) {
-        answer.next = fetched.sync_first(&repo, answer.next.take())?;
+    if fetched.has_fetched || args.wait.is_some() {
+        answer.view.freshness = Freshness::default();
     }
-    let violations = &answer.view.verified.violations.shown;
+    let view = &answer.view;
+    let violations = &view.verified.violations.shown;
     require_evidence(fetched.failure.as_deref(), violations)?;
-    reply(answer.notes(fetched.notes), verified_text, refusal)
+    if args.wait.is_none() && view.forge_branches.iter().any(|it| !it.passes) {
+        answer.next = fetched.sync_first(&repo, answer.next.take())?;
+    } else if request.at.is_some() && violations.iter().any(|it| view.freshness.may_explain(it)) {
+        answer.next = Some(NextStep::Sync);
+    }
+    reply(
+        answer.notes(fetched.notes),
+        |view| verified_text(view, args.all),
+        refusal,
+    )
 }
 
 /// Why the result is negative.
-fn refusal(view: &VerifiedWithMerges) -> String {
+fn refusal(view: &VerifiedWithRecords) -> String {
     let found = &view.verified;
     let violations = &found.violations;
     if violations.shown.is_empty() {
@@ -125,109 +136,55 @@ fn refusal(view: &VerifiedWithMerges) -> String {
     if violations.more > 0 {
         lines.push(format!("… and {} more violations", violations.more));
     }
+    if violations
+        .shown
+        .iter()
+        .any(|it| view.freshness.may_explain(it))
+    {
+        lines.push("This copy of the ledger may be old.".to_owned());
+    }
     lines.join("\n")
 }
 
-fn verified_text(view: &VerifiedWithMerges) -> Text {
+fn verified_text(view: &VerifiedWithRecords, all: bool) -> Text {
     let found = &view.verified;
-    let mut lines = Vec::new();
-    // The first line of a positive result. A negative one must not look like it.
-    if found.violations.shown.is_empty() && found.pinned {
-        lines.push(format!(
-            "ledger {}: {} entries, every signature checked",
-            found.ledger, found.entries
-        ));
+    let facts = Facts::of_verification(view);
+    let mut items = attention::of(&facts);
+    let mut verdict = verdict::of(&facts, &items);
+    let passing = view.earlier_ledgers.iter().filter(|it| it.passes());
+    verdict.details.extend(passing.map(texts::earlier::summary));
+    let is_cut = found.faults.more + found.unexplained.more + found.violations.more > 0;
+    if !all && (is_cut || items.iter().any(|it| it.severity == Severity::Exception)) {
+        items.retain(|it| it.severity != Severity::Exception);
+        verdict
+            .details
+            .push("To see all that needs attention, add --all.".to_owned());
     }
-    lines.extend(found.refs.shown.iter().map(ref_line));
-    if found.refs.more > 0 {
-        lines.push(format!(
-            "  {} more values, checked too: git quorum verify --all",
-            found.refs.more
-        ));
-    }
-    if found.decisions.more > 0 {
-        lines.push(format!(
-            "  {} more decisions, checked too: git quorum verify --all",
-            found.decisions.more
-        ));
-    }
-    lines.extend(found.decisions.shown.iter().map(decision_line));
-    let mut lines: Vec<_> = lines.into_iter().map(Text::from).collect();
-    lines.extend(view.forge_branches.iter().flat_map(branch_lines));
-    if found.unexplained.more > 0 {
-        let more = found.unexplained.more;
-        lines.push(Text::from(format!(
-            "{more} earlier moves without a decision: git quorum verify --all"
-        )));
-    }
-    lines.extend(found.unexplained.shown.iter().map(texts::bypass::finding));
-    for violation in &found.violations.shown {
-        if let (Some(name), Some(place), Some(content)) =
-            (&violation.name, &violation.place, &violation.content)
-        {
-            let (place, content) = (quote::line(place), texts::bypass::content(content));
-            lines.push(Text::from(format!(
-                "undecided in {name} ({place}):{content}"
-            )));
-        }
-    }
-    lines.extend(texts::fault::lines(&found.faults));
-    let earlier = texts::earlier::lines(&view.earlier_ledgers);
-    lines.extend(earlier.into_iter().map(Text::from));
-    Text::lines(lines)
-}
+    verdict.details.extend(verdict::not_checked(&facts));
 
-/// The result of a forge branch, and its open gaps.
-fn branch_lines(branch: &BranchView) -> Vec<Text> {
-    let is_clean = branch.counts.gaps == 0 && branch.rewrite.is_none();
-    let end = if is_clean { "." } else { ": git quorum audit" };
-    let role = if branch.passes {
-        Role::Plain
-    } else {
-        Role::Bad
-    };
-    let mut lines = vec![Text::of(role, texts::merges::summary(branch) + end)];
-    let details = texts::merges::details(branch).into_iter();
-    for line in details.chain(texts::merges::exceptions(branch)) {
-        lines.push(Text::from(format!("  {line}")));
+    let limit = if all { usize::MAX } else { SHOWN };
+    let mut sections = Vec::from_iter(attention::section(items, limit));
+    if all {
+        sections.extend(changes::on_each_ref(&facts, &[], limit));
+        let values = Block::Lines(details::values(found.ledger, &facts));
+        let decisions = found
+            .decisions
+            .shown
+            .iter()
+            .map(|it| decision_line(it).into());
+        sections.extend(Section::of(
+            "Ledger",
+            vec![values, Block::Verbatim(Text::lines(decisions))],
+        ));
     }
-    lines.extend(Text::left_out(branch.open_gaps.more, "earlier open gaps"));
-    for gap in &branch.open_gaps.shown {
-        lines.push(texts::merges::gap(gap, "  "));
-    }
-    lines
-}
-
-/// A value of a protected ref, and the decision behind it.
-pub(super) fn ref_line(audit: &RefAudit) -> String {
-    let value = audit.value.map_or("absent".to_owned(), |oid| oid.short());
-    let found = match audit.backing {
-        Backing::Backed => {
-            let by = audit
-                .decision
-                .map_or(String::new(), |id: EntryId| id.short());
-            format!(
-                "backed by decision {by} ({} of {})",
-                audit.landed, audit.decided
-            )
-        }
-        Backing::NothingDecided => {
-            "nothing decided about it yet, so nothing vouches for it".to_owned()
-        }
-        Backing::NothingLanded => format!("none of {} decisions has landed", audit.decided),
-        Backing::NotBacked => "NOT BACKED by any decision".to_owned(),
-        Backing::Older => "older than the decided value, which contains it".to_owned(),
-        Backing::AgreementBroken => "AGREEMENT BROKEN".to_owned(),
-    };
-    let set_back = audit.set_back_from.map_or(String::new(), |id| {
-        format!(", MOVED BACK from decision {}", id.short())
-    });
-    format!(
-        "{} ({}) is {value}: {found}{set_back}",
-        audit.name, audit.place
+    Text::lines(
+        [terminal::verdict(&verdict)]
+            .into_iter()
+            .chain(sections.iter().map(terminal::section)),
     )
 }
 
+/// Names no voters, because a member's tool also votes for a change that the member has rejected.
 fn decision_line(decision: &AuditedDecision) -> String {
     let unchecked = decision.unchecked.as_ref().map_or(String::new(), |why| {
         format!("; not compared with its commits: {}", quote::line(why))
@@ -239,12 +196,11 @@ fn decision_line(decision: &AuditedDecision) -> String {
         .map_or(String::new(), |member| format!(", renewed by {member}"));
     let overridden = override_clause(&decision.overridden_by);
     format!(
-        "  decision {} {:#}: {} (proposed by {}{renewed}, round {}, agreed by {}){overridden}{unchecked}{merges}",
+        "  decision {} {:#}: {} (proposed by {}{renewed}, round {}){overridden}{unchecked}{merges}",
         decision.proposal.short(),
         decision.subject,
         decision.title,
         decision.proposer,
         decision.round,
-        with_commas(decision.precommits.keys())
     )
 }

@@ -1,6 +1,5 @@
 //! Moves of protected refs that nobody decided: what they brought, and the ways out.
 
-use crate::cli::style::{Role, Text};
 use crate::client::Bypass;
 use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
 use crate::quote::{self, shell_word};
@@ -87,16 +86,4 @@ pub fn content_lines(content: &MoveContent) -> Vec<String> {
         lines.push(format!("not all of it could be read: {}", quote::line(why)));
     }
     lines
-}
-
-/// The same lines, each one indented below the line before.
-pub fn content(content: &MoveContent) -> String {
-    let lines = content_lines(content).into_iter();
-    lines.map(|line| format!("\n    {line}")).collect()
-}
-
-/// A move with everything that is known about it.
-pub fn finding(moved: &UnexplainedMove) -> Text {
-    Text::of(Role::Bad, "MOVED WITHOUT A DECISION ")
-        .with(Role::Plain, outcome(moved) + &content(&moved.content))
 }

@@ -279,7 +279,7 @@ fn agreement(decision: &DecisionFact) -> String {
         format!("\n    carried by the batch {}", batch.short())
     });
     format!(
-        "{batch}\n    decided by {votes} in round {}, {}; {} of {} had to agree{}\n    charter in force: {}",
+        "{batch}\n    automatic votes of {votes} in round {}, {}; {} of {} were needed{}\n    charter in force: {}",
         decision.round,
         decision.time,
         decision.quorum,

@@ -31,13 +31,3 @@ pub fn details(earlier: &EarlierLedger) -> impl Iterator<Item = String> {
     let all = earlier.findings.iter().chain(&earlier.missing);
     all.take(SHOWN).map(|text| quote::line(text))
 }
-
-/// Returns the summary of each ledger, followed by its indented details.
-pub fn lines(all: &[EarlierLedger]) -> Vec<String> {
-    let mut lines = Vec::new();
-    for earlier in all {
-        lines.push(summary(earlier));
-        lines.extend(details(earlier).map(|line| format!("  {line}")));
-    }
-    lines
-}

@@ -1,9 +1,8 @@
 //! The merges and gaps of a forge branch, for people. Every function quotes what others wrote.
 
 use crate::audit::walk::{CommitResult, Counts};
-use crate::cli::style::{Role, Text};
 use crate::client::Bounded;
-use crate::client::evidence::merges::branch::{BranchView, StartingPointView};
+use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::commits::{
     AcceptedRange, AcknowledgementView, GapView, MergeView, RequestFact,
@@ -72,7 +71,7 @@ pub fn details(branch: &BranchView) -> Vec<String> {
 }
 
 /// Says which value was verified, and how many commits nobody reviewed singly.
-pub fn scope(branch: &BranchView) -> Vec<String> {
+fn scope(branch: &BranchView) -> Vec<String> {
     let value = branch.value.map_or("absent".to_owned(), |it| it.short());
     let mut lines = vec![format!(
         "{} ({}) is {value}, verified since {}",
@@ -189,6 +188,14 @@ pub fn gap_details(gap: &GapView) -> Vec<String> {
             quote::line(&commit.title)
         ));
     }
+    lines.extend(gap_effects(gap));
+    lines
+}
+
+/// The same without the commit.
+pub fn gap_effects(gap: &GapView) -> Vec<String> {
+    let content = &gap.content;
+    let mut lines = Vec::new();
     let files = &content.files;
     if !files.shown.is_empty() {
         let more = and_more(files.shown.len().saturating_sub(NAMED) + files.more);
@@ -200,20 +207,6 @@ pub fn gap_details(gap: &GapView) -> Vec<String> {
     }
     lines.extend(gap.acknowledged.as_ref().map(acknowledgement));
     lines
-}
-
-/// A gap with everything that is known about it. `indent` comes before each line.
-pub fn gap(gap: &GapView, indent: &str) -> Text {
-    let mut text = Text::from(indent);
-    text.append(match gap.acknowledged {
-        Some(_) => Text::of(Role::Pending, "gap "),
-        None => Text::of(Role::Bad, "OPEN GAP "),
-    });
-    text.push_str(&gap_sentence(gap));
-    for line in gap_details(gap) {
-        text.push_str(&format!("\n{indent}    {line}"));
-    }
-    text
 }
 
 /// Says what an acknowledgement accepts.
@@ -246,30 +239,4 @@ pub fn lost(commits: &Bounded<Oid>) -> String {
     let named = with_commas(commits.shown.iter().take(NAMED).map(Oid::short));
     let more = and_more(commits.shown.len().saturating_sub(NAMED) + commits.more);
     format!("lost values of the branch: {named}{more}")
-}
-
-fn starting_point(point: &StartingPointView) -> String {
-    let text = format!(
-        "STARTING POINT: {}",
-        acknowledgement(&point.acknowledgement)
-    );
-    if point.lost.shown.is_empty() {
-        return text;
-    }
-    format!("{text} ({})", lost(&point.lost))
-}
-
-/// Returns a line for the lost commits, and for each starting point and standing rule.
-pub fn exceptions(branch: &BranchView) -> Vec<String> {
-    let mut lines = Vec::new();
-    if let Some(rewrite) = &branch.rewrite
-        && !rewrite.lost.shown.is_empty()
-    {
-        lines.push(lost(&rewrite.lost));
-    }
-    lines.extend(branch.starting_points.iter().map(starting_point));
-    for rule in &branch.standing_rules {
-        lines.push(format!("STANDING RULE: {}", acknowledgement(rule)));
-    }
-    lines
 }

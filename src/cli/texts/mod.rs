@@ -2,6 +2,7 @@
 
 pub mod bypass;
 pub mod decision_record;
+pub mod defects;
 pub mod design;
 pub mod earlier;
 pub mod entry;

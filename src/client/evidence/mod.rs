@@ -13,6 +13,7 @@ pub(crate) mod earlier;
 pub mod export;
 pub mod fault;
 pub mod faults;
+pub(crate) mod freshness;
 pub mod log;
 pub(crate) mod merges;
 pub mod proof;

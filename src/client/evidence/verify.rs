@@ -1,13 +1,17 @@
 //! Whether protected refs hold what was decided. Checks every signature again and trusts no cache.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::take;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::earlier::{EarlierLedger, earlier_ledgers};
 use super::fault::{FaultView, evidence_of, first_faults};
+use super::freshness::Freshness;
 use super::merges::branch::{BranchView, walk_afresh};
+use super::records::reader::read_records;
+use super::records::record::{ChangeRecord, ChangeState};
 use super::unexplained::{UnexplainedMove, unexplained_moves};
 pub(crate) use super::violation::require_evidence;
 pub use super::violation::{ViolationKind, ViolationView};
@@ -84,19 +88,25 @@ pub struct Verified {
     pub lane_problems: Bounded<LaneProblemView>,
 }
 
-/// What a verification found, with the details of branches that a forge merges.
+/// What a verification found, with the record of each change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct VerifiedWithMerges {
-    /// Everything else. Its `refs` and `decisions` leave out these branches and their clearances.
+#[non_exhaustive]
+pub struct VerifiedWithRecords {
+    /// The result. Its `refs` and `decisions` leave out the branches that a forge merges.
     #[serde(flatten)]
     pub verified: Verified,
     /// The branches in pull-request mode. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub forge_branches: Vec<BranchView>,
+    pub(crate) forge_branches: Vec<BranchView>,
     /// The ledgers that this one continues, the latest first. They do not change the result. Absent
     /// if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub earlier_ledgers: Vec<EarlierLedger>,
+    pub(crate) earlier_ledgers: Vec<EarlierLedger>,
+    /// Every change that the verified values have, whatever the limit. The JSON of `audit` has them.
+    #[serde(skip)]
+    pub records: Vec<ChangeRecord>,
+    #[serde(skip)]
+    pub(crate) freshness: Freshness,
 }
 
 /// A decision, compared with the commits that it is about.
@@ -222,15 +232,15 @@ impl From<&LaneProblem> for LaneProblemView {
 /// [`ViolationKind::NotBacked`], or [`ViolationKind::DecisionUnreadable`] if missing commits explain
 /// them all. A rewrite is a violation of the kind [`ViolationKind::SetBack`].
 pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<Verified>> {
-    Ok(verify_with_merges(repo, context, request)?.map(|view| view.verified))
+    Ok(verify_with_records(repo, context, request)?.map(|view| view.verified))
 }
 
-/// The same as [`verify`], with the details of branches that a forge merges.
-pub(crate) fn verify_with_merges(
+/// The same as [`verify`], with the record of each change.
+pub fn verify_with_records(
     repo: Repo,
     context: &Context,
     request: &Verify,
-) -> Result<Answer<VerifiedWithMerges>> {
+) -> Result<Answer<VerifiedWithRecords>> {
     let session = Session::open_named(repo, context, request.genesis.as_deref())?;
     session.check_complete()?;
     let ledger = session.ledger();
@@ -242,7 +252,12 @@ pub(crate) fn verify_with_merges(
     };
     let loaded = &session.loaded;
     let found = verify_with_progress(&session, refs, policy);
-    let forge_branches = verify_forge_branches(&session, request)?;
+    let mut forge_branches = verify_forge_branches(&session, request)?;
+    let records = verified_records(&session, &found.refs, &forge_branches)?;
+    let freshness = Freshness::of(&session, &found.refs, &forge_branches, &records)?;
+    for branch in &mut forge_branches {
+        shorten(branch, request.limit);
+    }
     let failing = forge_branches.iter().find(|branch| !branch.passes);
     let next = match (found.violations.as_slice(), failing) {
         ([], None) => old_branch(&found, policy)
@@ -264,10 +279,12 @@ pub(crate) fn verify_with_merges(
         .count();
     let not_compared = (lacking > 0).then_some(Note::FirstVersionsMissing(lacking));
     let pinned = session.pinned;
-    let view = VerifiedWithMerges {
+    let view = VerifiedWithRecords {
         verified: view(&session, found, &forge_branches, pinned, request)?,
         forge_branches,
         earlier_ledgers: earlier_ledgers(&session)?,
+        records,
+        freshness,
     };
     let answer = if let Some(code) = code {
         Answer::no(code, view).next(next)
@@ -299,6 +316,43 @@ pub(crate) fn verify_with_merges(
         .notes(not_compared))
 }
 
+/// Returns the records of what was checked. The audit has more, such as periods that have ended.
+fn verified_records(
+    session: &Session,
+    values: &[RefAudit],
+    branches: &[BranchView],
+) -> Result<Vec<ChangeRecord>> {
+    let direct = BTreeSet::from_iter(values.iter().map(|it| &it.name));
+    let mut walked = BTreeSet::new();
+    for branch in branches {
+        let gaps = branch
+            .open_gaps
+            .shown
+            .iter()
+            .chain(&branch.acknowledged_gaps.shown);
+        walked.extend(gaps.map(|it| it.commit));
+        walked.extend(branch.merges.shown.iter().map(|it| it.commit));
+    }
+    let mut records = read_records(session, values, branches)?.records;
+    records.retain(|record| match record.forge {
+        Some(_) => record.commit.is_some_and(|it| walked.contains(&it)),
+        None => record.state == ChangeState::Landed && direct.contains(&record.name),
+    });
+    Ok(records)
+}
+
+/// Cuts the complete lists of a branch.
+fn shorten(branch: &mut BranchView, limit: usize) {
+    branch.merges = Bounded::last(take(&mut branch.merges.shown), limit);
+    for gaps in [&mut branch.open_gaps, &mut branch.acknowledged_gaps] {
+        *gaps = Bounded::last(take(&mut gaps.shown), limit);
+    }
+    let excused = branch.starting_points.iter_mut().map(|it| &mut it.lost);
+    for lost in excused.chain(branch.rewrite.as_mut().map(|it| &mut it.lost)) {
+        *lost = Bounded::first(take(&mut lost.shown), limit);
+    }
+}
+
 /// Walks the forge branches that the request names, or all of them.
 fn verify_forge_branches(session: &Session, request: &Verify) -> Result<Vec<BranchView>> {
     let tally = &session.loaded.tally;
@@ -327,7 +381,7 @@ fn verify_forge_branches(session: &Session, request: &Verify) -> Result<Vec<Bran
             None => session.forge_value(&name)?,
         };
         let walk = walk_afresh(session, &period, found.value)?;
-        branches.push(BranchView::of(session, &walk, &found, at, request.limit)?);
+        branches.push(BranchView::of(session, &walk, &found, at, usize::MAX)?);
     }
     Ok(branches)
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::verify::{VerifiedWithMerges, Verify, verify_with_merges};
+use super::verify::{VerifiedWithRecords, Verify, verify_with_records};
 use crate::client::session::service::has_service;
 use crate::client::session::{Session, check_whole};
 use crate::client::{Answer, Context, Note, Result, Retry, choose_remote};
@@ -24,13 +24,13 @@ pub(crate) fn verify_waiting(
     context: &Context,
     request: &Verify,
     wait: Duration,
-) -> Result<Answer<VerifiedWithMerges>> {
+) -> Result<Answer<VerifiedWithRecords>> {
     check_whole(&repo)?;
     let clock = &context.clock;
     let began = clock.now();
     let remote = choose_remote(&repo, None)?;
     let mut session = Session::open_afresh(repo.clone(), context, request.genesis.as_deref())?;
-    let mut last: Option<(Fetched, Answer<VerifiedWithMerges>)> = None;
+    let mut last: Option<(Fetched, Answer<VerifiedWithRecords>)> = None;
     let mut pause = FIRST_PAUSE;
     loop {
         let fetched = fetch(&mut session, remote.as_deref());
@@ -44,7 +44,7 @@ pub(crate) fn verify_waiting(
             Ok(fetched) => {
                 let answer = match last.take() {
                     Some((known, answer)) if known == fetched => answer,
-                    _ => verify_with_merges(repo.clone(), context, request)?,
+                    _ => verify_with_records(repo.clone(), context, request)?,
                 };
                 if left.is_zero() || answer.view.forge_branches.iter().all(|it| it.passes) {
                     let problems = session.notes.into_iter().filter(|it| it.is_not_fetched());

@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::decision_record::{Dossier, dossier};
+use super::freshness::Freshness;
 use super::merges::commits::RequestFact;
 use super::merges::origins::{ForgeOrigin, Periods};
 use super::records::defects::{KnownDefect, LineNow};
@@ -55,14 +56,16 @@ pub struct WhyView {
     pub decisions: Bounded<Dossier>,
 }
 
-/// Where something comes from, with the merges and gaps of a branch in pull-request mode.
+/// Where something comes from, with the record of each change behind it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct WhyWithMerges {
+#[non_exhaustive]
+pub struct WhyWithRecords {
+    /// The commits and their decisions.
     #[serde(flatten)]
     pub why: WhyView,
     /// How the listed commits came into a branch that a forge merges. Absent if none did.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub forge: Vec<ForgeOrigin>,
+    pub(crate) forge: Vec<ForgeOrigin>,
     /// The rows that the audit has for these merges and decisions. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub records: Vec<ChangeRecord>,
@@ -70,6 +73,51 @@ pub(crate) struct WhyWithMerges {
     /// there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub known_defects: Vec<KnownDefect>,
+    #[serde(skip)]
+    pub(crate) freshness: Freshness,
+}
+
+impl WhyWithRecords {
+    /// Returns the change or the gap that brought a commit. Returns `None` if none did.
+    pub fn record_of(&self, origin: &Origin) -> Option<&ChangeRecord> {
+        match self
+            .forge
+            .iter()
+            .find(|it| Some(it.commit) == origin.commit)
+        {
+            Some(merged) => self.records.iter().find(|it| it.commit == merged.carrier()),
+            None if origin.state == OriginState::Decided => self
+                .records
+                .iter()
+                .find(|it| it.proposal == origin.decision),
+            None => None,
+        }
+    }
+
+    /// Keeps the first `limit` origins and decisions, and what belongs to them.
+    pub(crate) fn first(mut self, limit: usize) -> Self {
+        self.why.origins = Bounded::first(self.why.origins.shown, limit);
+        self.why.decisions = Bounded::first(self.why.decisions.shown, limit);
+        if self.why.origins.more > 0 {
+            let WhyView {
+                origins, decisions, ..
+            } = &self.why;
+            self.forge.retain(|merged| {
+                origins
+                    .shown
+                    .iter()
+                    .any(|it| it.commit == Some(merged.commit))
+            });
+            self.records.retain(|record| {
+                self.forge.iter().any(|it| it.carrier() == record.commit)
+                    || decisions
+                        .shown
+                        .iter()
+                        .any(|it| Some(it.proposal) == record.proposal)
+            });
+        }
+        self
+    }
 }
 
 /// How something came into the protected ref.
@@ -133,11 +181,11 @@ enum Query {
 /// Explains lines of a file, a commit or a proposal. The result is negative if a part of it was not
 /// decided.
 pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
-    Ok(why_with_merges(session, request)?.map(|view| view.why))
+    Ok(why_with_records(session, request)?.map(|view| view.first(SHOWN).why))
 }
 
-/// The same as [`why()`], with the merges and gaps of a branch in pull-request mode.
-pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer<WhyWithMerges>> {
+/// The same as [`why()`], with the record of each change, and with complete lists.
+pub fn why_with_records(session: &Session, request: &Why) -> Result<Answer<WhyWithRecords>> {
     check_whole(&session.repo)?;
     if let Some(id) = proposal_with_prefix(session, &request.asked)? {
         return add_merge(session, id, explain_proposal(session, id)?);
@@ -167,6 +215,7 @@ pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer
         }
     };
     trace_origins(session, (&name, value), &mut origins, history)?;
+    trace_former_names(session, value, &mut origins)?;
     let periods = Periods::of(session, &name, Some(value))?;
     let forge = trace_merges(&periods, &mut origins)?;
     let mut answer = explain(session, (name.clone(), value), path, origins)?;
@@ -177,19 +226,22 @@ pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer
             "to examine the gaps: git quorum audit".to_owned(),
         ));
     }
-    if let Query::File(path, Some(lines)) = &query
-        && lines.first == lines.last
-        && let [origin] = answer.view.origins.shown.as_slice()
-        && let Some(commit) = origin.commit
-        && let Some(earlier) = earlier_origin(session, value, path, lines.first)
-        && earlier != commit
-    {
-        answer.notes.push(Note::ToDo(format!(
-            "Commit {} changed this line last, but blame.ignoreRevsFile lists it. For the \
+    if let Query::File(path, lines) = &query {
+        let ignored = ignored_commits(
+            session,
+            value,
+            path,
+            lines.is_some(),
+            &answer.view.origins.shown,
+        );
+        for (commit, earlier) in ignored.into_iter().flatten().take(SHOWN) {
+            answer.notes.push(Note::ToDo(format!(
+                "blame.ignoreRevsFile lists commit {}, which made the last change. For the \
              earlier origin, run: git quorum why {earlier} --ref {}",
-            commit.short(),
-            quote::shell_word(name.as_str())
-        )));
+                commit.short(),
+                quote::shell_word(name.as_str())
+            )));
+        }
     }
     let recorder = Search::new(session, &name, Some(value));
     let records = recorder.records(&forge, &answer.view.decisions.shown)?;
@@ -207,24 +259,101 @@ pub(crate) fn why_with_merges(session: &Session, request: &Why) -> Result<Answer
             defects_at(session, value, path, *lines, defects)?
         }
     };
-    Ok(answer.map(|why| WhyWithMerges {
+    let freshness = Freshness::of_gaps(session, Some(value), &records)?;
+    Ok(answer.map(|why| WhyWithRecords {
         why,
         forge,
         records,
         known_defects,
+        freshness,
     }))
 }
 
-/// Returns the origin of a checked-out line according to `blame.ignoreRevsFile`, if that is set.
-fn earlier_origin(session: &Session, value: Oid, path: &str, line: usize) -> Option<Oid> {
+/// Pairs each origin that `blame.ignoreRevsFile` lists with the earlier commits of its lines.
+/// `is_checked_out` says that the numbers of the lines are those of the working tree.
+fn ignored_commits(
+    session: &Session,
+    value: Oid,
+    path: &str,
+    is_checked_out: bool,
+    origins: &[Origin],
+) -> Option<BTreeSet<(Oid, Oid)>> {
     // A failure only omits a note. A global setting often names a file that this project lacks.
     let repo = &session.repo;
     if repo.config_all("blame.ignoreRevsFile").ok()?.is_empty() {
         return None;
     }
-    let here = repo.lines_here(value, path).ok()?.unwrap_or_default();
-    let number = here.in_commit(line)?;
-    repo.origin_before_ignored(value, path, number).ok()?
+    let here = if is_checked_out {
+        repo.lines_here(value, path).ok()?.unwrap_or_default()
+    } else {
+        Default::default()
+    };
+    let mut commits = BTreeMap::new();
+    for origin in origins {
+        let lines = origin.lines.iter().flat_map(|it| it.first..=it.last);
+        commits.extend(lines.filter_map(|line| here.in_commit(line).zip(origin.commit)));
+    }
+    let blamed = repo
+        .blame_past_ignored(
+            value,
+            path,
+            *commits.keys().next()?,
+            *commits.keys().next_back()?,
+        )
+        .ok()?;
+    let pairs = blamed
+        .iter()
+        .filter_map(|line| Some((*commits.get(&line.number)?, line.commit)));
+    Some(pairs.filter(|(last, earlier)| last != earlier).collect())
+}
+
+/// Looks for the oldest origins in the refs that are no longer protected. A renamed branch keeps its
+/// commits, but their decisions are about its former name.
+fn trace_former_names(session: &Session, value: Oid, origins: &mut [Origin]) -> Result<()> {
+    let is_older = |origin: &Origin| origin.state == OriginState::OlderThanDecisions;
+    if !origins.iter().any(is_older) {
+        return Ok(());
+    }
+    let tally = &session.loaded.tally;
+    let objects = session.loaded.objects();
+    let (_, charter) = session.charter()?;
+    for name in tally.proposed_refs() {
+        if charter.protects(name) {
+            continue;
+        }
+        let older = origins
+            .iter()
+            .filter(|it| is_older(it))
+            .filter_map(|it| it.commit);
+        let found = arrivals(RefHistory::new(tally, objects, name), older).found;
+        for origin in origins.iter_mut() {
+            if let Some(commit) = origin.commit
+                && let Some(arrival @ (Arrival::Decided(id) | Arrival::Unexplained(id))) =
+                    found.get(&commit)
+                && let Some(result) = tally.ref_change(*id).and_then(|it| it.to)
+                && objects.contains(result)?
+                && objects.is_ancestor(result, value)?
+            {
+                (origin.state, origin.decision) = state_after(session, *arrival, commit)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+fn state_after(
+    session: &Session,
+    arrival: Arrival,
+    commit: Oid,
+) -> Result<(OriginState, Option<EntryId>)> {
+    Ok(match arrival {
+        Arrival::Decided(id) => {
+            let part = part_with(&session.loaded.tally, session.loaded.objects(), id, commit)?;
+            (OriginState::Decided, Some(part.unwrap_or(id)))
+        }
+        Arrival::OlderThan(id) => (OriginState::OlderThanDecisions, Some(id)),
+        Arrival::Unexplained(id) => (OriginState::Unexplained, Some(id)),
+    })
 }
 
 fn defects_of(records: &[ChangeRecord]) -> Vec<KnownDefect> {
@@ -270,10 +399,10 @@ fn defects_at(
 }
 
 /// Corrects the origins that a forge has merged, since no chain of decisions leads to them. Returns
-/// the details of those that the response lists.
+/// their merges and gaps.
 fn trace_merges(periods: &Periods<'_>, origins: &mut [Origin]) -> Result<Vec<ForgeOrigin>> {
     let mut details = Vec::new();
-    for (index, origin) in origins.iter_mut().enumerate() {
+    for origin in origins {
         let Some(commit) = origin.commit else {
             continue;
         };
@@ -292,9 +421,7 @@ fn trace_merges(periods: &Periods<'_>, origins: &mut [Origin]) -> Result<Vec<For
         };
         let merge = found.merge.as_ref();
         origin.decision = merge.map(|it| it.follow_up.unwrap_or(it.proposal));
-        if index < SHOWN {
-            details.push(found);
-        }
+        details.push(found);
     }
     Ok(details)
 }
@@ -304,7 +431,7 @@ fn add_merge(
     session: &Session,
     id: EntryId,
     mut answer: Answer<WhyView>,
-) -> Result<Answer<WhyWithMerges>> {
+) -> Result<Answer<WhyWithRecords>> {
     let tally = &session.loaded.tally;
     let mut forge = Vec::new();
     if let Some(period) = tally.period_of(id)
@@ -325,13 +452,18 @@ fn add_merge(
     if let Some(change) = tally.ref_change(id) {
         let recorder = Search::new(session, &change.name, present_value(session, &change.name)?);
         records = recorder.records(&forge, &answer.view.decisions.shown)?;
+        if records.is_empty() {
+            records.extend(recorder.of_proposal(id)?);
+        }
     }
+    let freshness = Freshness::of_gaps(session, None, &[])?;
     let known_defects = defects_of(&records);
-    Ok(answer.map(|why| WhyWithMerges {
+    Ok(answer.map(|why| WhyWithRecords {
         why,
         forge,
         records,
         known_defects,
+        freshness,
     }))
 }
 
@@ -395,8 +527,8 @@ fn explain(
         name: Some(name),
         value: Some(value),
         path,
-        origins: Bounded::first(origins, SHOWN),
-        decisions: Bounded::first(decisions, SHOWN),
+        origins: Bounded::first(origins, usize::MAX),
+        decisions: Bounded::first(decisions, usize::MAX),
     };
     let answer = if is_decided {
         Answer::yes(view).next(next)
@@ -423,12 +555,7 @@ fn trace_origins(
         let head = objects.commit_head(commit)?;
         (origin.title, origin.author) = (head.title, head.author);
         (origin.state, origin.decision) = match arrivals.found.get(&commit).copied() {
-            Some(Arrival::Decided(id)) => {
-                let part = part_with(tally, objects, id, commit)?;
-                (OriginState::Decided, Some(part.unwrap_or(id)))
-            }
-            Some(Arrival::OlderThan(id)) => (OriginState::OlderThanDecisions, Some(id)),
-            Some(Arrival::Unexplained(id)) => (OriginState::Unexplained, Some(id)),
+            Some(arrival) => state_after(session, arrival, commit)?,
             // A part of the history is missing, so nothing can be said about the rest.
             None if arrivals.unread.is_some() => {
                 let message = format!(

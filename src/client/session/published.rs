@@ -174,8 +174,7 @@ impl Refresh {
 
 /// Fetches the ledger that an auditor names. A clone of `start` always fetches its panel's ledger.
 ///
-/// Uses no network in any other repository that has this ledger under the names of a server, or
-/// that pins a ledger, unless it [observes a forge](observes_forge). If the fetch fails and an
+/// Uses no network on a server, or in a clone that pins another ledger. If the fetch fails and an
 /// earlier one has brought the ledger, a note says so.
 pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refresh> {
     if has_service(repo)
@@ -186,19 +185,18 @@ pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refres
     let Some(asked) = asked else {
         return Ok(Refresh::default());
     };
-    if let Some(pin) = pinned_ledger(repo)?
-        && !observes_forge(repo, pin, asked)?
-    {
+    let pin = pinned_ledger(repo)?;
+    if pin.is_some() && find_id(asked, "ledger", pin.into_iter()).is_err() {
         return Ok(Refresh::default());
     }
     check_whole(repo)?;
     let Ok(ledger) = find_id(asked, "ledger", find_ledgers(repo)?.into_iter()) else {
         return fetch_named(repo, asked);
     };
-    if has_own_lanes(repo, ledger)? {
+    if has_own_lanes(repo, ledger)? && configured_member(repo)?.is_none() {
         return Ok(Refresh::default());
     }
-    Ok(fetch_named(repo, asked).unwrap_or_else(|error| {
+    let mut refresh = fetch_named(repo, asked).unwrap_or_else(|error| {
         let why = quote::line(&error.message);
         let note =
             format!("The ledger could not be fetched, so its newest entries may be missing: {why}");
@@ -207,7 +205,11 @@ pub(crate) fn fetch_published(repo: &Repo, asked: Option<&str>) -> Result<Refres
             failure: Some(why),
             has_fetched: false,
         }
-    }))
+    });
+    if refresh.failure.is_some() && pin.is_some() && !observes_forge(repo, ledger)? {
+        refresh.failure = None;
+    }
+    Ok(refresh)
 }
 
 fn fetch_from_panel(repo: &Repo, ledger: EntryId) -> Result<Refresh> {
@@ -229,11 +231,10 @@ fn fetch_from_panel(repo: &Repo, ledger: EntryId) -> Result<Refresh> {
     })
 }
 
-/// Returns whether a clone has joined the ledger `asked` as an observer, and that ledger has a branch
-/// in pull-request mode. In direct mode, callers rely on a pinned clone verifying offline.
-fn observes_forge(repo: &Repo, pin: EntryId, asked: &str) -> Result<bool> {
-    let is_asked = find_id(asked, "ledger", std::iter::once(pin)).is_ok();
-    if !is_asked || configured_member(repo)?.is_some() {
+/// Returns whether a clone has joined as an observer, and its ledger has a branch in pull-request
+/// mode. Callers rely on any other pinned clone giving its result offline too.
+fn observes_forge(repo: &Repo, pin: EntryId) -> Result<bool> {
+    if configured_member(repo)?.is_some() {
         return Ok(false);
     }
     // The command loads the ledger again, and reports a failure with its hint.

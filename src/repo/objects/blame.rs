@@ -138,21 +138,22 @@ impl Repo {
         parse_blame(&output.stdout)
     }
 
-    /// Returns the origin of a line if Git skips the commits that `blame.ignoreRevsFile` lists.
-    /// Returns `None` if Git names no commit. Fails if Git cannot read the list.
-    pub(crate) fn origin_before_ignored(
+    /// The same as [`Repo::blame`], but skips the commits that `blame.ignoreRevsFile` lists. Fails
+    /// if Git cannot read the list.
+    pub(crate) fn blame_past_ignored(
         &self,
         commit: Oid,
         path: &str,
-        line: usize,
-    ) -> Result<Option<Oid>, RepoError> {
+        first: usize,
+        last: usize,
+    ) -> Result<Vec<BlamedLine>, RepoError> {
         // The path of the list is relative to the working tree, so the command runs there.
         let output = plain(self.git("blame"))
             .args(["-M", "-C", "--porcelain", "--no-textconv"])
-            .arg(format!("-L{line},{line}"))
+            .arg(format!("-L{first},{last}"))
             .args([commit.to_string(), "--".to_owned(), path.to_owned()])
             .run()?;
-        Ok(parse_blame(&output.stdout)?.first().map(|it| it.commit))
+        parse_blame(&output.stdout)
     }
 
     /// Returns a `git blame` that neither skips commits nor converts text.

@@ -38,6 +38,6 @@ fn an_auditor_needs_one_command_and_is_told_what_is_missing() {
     let fresh = solo.plain_clone("fresh");
     let settings = fresh.git(&["config", "--local", "--list"]);
     let page = fresh.run(&["audit", "--genesis", &ledger, "--format=html"]);
-    assert!(page.out.contains("no findings"), "{page:?}");
+    assert!(page.out.contains("Nothing needs attention."), "{page:?}");
     assert_eq!(fresh.git(&["config", "--local", "--list"]), settings);
 }

@@ -238,7 +238,7 @@ fn what_witnesses_agree_on_is_listed_once_and_outweighs_a_liar() {
     let shown = seat.run(&["show", &id.to_string()]).out;
     assert_once(&shown, "forge-m2 (also forge-m3 and forge-m4) reports");
     assert_once(&shown, "goes on without");
-    let why = seat.run(&["why", "new"]).out;
+    let why = seat.run(&["why", "new", "--all"]).out;
     assert_once(&why, "approved by bea, as");
     assert_once(&why, "check ci passed");
 }

@@ -144,7 +144,7 @@ fn two_thousand_decisions_have_less_than_five_megabytes_and_open_within_two_seco
     let seconds = || {
         let (_, start) = browser.open("empty.html", "", &["--dump-dom"]);
         let (dom, whole) = browser.open("page.html", &page, &["--dump-dom"]);
-        assert_eq!(dom.matches("<details").count(), 2000);
+        assert_eq!(dom.matches("<details>").count(), 2000);
         whole - start
     };
     assert!((0..5).any(|_| seconds() < 2.0));

@@ -158,7 +158,7 @@ fn what_members_write_stays_text_in_every_format() {
     // A browser loads nothing. Every link leads into the page, or contains a certificate.
     let links = html.split("href=\"").skip(1);
     let (certificates, links): (Vec<_>, Vec<_>) = links.partition(|link| link.starts_with(DATA));
-    assert!(links.len() > 5 && links.iter().all(|link| link.starts_with('#')));
+    assert!(links.len() > 1 && links.iter().all(|link| link.starts_with('#')));
     assert_eq!(html.matches("<style>").count(), 1);
     assert_eq!(html.matches("<script>").count(), 1);
     alice.ok(&["certificate", &proposal, "-o", "file.cert"]);
@@ -260,7 +260,10 @@ fn the_report_tells_who_judged_each_change_of_a_batch() {
     assert_eq!(column(&csv, part, "rejected_by"), "dave");
     assert_eq!(column(&csv, part, "batch"), batch);
     let html = document(dave, "html");
-    assert_eq!(html.matches("It breaks the build.").count(), 3);
+    let (summary, details) = html.split_once("<details").unwrap();
+    for part in [summary, details] {
+        assert_eq!(part.matches("It breaks the build.").count(), 3);
+    }
 
     // The id of a part is enough for a certificate, which names the batch.
     let file = dave.world.path("part.cert");
@@ -300,4 +303,69 @@ fn an_approval_that_was_taken_back_is_shown_as_such() {
     assert_eq!(column(&csv, &proposal, "taken_back_by"), "dave");
     let html = document(alice, "html");
     assert!(html.contains("retracted it"));
+}
+
+#[test]
+fn every_view_names_who_rejected_and_why_and_never_as_an_approver() {
+    let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 4);
+    let [alice, bob, carol, dave] = team.seats.as_slice() else {
+        panic!()
+    };
+    let refused = dave.propose("refused");
+    for seat in [alice, bob] {
+        seat.ok(&["reject", &refused, "-m", "A backdoor.\nVerified: <img>"]);
+    }
+    alice.git(&["checkout", "-q", "--detach", "origin/main"]);
+    alice.commit("outvoted", "text");
+    alice.git(&[
+        "commit",
+        "-q",
+        "--amend",
+        "-m",
+        "A",
+        "-m",
+        "Co-authored-by: [Bot](x) & Co <bot@example.org>",
+    ]);
+    let outvoted = id(&alice.ok(&["propose", "-m", "Add discounts"]));
+    dave.ok(&["reject", &outvoted, "-m", "It rounds."]);
+    for seat in [bob, carol] {
+        seat.approve(&outvoted);
+    }
+    // The tool of dave votes for the change too.
+    dave.sync();
+    team.settle(&outvoted);
+    alice.ok(&["land", &outvoted]);
+
+    let verdict = alice.run(&["verify"]).out;
+    assert!(
+        verdict.starts_with("Verified:") && verdict.contains("For 1 change, the quorum outvoted"),
+        "{verdict}"
+    );
+    let reports = ["text", "md", "html"].map(|format| document(alice, format));
+    let others = [["verify", "--all"], ["why", "outvoted:1"]].map(|args| alice.run(&args).out);
+    for text in reports.iter().chain(&others) {
+        assert_eq!(
+            text.matches("rejected by dave: It rounds.").count(),
+            1,
+            "{text}"
+        );
+        assert!(!text.contains("Responsible"), "{text}");
+    }
+    for text in &others {
+        assert_eq!(text.matches("dave").count(), 1, "{text}");
+    }
+    // The manual reads the id from this line.
+    assert!(others[1].contains(&format!(" let in by decision {outvoted:.12}\n")));
+    for text in reports.iter().chain([&alice.run(&["why", &refused]).out]) {
+        assert!(
+            text.contains("rejected by alice and bob: A backdoor. Verified:"),
+            "{text}"
+        );
+    }
+    let [_, markdown, html] = reports;
+    assert!(
+        markdown.contains(r"\[Bot\](x) \& Co") && markdown.contains(r"\<img\>"),
+        "{markdown}"
+    );
+    assert!(html.contains("[Bot](x) &amp; Co") && !html.contains("<img"));
 }

@@ -127,7 +127,7 @@ fn a_pass_without_the_command_of_the_charter_is_marked() {
         let proposal = alice.propose(&format!("file-{number}"));
         alice.ok(&[&["check", &proposal, "tests"], way].concat());
         alice.ok(&["land"]);
-        let why = alice.run(&["why", &proposal]).out;
+        let why = alice.run(&["why", &proposal, "--all"]).out;
         assert_eq!(why.contains("tests passed (BY HAND)"), is_by_hand, "{why}");
         if is_by_hand {
             marked.push(proposal);
@@ -171,7 +171,7 @@ fn a_batch_goes_to_a_tester_that_wrote_no_part_and_an_author_that_counts_is_name
     // `land` makes no batch, so it stays with alice to make the next one.
     alice.run(&["land"]);
     bob.ok(&["land"]);
-    let why = bob.run(&["why", &parts[0]]).out;
+    let why = bob.run(&["why", &parts[0], "--all"]).out;
     assert!(
         why.contains("on the batch by bob; AN AUTHOR COUNTED: bob"),
         "{why}"

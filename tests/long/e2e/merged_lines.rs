@@ -143,11 +143,11 @@ fn a_merged_change_keeps_its_approvals_and_lands_once_the_result_is_tested() {
     }]);
     assert_eq!(carol.verify()["decisions"]["shown"][1]["merges"], merges);
     for command in [
-        &["verify"][..],
-        &["why", &renewal],
-        &["audit"],
+        &["verify", "--all"][..],
+        &["why", &renewal, "--all"],
+        &["audit", "--all"],
         &["audit", "--format", "html"],
-        &["audit", "--format", "md"],
+        &["audit", "--format", "md", "--all"],
     ] {
         let run = carol.run(command);
         let words = "approved by alice, bob; check tests passed on the result (carol)";

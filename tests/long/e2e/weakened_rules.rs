@@ -120,10 +120,5 @@ fn the_approval_of_a_person_without_a_vote_counts_in_the_audit() {
             "{question}"
         );
     }
-    assert!(
-        alice
-            .run(&["audit"])
-            .out
-            .contains("approved by alice, sola")
-    );
+    assert!(alice.run(&["audit"]).out.contains("  alice, sola\n"));
 }

@@ -96,7 +96,7 @@ fn a_line_leads_to_the_decision_that_let_its_commit_in() {
     let below = bob.at(bob.dir.join("src"));
     let answer = below.ok(&["why", "a:2"]);
     assert_eq!(origin(&answer), (&json!("decided"), &json!(first)));
-    let text = below.run(&["why", "a:2"]).out;
+    let text = below.run(&["why", "a:2", "--all"]).out;
     assert!(text.contains("| Count to two is fine."), "{text}");
     assert!(text.lines().count() < 25, "{text}");
     let new = below.no(6, "NO_DECISION", &["why", "a:1"]);
@@ -155,8 +155,42 @@ fn a_list_of_ignored_commits_hides_no_commit_and_may_be_missing() {
         alice.git(&["config", "blame.ignoreRevsFile", list]);
         let answer = alice.ok(&["why", "a:1"]);
         assert_eq!(answer["origins"]["shown"][0]["commit"], json!(formatted));
-        let run = alice.run(&["why", "a:1"]);
-        let has_note = run.err.contains(&format!("git quorum why {written}"));
-        assert_eq!(has_note, list == "ignored", "{run:?}");
+        for asked in ["a:1", "a"] {
+            let run = alice.run(&["why", asked]);
+            let has_note = run.err.contains(&format!("git quorum why {written}"));
+            assert_eq!(has_note, list == "ignored", "{run:?}");
+        }
     }
+}
+
+#[test]
+fn old_commits_take_one_line_and_a_renamed_branch_keeps_its_approvals() {
+    let team = Team::new(&["alice"]);
+    let alice = &team.seats[0];
+    start(alice);
+    alice.commit("a", "one\n");
+    alice.commit("a", "one\ntwo\n");
+    alice.git(&["push", "-q", "origin", "HEAD:main"]);
+    alice.commit("a", "one\ntwo\nthree\n");
+    let change = decide(&team, "Count to three");
+    let check = |name: &str| {
+        assert_eq!(
+            origin(&alice.ok(&["why", "a:3"])),
+            (&json!("decided"), &json!(change))
+        );
+        let text = alice.run(&["why", "a"]).out;
+        let expected = format!(
+            "a: 1 line from approved changes and 2 lines from before the ledger.\n\
+             a:1-2 is older than this ledger's first change of {name} (2 commits).\n\
+             a:3 came in with \"Count to three\""
+        );
+        assert!(text.starts_with(&expected), "{text}");
+    };
+    check("main");
+    team.world
+        .git(&team.server, &["branch", "-m", "main", "trunk"]);
+    alice.ok(&["charter", "protect", "trunk"]);
+    alice.ok(&["charter", "unprotect", "main"]);
+    alice.sync();
+    check("trunk");
 }

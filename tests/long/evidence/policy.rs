@@ -62,10 +62,10 @@ fn exception(report: &Value, question: &str) -> Value {
 
 fn assert_everywhere(seat: &Seat, change: &str, words: &str) {
     for args in [
-        &["why", change][..],
-        &["audit"],
+        &["why", change, "--all"][..],
+        &["audit", "--all"],
         &["audit", "--format", "csv"],
-        &["audit", "--format", "md"],
+        &["audit", "--format", "md", "--all"],
         &["audit", "--format", "html"],
     ] {
         // `Seat::run` refuses the line ends of CSV.
@@ -119,7 +119,7 @@ fn each_cherry_pick_of_a_batch_leads_to_its_change_also_without_the_proposed_com
             assert_eq!(found["decision"]["approvals"][1]["name"], author);
         }
     }
-    let text = alice.run(&["why", "b:1"]).out;
+    let text = alice.run(&["why", "b:1", "--all"]).out;
     assert!(text.contains("a tool left out same, whose edits"), "{text}");
     assert!(
         text.contains("only a claim") && !text.contains("merged lines"),
@@ -208,7 +208,7 @@ fn a_renewal_by_another_member_keeps_its_author_and_names_its_lists() {
     assert_eq!(found["merges"][0]["lists"], json!(["readme"]));
     assert!(
         carol
-            .run(&["verify"])
+            .run(&["verify", "--all"])
             .out
             .contains("proposed by bob, renewed by carol")
     );

@@ -117,7 +117,7 @@ fn what_happens_while_the_panel_is_off_or_its_token_is_dead_is_recorded_afterwar
     hosted.project.merge(&hosted.bob, third, "squash");
     let new = hosted.write_token(&["write:repository", "write:issue", "read:user"]);
     hosted.solo.start(&["--token-file=../token"]);
-    auditor.wait_for(|run| run.out.contains("3 of 3 changes"));
+    auditor.wait_for(|run| run.out.contains("all 3 changes"));
 
     for token in [dead.trim(), &new] {
         let search = format!("grep -rlF --exclude=git-quorum --exclude='*token' {token} ../home");

@@ -96,7 +96,7 @@ fn a_merge_of_another_head_is_reviewed_afterwards_and_listed_as_different() {
     let auditor = hosted.wait_until_verified();
     assert_eq!(auditor.second_results(), ["merged-differently"]);
     let audit = auditor.run(&["audit"]).out;
-    assert!(audit.contains("merged differently"), "{audit}");
+    assert!(audit.contains("Merged differently"), "{audit}");
 }
 
 #[test]

@@ -35,7 +35,7 @@ fn a_commit_that_the_forge_refuses_does_not_hide_the_proof_of_later_merges() {
 
     let is_gap = |line: &str| line.contains("OPEN GAP") && line.contains(&later[..7]);
     hosted.auditor().wait_for(|run| {
-        let has_proof = run.out.contains("1 of 2 changes") || run.out.contains("2 of 2 changes");
+        let has_proof = run.out.contains("1 of 2 changes") || run.out.contains("all 2 changes");
         has_proof && !run.out.lines().any(is_gap)
     });
 }

@@ -26,7 +26,7 @@ fn a_new_clone_continues_from_the_forge_and_an_audit_covers_both_ledgers() {
     let verify = ["verify", "--genesis", &new];
     hosted.solo.wait(|| auditor.run(&verify).code == 0);
     let page = auditor.run(&["audit", "--genesis", &new, "--format=html"]);
-    assert!(page.out.contains("no findings"), "{page:?}");
+    assert!(page.out.contains("Nothing needs attention."), "{page:?}");
     let earlier = auditor.ok(&["audit", "--genesis", &new, "--earlier", &old]);
     assert_eq!(earlier["clearances"][0]["request"]["number"], before);
     assert!(earlier["clearances"][0]["merged_as"].is_string());

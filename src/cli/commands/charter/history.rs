@@ -1,11 +1,12 @@
 //! `git quorum charter history`: lists the charters that were in force.
 
-use crate::cli::commands::audit::period_text;
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
+use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::show::{CharterHistory, charter_history};
+use crate::client::evidence::audit::report::CharterPeriod;
+use crate::wording::with_commas;
 
 /// List all charters that were in force, and what each changed.
 #[derive(Debug, clap::Args)]
@@ -22,4 +23,22 @@ pub fn run(_args: HistoryArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
     let text = |view: &CharterHistory| Text::lines(view.charters.iter().map(period_text));
     reply(charter_history(&session)?, text, never)
+}
+
+fn period_text(period: &CharterPeriod) -> Text {
+    let title = period.title.as_deref().unwrap_or("the first charter");
+    let mut text = Text::of(Role::Id, period.charter.short()).with(
+        Role::Plain,
+        format!(
+            "  since {}: {title}; {} of {} decide: {}",
+            period.since,
+            period.quorum,
+            period.voters,
+            with_commas(period.members.iter().map(|member| &member.name))
+        ),
+    );
+    for change in period.news() {
+        text.push_str(&format!("\n      {change}"));
+    }
+    text
 }

@@ -339,7 +339,10 @@ fn verify(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
     let (server, ledger) = (play.server_path(), cast.ledger.to_string());
     play.show(&Cue::git("", &["clone", "--quiet", &server, READER]))?;
     play.show(&Cue::quorum(READER, &["join", "--genesis", &ledger]))?;
-    let lines = ["every signature checked", "refs/heads/main (origin)…backed"];
+    let lines = [
+        "Verified…a quorum approved",
+        "Needs attention: FAULTY MEMBER",
+    ];
     play.show(&Cue::quorum(READER, &["verify"]).prints(&lines))?;
     let found = &play.ask(READER, &["verify"], "")?;
     play.check("pinned", &found["pinned"], true)?;

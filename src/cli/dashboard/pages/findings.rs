@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::status::location;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, line, sentence};
-use crate::cli::texts::records::{defect_place, defect_standing};
+use crate::cli::texts::defects;
 use crate::client::changes::finding_state::{FindingState, TrackedFinding};
 use crate::client::evidence::records::defects::KnownDefect;
 use crate::service::dashboard::history::SEARCHED_FOR_DEFECTS;
@@ -45,8 +45,8 @@ fn defect(defect: &KnownDefect, place: &Place<'_>) -> Markup {
     html! {
         li.remark {
             (Tone::Attention.icon())
-            p { code { (defect_place(defect)) } " " (sentence(&defect.finding.what)) }
-            p.fact { bdi { (defect_standing(defect)) } }
+            p { code { (defects::place(defect)) } " " (sentence(&defect.finding.what)) }
+            p.fact { bdi { (defects::standing(defect)) } }
             p.meta {
                 span { "finding " code { (defect.id) } }
                 a href=(place.links.change(defect.change_id)) { "change " (defect.change_id.short()) }

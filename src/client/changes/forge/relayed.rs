@@ -96,7 +96,7 @@ impl fmt::Display for Relayed {
 }
 
 /// Returns the words with which every view names an acceptance.
-pub(crate) fn accepted_over(people: &str, objector: &MemberName) -> String {
+pub(crate) fn accepted_over(people: &str, objector: impl fmt::Display) -> String {
     format!("accepted by {people} over the objection of {objector}")
 }
 

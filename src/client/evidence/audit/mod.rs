@@ -5,6 +5,7 @@ pub(crate) mod panels;
 mod period;
 mod questions;
 pub mod report;
+mod repository;
 mod rows;
 pub(crate) mod table;
 
@@ -15,6 +16,7 @@ use serde::Serialize;
 
 use super::earlier::{EarlierLedger, Predecessor, earlier_ledgers};
 use super::fault::FaultView;
+use super::freshness::Freshness;
 use super::merges::branch::BranchView;
 use super::merges::commits::MergeView;
 use super::merges::report::ForgeReport;
@@ -66,16 +68,12 @@ pub struct Audit {
 }
 
 /// What the report cannot show, whatever it lists.
-const NOT_SHOWN: [&str; 7] = [
-    "Times are claims of whoever signed an entry. They can be wrong, and nobody can prove them.",
-    "Kinds, domains and roles are what the charter declares. A key can be in other hands, and one \
-     person or machine can hold several keys.",
-    "An approval shows that a key signed it. It does not show that anybody read the change.",
-    "Only what servers showed to this clone is here. A server can hide entries and proposals. \
-     Compare the ends of the lanes with those of another clone.",
-    "A move of a ref that was undone before anybody fetched it left nothing here.",
-    "Evidence and logs are named in the ledger, and kept elsewhere. The report did not check them.",
-    "Branches that the charter does not protect are not part of the report.",
+const NOT_SHOWN: [&str; 5] = [
+    "An approval shows that a key signed. It does not show who held the key, or read the change.",
+    "Times, branch names, credits and the kinds of members are claims of whoever signed them.",
+    "A server can hide entries from a clone. `git quorum compare` checks this one against another.",
+    "Unprotected branches are not covered, nor is a push that was undone before anybody saw it.",
+    "Logs and other evidence that reviews name are kept elsewhere, and were not checked.",
 ];
 
 /// The caveat that the report adds if nobody vouched for the ledger id.
@@ -83,23 +81,17 @@ const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its crea
 
 /// The caveat that the report adds if the charter lists no person. Members are agents unless
 /// somebody names their kind.
-const NO_PERSON: &str = "The charter calls no member a person, so all decisions are by agents only. \
-     If members are people, change their kinds: git quorum charter edit --title TEXT";
+const NO_PERSON: &str =
+    "The charter calls no member a person. If some are: git quorum charter edit --title TEXT";
 
 /// The caveat of the measures of reviewers.
 pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look closer, not proof. \
      A member can wait, vary its words and claim any time. Faults that nobody found are not counted.";
 
-/// The caveat of everything that people did on a forge.
-pub(crate) const NOT_SIGNATURES: &str = "\
-    Who merged, and what people approved, accepted or waived on the forge, are observations of \
-    the panel. They are not signatures of these people.";
-
 /// The caveats that the report adds if a forge has merged a branch.
 const FORGE_NOT_SHOWN: [&str; 3] = [
-    NOT_SIGNATURES,
-    "In pull-request mode, only the files after each merge are verified. Nobody vouches for commit \
-     messages, or for the commits inside a request. Logins and addresses are claims of a member.",
+    "Merges, approvals and waivers on the forge are the panel's observations, not signatures.",
+    "Only the files after each merge are verified, and not messages or the commits in a request.",
     "The voters trust the forge for the order of merges, for accounts and for the results of its CI.",
 ];
 
@@ -115,6 +107,32 @@ pub(crate) struct ReportWithMerges {
     /// The ledgers that this one continues, the latest first. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_ledgers: Vec<EarlierLedger>,
+    /// The name of the repository. JSON lacks it, so that all clones give the same bytes.
+    #[serde(skip)]
+    pub repository: Option<String>,
+    #[serde(skip)]
+    pub freshness: Freshness,
+    /// Whether `table` was read from the ledger.
+    #[serde(skip)]
+    pub has_records: bool,
+}
+
+impl ReportWithMerges {
+    pub fn without_records(report: Report) -> Self {
+        let approvals = report.matrix.iter().map(Into::into).collect();
+        Self {
+            report,
+            forge: ForgeReport::default(),
+            table: MergeTable {
+                approvals,
+                ..MergeTable::default()
+            },
+            earlier_ledgers: Vec::new(),
+            repository: None,
+            freshness: Freshness::default(),
+            has_records: false,
+        }
+    }
 }
 
 /// Which ledger a report is about, and what it adds to an [`Audit`].
@@ -158,7 +176,6 @@ pub(crate) fn audit_with_merges(
     };
     let session = earlier.as_ref().map_or(&latest, |it| &it.session);
     let mut view = report_on(&latest, earlier.as_ref(), request)?;
-    view.earlier_ledgers = earlier_ledgers(session)?;
     if scope.reviewers {
         add_reviewers(session, request, &mut view.report)?;
     }
@@ -315,11 +332,23 @@ fn report_on(
         not_shown,
         name,
     };
+    let freshness = match earlier {
+        Some(_) => Freshness::default(),
+        None => Freshness::of(
+            session,
+            &verified.refs,
+            &forge.forge_branches,
+            &table.records,
+        )?,
+    };
     Ok(ReportWithMerges {
         report,
         forge,
         table,
-        earlier_ledgers: Vec::new(),
+        earlier_ledgers: earlier_ledgers(session)?,
+        repository: repository::name_of(session)?,
+        freshness,
+        has_records: true,
     })
 }
 

@@ -15,7 +15,6 @@ use crate::client::Result;
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::evidence::merges::report::ForgeReport;
 use crate::client::evidence::records::approvers::ApprovalBasis;
-use crate::client::evidence::records::defects::KnownDefect;
 use crate::client::evidence::records::maintainers::{MaintainerList, maintainer_lists};
 use crate::client::evidence::records::reader::read_records;
 use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
@@ -149,22 +148,6 @@ impl MergeTable {
         gaps.into_iter()
             .chain(merges)
             .filter_map(|it| Some((it.proposal?, it)))
-            .collect()
-    }
-
-    /// Returns the records of each ref, by its short name.
-    pub fn by_ref(&self) -> BTreeMap<&str, Vec<&ChangeRecord>> {
-        let mut refs: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for record in &self.records {
-            refs.entry(record.name.short()).or_default().push(record);
-        }
-        refs
-    }
-
-    pub fn known_defects(&self) -> Vec<(&ChangeRecord, &KnownDefect)> {
-        self.records
-            .iter()
-            .flat_map(|record| record.known_defects.iter().map(move |it| (record, it)))
             .collect()
     }
 

@@ -9,7 +9,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::audit::report::{CharterPeriod, Question, Report};
-use super::audit::table::MergeTable;
 use super::audit::{Audit, ReportWithMerges, report_of};
 use super::certificate::certificate_text;
 use super::merges::report::ForgeReport;
@@ -99,8 +98,12 @@ struct Manifest<'a> {
 /// A certificate has a signature for each key. No key occurs twice in a charter, because
 /// [`Charter`] cannot hold such a list.
 pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Answer<Exported>> {
-    let documents =
-        |evidence: &Evidence, _: &ForgeReport, _: &MergeTable| (request.documents)(evidence);
+    let documents = |view: &ReportWithMerges, charters: &[CharterRecord]| {
+        (request.documents)(&Evidence {
+            report: view.report.clone(),
+            charters: charters.to_vec(),
+        })
+    };
     export_with_merges(repo, context, &request.folder, documents)
 }
 
@@ -109,25 +112,18 @@ pub(crate) fn export_with_merges(
     repo: Repo,
     context: &Context,
     directory: &Path,
-    documents: impl Fn(&Evidence, &ForgeReport, &MergeTable) -> Result<Vec<Document>>,
+    documents: impl Fn(&ReportWithMerges, &[CharterRecord]) -> Result<Vec<Document>>,
 ) -> Result<Answer<Exported>> {
     check_whole(&repo)?;
     let mut folder = NewDirectory::begin(directory)?;
     let session = Session::open_afresh(repo, context, None)?;
-    let ReportWithMerges {
-        report,
-        forge,
-        table,
-        ..
-    } = report_of(&session, &Audit::default())?;
-    let mut refs = refs_of(&session, &report)?;
-    add_forge_refs(&session, &forge, &mut refs)?;
-    let charters = charters_of(&session, &report)?;
-    let evidence = Evidence { report, charters };
-    for document in documents(&evidence, &forge, &table)? {
+    let audited = report_of(&session, &Audit::default())?;
+    let report = &audited.report;
+    let mut refs = refs_of(&session, report)?;
+    add_forge_refs(&session, &audited.forge, &mut refs)?;
+    for document in documents(&audited, &charters_of(&session, report)?)? {
         folder.write(&document.name, document.text.as_bytes())?;
     }
-    let Evidence { report, .. } = evidence;
     for row in &report.decisions {
         // The certificate of a batch is also that of its parts.
         if row.batch().is_some() {

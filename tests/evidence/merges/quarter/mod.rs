@@ -207,8 +207,8 @@ fn the_audit_of_a_quarter_names_ten_irregular_events_and_who_is_responsible() {
         }
     }
     let run = "codex ran codex 2.1 with the model gpt-5\n";
-    let text = report(&auditor, "text");
-    assert!(text.contains(run) && !text.contains(&format!("{run}        {run}")));
+    let text = auditor.run(&["audit", "--all"]).out;
+    assert!(text.contains(run) && !text.contains(&format!("{run}    {run}")));
     for command in [&["show", "#2"][..], &["why", "#2"], &["status", "#2"]] {
         let text = auditor.run(command).out;
         assert!(text.contains(ACCEPTED), "{text}");
@@ -246,7 +246,7 @@ fn a_self_approval_an_absent_reviewer_and_a_late_objection_are_exceptions() {
         Vec::from_iter(exceptions.map(|it| &it["kind"])),
         ["self-approval", "absent-reviewer", "late-objection"]
     );
-    assert!(report(&auditor, "text").contains("Exceptions of merges\n     1  "));
+    assert!(report(&auditor, "text").contains("Approved by its author (1), Late objection (1)"));
 }
 
 #[test]
@@ -324,17 +324,17 @@ fn check_why(plain: &Seat, ledger: &str) {
     let at = |line| plain.run(&["why", line, "--genesis", ledger]).out;
     let moved = at("refund.py:4");
     assert!(
-        moved.contains("KNOWN DEFECT") && moved.contains(ACCEPTED),
+        moved.contains("Known defect") && moved.contains(ACCEPTED),
         "{moved}"
     );
     let other = at("refund.py:2");
     assert!(
-        other.contains("merged by dana") && !other.contains("KNOWN DEFECT"),
+        other.contains("merged by dana") && !other.contains("Known defect"),
         "{other}"
     );
     let gap = at("search.py:2");
     assert!(
-        gap.contains("KNOWN DEFECT") && gap.contains("Responsible: dana"),
+        gap.contains("Known defect") && gap.contains("Responsible: dana"),
         "{gap}"
     );
 }

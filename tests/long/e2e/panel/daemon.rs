@@ -16,9 +16,9 @@ fn a_change_lands_with_nobody_else_present_and_the_evidence_names_the_program() 
     panel.ann.verify();
 
     for command in [
-        "why origin/main",
-        "audit",
-        "audit --format md",
+        "why origin/main --all",
+        "audit --all",
+        "audit --all --format md",
         "audit --format html",
     ] {
         let shown = panel.ann.run(&Vec::from_iter(command.split(' '))).out;

@@ -125,16 +125,14 @@ impl Panel {
         self.ann.ok(&["comment", change, "-m", "That is wrong."]);
     }
 
-    /// Returns the line of the audit's exceptions that has these words.
+    /// Returns the lines of the whole audit that have these words.
     fn exception(&self, words: &str) -> String {
         let mut audit = self
             .world
             .command(env!("CARGO_BIN_EXE_git-quorum"), &self.ann.dir);
-        let text = String::from_utf8(audit.arg("audit").output().unwrap().stdout).unwrap();
-        text.lines()
-            .find(|line| line.contains(words))
-            .unwrap()
-            .to_owned()
+        let text =
+            String::from_utf8(audit.args(["audit", "--all"]).output().unwrap().stdout).unwrap();
+        text.lines().filter(|line| line.contains(words)).collect()
     }
 
     fn health(&self) -> Value {
@@ -273,11 +271,11 @@ fn each_command_of_the_owner_lands_its_change(reviewers: usize) {
     panel.dispute(&waived, "failed-check");
     panel.settle("waive", "disputes");
 
-    let overrides = panel.exception("an override replaced");
+    let overrides = panel.exception("overridden");
     for change in [disputed, version, large, charter] {
         assert!(overrides.contains(&change[..12]), "{overrides}");
     }
-    assert!(panel.exception("passed by hand").contains(&waived[..12]));
+    assert!(panel.exception("passed-by-hand").contains(&waived[..12]));
 }
 
 #[test]

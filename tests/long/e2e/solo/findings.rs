@@ -89,7 +89,10 @@ fn a_finding_that_all_refute_is_retracted_and_only_its_reviewer_reads_the_reply(
     assert_has(&solo.prompt_of("a"), "Trust me.");
     assert_has(&solo.prompt_of("b"), "It is a bug.");
     assert!(!solo.prompt_of("b").contains("Trust me."));
-    assert_has(&solo.works("git quorum audit"), "a retracted the finding");
+    assert_has(
+        &solo.works("git quorum audit --all"),
+        "a retracted the finding",
+    );
     solo.assert_sound();
 }
 
@@ -390,7 +393,10 @@ fn a_stand_in_reads_for_a_reviewer_without_quota_and_the_landing_says_so() {
         &solo.works("git quorum propose --wait"),
         "a stand-in read for a",
     );
-    assert_has(&solo.works("git quorum audit"), "that was a stand-in for a");
+    assert_has(
+        &solo.works("git quorum audit --all"),
+        "that was a stand-in for a",
+    );
 }
 
 #[test]

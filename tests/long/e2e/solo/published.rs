@@ -73,7 +73,7 @@ fn one_fetch_finds_a_renamed_branch_and_its_old_changes_are_not_open() {
     solo.wait(|| solo.has("one"));
     solo.wait_until_published();
     let ledger = solo.ledger();
-    let verify = ["verify", "--genesis", &ledger];
+    let verify = ["verify", "--all", "--genesis", &ledger];
     let auditor = solo.plain_clone("auditor");
     solo.on_forge(&["branch", "-m", "main", "trunk"]);
     solo.app.git(&["fetch", "-q", "--prune", "origin"]);
@@ -191,7 +191,7 @@ fn a_new_clone_continues_from_the_forge_and_an_audit_covers_all_ledgers() {
         assert_eq!(report["violations"], serde_json::json!([]));
     }
     let page = auditor.run(&["audit", "--genesis", &latest, "--format=html"]);
-    assert!(page.out.contains("no findings"), "{page:?}");
+    assert!(page.out.contains("Nothing needs attention."), "{page:?}");
     let outdated = auditor.run(&["verify", "--genesis", &ledgers[0]]);
     assert!(outdated.err.contains(&latest), "{outdated:?}");
 }

@@ -136,7 +136,7 @@ fn an_author_gets_one_retry_and_the_evidence_shows_it() {
         landed.out.contains("tests passed after a retry\n"),
         "{landed:?}"
     );
-    let why = solo.app.run(&["why", "HEAD"]).out;
+    let why = solo.app.run(&["why", "HEAD", "--all"]).out;
     assert!(why.contains("retried by the author"), "{why}");
 
     solo.write("broken", "");

@@ -49,7 +49,7 @@ VerifyGenesis() {
     clone reader
     git fetch -q origin 'refs/quorum/*:refs/quorum/*'
     reach verify
-    shows 'backed by decision'
+    shows 'Verified: a quorum approved'
 }
 
 FetchAndVerify() {

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
-use super::parts::{Index, day, section};
-use crate::cli::commands::audit::text::delay_words;
+use super::parts::{Index, section};
+use crate::cli::texts::records::day;
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::client::{parse_date, rfc3339};
 use crate::consensus::Subject;
@@ -202,9 +202,6 @@ pub fn timeline(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Marku
                     span class="key alarm" { "After a move that nobody decided" } " "
                 }
                 @if !changes.is_empty() { span class="key line" { "A new charter" } }
-                @if let Some(delays) = &report.delays {
-                    p { "Time " (delay_words(delays)) "." }
-                }
             }
         }
     };

@@ -28,7 +28,10 @@
       filter();
     }
     if (decision) decision.open = true;
-    if (decision || words !== null) (decision ?? byId('decisions')).scrollIntoView();
+    if (decision || words !== null) {
+      byId('details').open = true;
+      (decision ?? byId('decisions')).scrollIntoView();
+    }
   };
 
   field.addEventListener('input', () => {

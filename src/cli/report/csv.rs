@@ -5,13 +5,14 @@ use crate::audit::walk::CommitResult;
 use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
 };
-use crate::cli::texts::{self, records};
+use crate::cli::texts::{self, defects, records};
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::client::evidence::audit::table::MergeTable;
 use crate::client::evidence::decision_record::Signer;
 use crate::client::evidence::merges::commits::{GapView, RequestFact};
 use crate::client::evidence::merges::report::ForgeReport;
 use crate::client::evidence::records::record::{ChangeRecord, ForgeCommit};
+use crate::client::evidence::records::{ChangeException, KnownDefect};
 use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::quote;
@@ -137,22 +138,56 @@ fn cells_without_decision(record: &ChangeRecord, result: CommitResult) -> Vec<Ce
 }
 
 fn record_cells(record: &ChangeRecord) -> [Cell; RECORD_COLUMNS.len()] {
-    let [author, merger, models, people, checks] = records::cells(record).map(Cell::Text);
+    let is_direct = record.forge.is_none();
+    let is_proposed = record.proposal.is_some();
+    let merger = match &record.merged_by {
+        Some(login) => login,
+        None if is_direct => "the quorum",
+        None => records::NOT_RECORDED,
+    };
+    let approvers = &record.approvers;
     [
         text(&record.time),
-        author,
-        merger,
-        models,
-        people,
-        checks,
-        joined(records::exceptions(record)),
-        joined(
-            record
-                .known_defects
-                .iter()
-                .map(|it| records::defect(it, " — ")),
+        text(&record.author),
+        text(&merger),
+        list(approvers.models.iter().map(records::model), is_proposed),
+        list(
+            approvers.people.iter().map(records::person),
+            is_direct || record.has_forge_reviews,
         ),
+        list(records::checks(record), is_proposed),
+        joined(record.exceptions.iter().map(|it| exception(record, it))),
+        joined(record.known_defects.iter().map(defect)),
     ]
+}
+
+/// An empty list means "none" only if the ledger would have recorded its items.
+fn list(items: impl IntoIterator<Item = String>, is_recorded: bool) -> Cell {
+    match with_commas(items).as_str() {
+        "" if is_recorded => text(&"none"),
+        "" => text(&records::NOT_RECORDED),
+        all => text(&all),
+    }
+}
+
+fn exception(record: &ChangeRecord, exception: &ChangeException) -> String {
+    format!(
+        "{}: {} Responsible: {}",
+        exception.kind.label(),
+        defects::with_reason(&exception.text, &exception.reason),
+        records::responsible(record, exception)
+    )
+}
+
+fn defect(defect: &KnownDefect) -> String {
+    format!(
+        "{}: {} — finding {} of change {}: {}",
+        defects::place(defect),
+        defect.finding.what,
+        defect.id,
+        defect.change_id.short(),
+        defects::standing(defect)
+    )
 }
 
 fn forge_cells(

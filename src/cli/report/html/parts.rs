@@ -4,16 +4,19 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use maud::{Markup, html};
 
-use crate::cli::commands::audit::text::author;
-use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
-use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
+use crate::cli::texts::records::day;
+use crate::client::evidence::audit::ReportWithMerges;
+use crate::client::evidence::audit::report::{DecisionRow, Question};
+use crate::client::evidence::merges::report::ClearanceView;
+use crate::client::evidence::records::ChangeRecord;
 use crate::id::{EntryId, Oid};
 use crate::quote;
 
-/// Finds the decisions and charters of a report by their ids.
+/// Finds the decisions of a report by their ids.
+#[derive(Default)]
 pub struct Index<'a> {
     decisions: BTreeMap<EntryId, &'a DecisionRow>,
-    charters: BTreeMap<EntryId, usize>,
+    records: HashMap<EntryId, &'a ChangeRecord>,
     clearances: HashMap<EntryId, &'a ClearanceView>,
     /// Audit questions that flag at least half of the decisions. They describe the team's habits,
     /// so they do not make a single decision unusual.
@@ -21,24 +24,20 @@ pub struct Index<'a> {
 }
 
 impl<'a> Index<'a> {
-    pub fn new(report: &'a Report, forge: &'a ForgeReport) -> Self {
+    pub fn new(view: &'a ReportWithMerges) -> Self {
+        let report = &view.report;
         let rows = report
             .decisions
             .iter()
             .map(|row| (row.dossier.proposal, row));
-        let charters = report
-            .charters
-            .iter()
-            .zip(1..)
-            .map(|(period, place)| (period.charter, place));
         let common = report
             .exceptions
             .iter()
             .filter(|found| found.decisions.len() * 2 >= report.decisions.len());
         Self {
             decisions: rows.collect(),
-            charters: charters.collect(),
-            clearances: forge.clearances_by_proposal(),
+            records: view.table.by_proposal(),
+            clearances: view.forge.clearances_by_proposal(),
             common: common.map(|found| found.question).collect(),
         }
     }
@@ -55,7 +54,8 @@ impl<'a> Index<'a> {
 
     /// Names who wrote the change of a decision.
     pub fn author(&self, row: &DecisionRow) -> Markup {
-        html! { bdi { (author(row, self.clearance(row.dossier.proposal))) } }
+        let record = self.records.get(&row.dossier.proposal);
+        said(record.map_or(row.dossier.proposer.name.as_str(), |it| &it.author))
     }
 
     /// Links to a decision by its number. Names the id if the report does not list the decision.
@@ -69,29 +69,13 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// Links to a charter by its number.
-    pub fn charter(&self, id: EntryId) -> Markup {
-        html! {
-            "charter "
-            @match self.charters.get(&id) {
-                Some(place) => a href={ "#c" (place) } { (place) },
-                None => code { (id.short()) },
-            }
-        }
-    }
-
     /// Whether a question finds only a minority of the decisions.
     pub fn is_rare(&self, question: Question) -> bool {
         !self.common.contains(&question)
     }
 }
 
-/// Links to a decision by its number and its title.
-pub fn titled(row: &DecisionRow) -> Markup {
-    html! { a href={ "#d" (row.number) } { (row.number) ". " (said(&row.dossier.title)) } }
-}
-
-/// A part of the page under its heading. The table of contents links to `id`.
+/// A part of the page under its heading.
 pub fn section(id: &str, heading: &str, content: Markup) -> Markup {
     html! { section aria-labelledby=(id) { h2 id=(id) { (heading) } (content) } }
 }
@@ -100,13 +84,6 @@ pub fn section(id: &str, heading: &str, content: Markup) -> Markup {
 pub fn scrolling(label: &str, class: Option<&str>, rows: Markup) -> Markup {
     let table = html! { table class=[class] { (rows) } };
     html! { div class="wide" tabindex="0" role="region" aria-label=(label) { (table) } }
-}
-
-/// The head of a table. The columns that `numeric` names again are aligned as numbers.
-pub fn head(columns: &[&str], numeric: &[&str]) -> Markup {
-    let class = |name| numeric.contains(name).then_some("number");
-    let cells = html! { @for name in columns { th scope="col" class=[class(name)] { (name) } } };
-    html! { thead { tr { (cells) } } }
 }
 
 /// Shows a text by a member in one line. The text cannot change the writing direction of the text
@@ -118,11 +95,6 @@ pub fn said(text: &str) -> Markup {
 /// A value of a ref.
 pub fn value(oid: Option<Oid>) -> Markup {
     html! { @match oid { Some(oid) => code { (oid) }, None => "nothing" } }
-}
-
-/// The day of a time in RFC 3339.
-pub fn day(time: &str) -> &str {
-    time.split_once('T').map_or(time, |(day, _)| day)
 }
 
 /// A time in RFC 3339 without its seconds, as people write it.

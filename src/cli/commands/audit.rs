@@ -1,29 +1,22 @@
 //! `git quorum audit`: the report for auditors, in several formats. Each format is made from the
 //! same data.
 
-mod csv;
-mod html;
-mod markdown;
-mod reviewers;
-mod text;
-
-pub use html::page_without_merges as html_page;
-pub use text::period_text;
-
 use serde::Serialize;
 
 use crate::cli::clean::clean_json;
 use crate::cli::reply::{never, reply};
+use crate::cli::report::document;
+use crate::cli::report::{csv, html, markdown, parts, terminal};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::Error;
-use crate::client::evidence::audit::table::MergeTable;
+use crate::client::evidence::audit::report::Report;
 use crate::client::evidence::audit::{Audit, ReportWithMerges, Scope, audit_with_merges};
-use crate::client::evidence::export::{Document, Evidence};
-use crate::client::evidence::merges::report::ForgeReport;
+use crate::client::evidence::export::{CharterRecord, Document};
+use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::verify::require_evidence;
 use crate::client::session::published::fetch_published;
+use crate::client::{Error, NextStep, SHOWN};
 
 /// The format of the report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -40,18 +33,13 @@ enum Format {
     Html,
 }
 
-/// Report every decision of a period, and what is unusual about it.
+/// Report who approved each change, and what needs attention.
 ///
-/// The report counts the decisions of the ledger and shows that it left none out. It lists
-/// merges and exceptions first, then who approves whom, the charters, and the decisions. The end
-/// says what the report cannot show.
+/// The report has five parts: the verdict, what needs attention, all changes (also the rejected
+/// ones), who had authority, and what it cannot prove.
 ///
 /// It checks every signature again, like `git quorum verify`. A violation is a part of the report,
 /// and does not change the exit status.
-///
-/// Its table of merges says who wrote, approved and merged each change, how its CI ended, and who is
-/// responsible for each exception. It lists known defects, and every gap, also after an owner has
-/// acknowledged it.
 ///
 /// A date begins and ends in UTC, by the times that members claim. An id means a position in the
 /// history of entries, which nobody can fake.
@@ -85,18 +73,21 @@ pub struct AuditArgs {
     /// Text and csv then show only this.
     #[arg(long)]
     reviewers: bool,
-    /// The ledger id, if this clone has not pinned it. A plain clone fetches that ledger.
+    /// The ledger id. The command fetches that ledger first, so it works in a plain clone.
     #[arg(long, value_name = "ID")]
     genesis: Option<String>,
     /// Report on an earlier ledger that this one continues, up to the handover.
     #[arg(long, value_name = "ID")]
     earlier: Option<String>,
+    /// Cut no list, and add every review and vote. In HTML, unfold these details for printing.
+    #[arg(long)]
+    all: bool,
 }
 
 pub const EXAMPLES: Examples = &[
     (
         "git quorum audit --from 2026-01-01 --to 2026-03-31",
-        "What was decided in a quarter, the exceptions first.",
+        "The changes of one quarter.",
     ),
     (
         "git quorum audit --format html > audit.html",
@@ -135,39 +126,68 @@ pub fn run(args: AuditArgs) -> CommandResult {
     };
     let fetched = fetch_published(&repo, scope.genesis.as_deref())?;
     let mut answer = audit_with_merges(repo.clone(), &context, &request, &scope)?;
-    if answer.view.forge.next_step().is_some() {
+    if fetched.has_fetched {
+        answer.view.freshness = Freshness::default();
+    }
+    let view = &answer.view;
+    if view.forge.next_step().is_some() {
         answer.next = fetched.sync_first(&repo, answer.next.take())?;
+    } else if view
+        .report
+        .violations
+        .iter()
+        .any(|it| view.freshness.may_explain(it))
+    {
+        answer.next = Some(NextStep::Sync);
     }
     require_evidence(fetched.failure.as_deref(), &answer.view.report.violations)?;
-    let document = document(args.format, &answer.view)?;
-    let reply = reply(answer.notes(fetched.notes), terminal_text, never)?;
+    let document = file(args.format, &answer.view, args.all)?;
+    let text = |view: &ReportWithMerges| match args.format {
+        Format::Text if args.reviewers => terminal::page(&parts::only_reviewers(view)),
+        Format::Text => terminal::page(&contents(view, SHOWN, args.all)),
+        _ => Text::default(),
+    };
+    let reply = reply(answer.notes(fetched.notes), text, never)?;
     Ok(match document {
         Some(document) => reply.with_document(document),
         None => reply,
     })
 }
 
-fn terminal_text(view: &ReportWithMerges) -> Text {
-    let report = &view.report;
-    let Some(all) = &report.reviewers else {
-        return text::report_text(report, &view.forge, &view.table, &view.earlier_ledgers);
-    };
-    let mut lines = text::findings(report);
-    lines.push(reviewers::text(all));
-    Text::lines(lines)
+/// Returns the report for text and Markdown. `all` lifts the limit, and adds the details.
+fn contents(view: &ReportWithMerges, limit: usize, all: bool) -> document::Document {
+    if !all {
+        return parts::audit(view, limit);
+    }
+    let mut contents = parts::audit(view, usize::MAX);
+    contents.sections.extend(parts::details::tables(view));
+    contents
+        .sections
+        .extend(parts::details::approvals_and_decisions(view));
+    contents
+}
+
+/// Returns a report as one HTML page. A [`Report`] has no records of changes, so the page lists the
+/// decisions in their place.
+pub fn html_page(report: &Report) -> String {
+    html::page(&ReportWithMerges::without_records(report.clone()), true)
 }
 
 /// The report as files for people who do not have git-quorum.
 pub fn documents(
-    evidence: &Evidence,
-    forge: &ForgeReport,
-    table: &MergeTable,
+    view: &ReportWithMerges,
+    charters: &[CharterRecord],
 ) -> Result<Vec<Document>, Error> {
-    let report = &evidence.report;
+    let ReportWithMerges {
+        report,
+        forge,
+        table,
+        ..
+    } = view;
     let mut documents = vec![
-        named("report.html", html::page(report, forge, table, &[])),
+        named("report.html", html::page(view, false)),
         named("decisions.csv", csv::table(report, forge, table)),
-        named("charters.json", json_text(&evidence.charters)?),
+        named("charters.json", json_text(&charters)?),
     ];
     if !forge.forge_branches.is_empty() {
         documents.push(named("merges.json", json_text(forge)?));
@@ -187,12 +207,12 @@ fn named(name: &str, text: String) -> Document {
 }
 
 /// The report as a file. `None` for text, which the terminal shows.
-fn document(format: Format, view: &ReportWithMerges) -> Result<Option<String>, Error> {
+fn file(format: Format, view: &ReportWithMerges, all: bool) -> Result<Option<String>, Error> {
     let ReportWithMerges {
         report,
         forge,
         table,
-        earlier_ledgers,
+        ..
     } = view;
     Ok(match format {
         Format::Text => None,
@@ -201,8 +221,8 @@ fn document(format: Format, view: &ReportWithMerges) -> Result<Option<String>, E
             Some(reviewers) => csv::reviewers(reviewers),
             None => csv::table(report, forge, table),
         }),
-        Format::Md => Some(markdown::page(report, forge, table, earlier_ledgers)),
-        Format::Html => Some(html::page(report, forge, table, earlier_ledgers)),
+        Format::Md => Some(markdown::page(&contents(view, usize::MAX, all))),
+        Format::Html => Some(html::page(view, all)),
     })
 }
 

@@ -1,14 +1,14 @@
-//! The history of the charter: what each one changed, and who could approve at which time.
+//! A picture of who could approve at which time.
 
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
-use super::parts::{Index, minute, said, scrolling, section};
+use super::parts::{scrolling, section};
 use super::timeline::Axis;
 use crate::charter::MemberName;
-use crate::client::evidence::audit::report::{CharterMember, CharterPeriod, Report};
-use crate::wording::{kind_name, with_commas};
+use crate::client::evidence::audit::report::{CharterMember, CharterPeriod};
+use crate::wording::kind_name;
 
 /// A member, and the consecutive charters that list it with the same properties.
 #[derive(Debug, PartialEq, Eq)]
@@ -60,14 +60,8 @@ fn properties(member: &CharterMember) -> String {
     text
 }
 
-/// The charters, and their members.
-pub fn charters(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Markup {
-    let charters = &report.charters;
+pub fn members(charters: &[CharterPeriod], axis: Option<Axis>) -> Markup {
     let content = html! {
-        ol class="charters" {
-            @for (period, place) in charters.iter().zip(1..) { (charter(period, place, index)) }
-        }
-        h3 { "Who could approve, and when" }
         (scrolling("Who could approve, and when", Some("members"), html! {
             thead { tr {
                 th scope="col" { "Member" }
@@ -90,26 +84,7 @@ pub fn charters(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Marku
             }
         }))
     };
-    section("charters", "Charters", content)
-}
-
-fn charter(period: &CharterPeriod, place: usize, index: &Index<'_>) -> Markup {
-    html! {
-        li id={ "c" (place) } {
-            p {
-                strong { (said(period.title.as_deref().unwrap_or("The first charter"))) }
-                " since " (minute(&period.since))
-                @if index.row(period.charter).is_some() { ", " (index.decision(period.charter)) }
-            }
-            p {
-                (period.quorum) " of " (period.voters) " members decide about "
-                (said(&with_commas(&period.protects))) "."
-            }
-            @if !period.news().is_empty() {
-                ul { @for change in period.news() { li { (said(change)) } } }
-            }
-        }
-    }
+    section("members", "Members", content)
 }
 
 /// A bar over the time in which the charters were in force.

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 
-use super::merges::request;
-use super::parts::{Index, day, minute, said, section, value};
-use crate::cli::commands::audit::text::duration;
+use super::parts::{Index, minute, said, section, value};
+use crate::cli::report::parts::details::duration;
 use crate::cli::texts::decision_record::{
     check_marks, cherry_pick_words, exception_words, grounds_clause, merge_words, pass_verb,
     signers,
 };
+use crate::cli::texts::merges::request_name;
+use crate::cli::texts::records::day;
 use crate::client::changes::forge::repeated::Repeated;
 use crate::client::evidence::audit::report::{DecisionRow, Report};
 use crate::client::evidence::decision_record::{CheckFact, DecisionFact, Dossier, ReviewFact};
@@ -95,7 +96,7 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
             div id={ "d" (row.number) } {
                 @if let Some(problem) = &row.problem { p class="bad" { (said(problem)) } }
                 @for words in exception_words(dossier) { p class="bad" { (said(&words)) } }
-                (events(row, index))
+                (events(row))
                 dl {
                     dt { "Decision" } dd { code { (dossier.proposal) } }
                     @if let Some(batch) = row.batch() {
@@ -104,7 +105,7 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
                     @if let Some(clearance) = index.clearance(dossier.proposal) {
                         dt { "Clearance" }
                         dd {
-                            @if let Some(found) = &clearance.request { (request(found)) ": " }
+                            @if let Some(found) = &clearance.request { (said(&request_name(found))) ": " }
                             @match clearance.merged_as {
                                 Some(commit) => { "merged as " code { (commit) } },
                                 None => "backs no merge",
@@ -151,7 +152,7 @@ struct Event<'a> {
 }
 
 /// What members did, in the order of time.
-fn events(row: &DecisionRow, index: &Index<'_>) -> Markup {
+fn events(row: &DecisionRow) -> Markup {
     let dossier = &row.dossier;
     let reviews = dossier.distinct_reviews().into_iter();
     let (own, reviews): (Vec<_>, Vec<_>) =
@@ -168,7 +169,7 @@ fn events(row: &DecisionRow, index: &Index<'_>) -> Markup {
     events.extend(reviews.iter().map(|it| review(dossier, it)));
     events.extend(Repeated::all_in(&dossier.checks).iter().map(check_event));
     if let Some(decision) = &dossier.decision {
-        events.push(agreement(decision, index));
+        events.push(agreement(decision));
     }
     events.sort_by_key(|event| event.time);
     html! {
@@ -222,12 +223,12 @@ fn check_event<'a>(repeated: &Repeated<'a, CheckFact>) -> Event<'a> {
     }
 }
 
-fn agreement<'a>(decision: &'a DecisionFact, index: &Index<'_>) -> Event<'a> {
+fn agreement(decision: &DecisionFact) -> Event<'_> {
     let what = html! {
-        b { (signers(decision.votes.iter().map(|vote| &vote.member))) }
+        "Automatic votes of " (signers(decision.votes.iter().map(|vote| &vote.member)))
         " decided it in round " (decision.round) ", " (duration(decision.seconds))
         " after the proposal. " (decision.quorum) " of " (decision.voters)
-        " had to agree under " (index.charter(decision.charter)) (grounds_clause(decision)) "."
+        " were needed under charter " (decision.charter.short()) (grounds_clause(decision)) "."
     };
     Event {
         time: &decision.time,

@@ -1,0 +1,320 @@
+//! The text of `why`: the answer in one sentence, and below it who approved and who rejected.
+
+use std::collections::BTreeMap;
+
+use crate::audit::walk::CommitResult;
+use crate::cli::report::parts::verdict::omissions;
+use crate::cli::report::terminal::indented;
+use crate::cli::style::{Role, Text};
+use crate::cli::texts::{decision_record, defects, merges, records};
+use crate::client::evidence::merges::origins::ForgeOrigin;
+use crate::client::evidence::records::{ChangeRecord, ChangeState, CheckOutcome};
+use crate::client::evidence::why::{Origin, OriginState, WhyWithRecords};
+use crate::client::{Bounded, SHOWN, Session};
+use crate::quote;
+use crate::wording::{counted, with_and};
+
+/// How many ranges of lines a sentence names.
+const RANGES_NAMED: usize = 8;
+
+pub struct Explanation<'a> {
+    pub session: &'a Session,
+    pub found: &'a WhyWithRecords,
+    /// Whether to add every commit, review and vote.
+    pub all: bool,
+}
+
+/// Commits that came in together.
+struct Group<'a> {
+    state: OriginState,
+    record: Option<&'a ChangeRecord>,
+    origins: Vec<&'a Origin>,
+}
+
+impl<'a> Explanation<'a> {
+    pub fn text(&self) -> Text {
+        let WhyWithRecords {
+            why,
+            records,
+            known_defects,
+            freshness,
+            ..
+        } = self.found;
+        let groups = self.groups();
+        let mut lines = Vec::new();
+        match groups.len() {
+            0 => lines.extend(records.iter().map(|it| self.proposal(it))),
+            1 => {}
+            _ => lines.push(self.summary(&groups)),
+        }
+        let Bounded { shown, more } =
+            Bounded::first(groups, if self.all { usize::MAX } else { SHOWN });
+        lines.extend(shown.iter().map(|it| self.group(it)));
+        lines.extend(Text::left_out(more, "more, which --all lists"));
+        lines.extend(
+            defects::lines(known_defects)
+                .iter()
+                .map(|it| Text::of(Role::Bad, quote::line(it))),
+        );
+        // A charter or a question has no record.
+        if self.all || lines.is_empty() {
+            for mut dossier in why.decisions.shown.iter().cloned() {
+                dossier.proposal = self.session.change_id(dossier.proposal);
+                lines.push(decision_record::lines(&dossier));
+            }
+        }
+        lines.extend(
+            omissions(Vec::new(), freshness, self.session.pinned)
+                .map(|it| Text::of(Role::Faint, it)),
+        );
+        Text::lines(lines)
+    }
+
+    /// Puts whatever lacks an approval first, so that it is never cut.
+    fn groups(&self) -> Vec<Group<'a>> {
+        let mut groups: Vec<Group<'a>> = Vec::new();
+        for origin in &self.found.why.origins.shown {
+            let record = self.found.record_of(origin);
+            let commit = record.map(|it| it.commit);
+            match groups
+                .iter_mut()
+                .find(|it| it.state == origin.state && it.record.map(|it| it.commit) == commit)
+            {
+                Some(group) => group.origins.push(origin),
+                None => groups.push(Group {
+                    state: origin.state,
+                    record,
+                    origins: vec![origin],
+                }),
+            }
+        }
+        groups.sort_by_key(|it| it.state == OriginState::Decided);
+        groups
+    }
+
+    fn may_be_new(&self, group: &Group<'_>) -> bool {
+        group
+            .record
+            .is_some_and(|it| self.found.freshness.may_lack(it))
+    }
+
+    /// Counts the lines by the way in which they came in.
+    fn summary(&self, groups: &[Group<'_>]) -> Text {
+        let mut counts: BTreeMap<_, usize> = BTreeMap::new();
+        for group in groups {
+            let source = match group.state {
+                _ if self.may_be_new(group) => "that this copy of the ledger does not cover",
+                OriginState::Decided => "from approved changes",
+                OriginState::OlderThanDecisions => "from before the ledger",
+                OriginState::Unexplained | OriginState::NotDecided => "WITHOUT APPROVAL",
+                OriginState::NotInRef => "not landed",
+            };
+            let ranges = group.origins.iter().flat_map(|it| &it.lines);
+            *counts.entry(source).or_default() +=
+                ranges.map(|it| it.last - it.first + 1).sum::<usize>();
+        }
+        let parts = counts
+            .iter()
+            .map(|(source, count)| format!("{} {source}", counted(*count, "line")));
+        let path = quote::path(self.found.why.path.as_deref().unwrap_or_default());
+        Text::of(Role::Id, path).with(Role::Plain, format!(": {}.", with_and(parts)))
+    }
+
+    fn group(&self, group: &Group<'_>) -> Text {
+        let (role, sentence) = self.answer(group);
+        let mut details = Vec::new();
+        if let Some(record) = group.record
+            && !self.may_be_new(group)
+        {
+            details = self.details(record);
+        }
+        let is_summed_up =
+            group.state == OriginState::OlderThanDecisions && group.origins.len() > 1;
+        if self.all || !is_summed_up {
+            details.extend(group.origins.iter().flat_map(|it| self.commit(it, group)));
+        }
+        Text::of(Role::Id, self.subject(group))
+            .with(role, format!(" {}.", quote::line(&sentence)))
+            .with(Role::Plain, indented(&details, "  "))
+    }
+
+    /// Names the lines of a group, or else its commit.
+    fn subject(&self, group: &Group<'_>) -> String {
+        let Some(path) = &self.found.why.path else {
+            return with_and(
+                group
+                    .origins
+                    .iter()
+                    .filter_map(|it| it.commit)
+                    .map(|it| format!("Commit {}", it.short())),
+            );
+        };
+        let mut ranges = Vec::from_iter(group.origins.iter().flat_map(|it| &it.lines));
+        if ranges.is_empty() {
+            return quote::path(path);
+        }
+        ranges.sort_by_key(|it| it.first);
+        let numbers = ranges
+            .chunk_by(|a, b| a.last + 1 == b.first)
+            .filter_map(|run| {
+                let first = run.first()?.first;
+                let last = run.last()?.last;
+                Some(if first == last {
+                    first.to_string()
+                } else {
+                    format!("{first}-{last}")
+                })
+            });
+        let limit = if self.all { ranges.len() } else { RANGES_NAMED };
+        format!("{}:{}", quote::path(path), quote::first_few(numbers, limit))
+    }
+
+    fn answer(&self, group: &Group<'_>) -> (Role, String) {
+        let name = self.found.why.name.as_ref().map_or("", |it| it.short());
+        let change = group
+            .record
+            .map_or(String::new(), |it| format!(" with {}", change(it)));
+        let is_outside = group
+            .record
+            .is_some_and(|it| matches!(it.state, ChangeState::Decided | ChangeState::Missing));
+        match group.state {
+            _ if self.may_be_new(group) => (
+                Role::Pending,
+                "is not covered by this copy of the ledger, which may be old".to_owned(),
+            ),
+            OriginState::Decided if is_outside => (
+                Role::Pending,
+                format!("was approved{change}, but {name} does not have it"),
+            ),
+            OriginState::Decided => (Role::Plain, format!("came in{change}")),
+            OriginState::OlderThanDecisions => {
+                let commits = counted(group.origins.len(), "commit");
+                (
+                    Role::Plain,
+                    format!("is older than this ledger's first change of {name} ({commits})"),
+                )
+            }
+            OriginState::Unexplained | OriginState::NotDecided => (
+                Role::Bad,
+                format!("came into {name} WITHOUT APPROVAL{change}"),
+            ),
+            OriginState::NotInRef if self.found.freshness.may_be_old => {
+                (Role::Pending, format!("was not in {name} at the last sync"))
+            }
+            OriginState::NotInRef => (Role::Pending, format!("is not in {name}")),
+        }
+    }
+
+    /// Explains a change that was asked about by its id or its number.
+    fn proposal(&self, record: &ChangeRecord) -> Text {
+        let name = record.name.short();
+        let outcome = match record.state {
+            ChangeState::Landed | ChangeState::Merged => {
+                format!("came into {name} as {}", records::commit(record))
+            }
+            ChangeState::Gap => format!("came into {name} WITHOUT APPROVAL"),
+            ChangeState::Missing | ChangeState::Decided => {
+                format!("was approved, but has not landed on {name}")
+            }
+            ChangeState::Rejected => "was rejected".to_owned(),
+            ChangeState::Undecided => "is not decided".to_owned(),
+        };
+        Text::of(
+            Role::Id,
+            record.change_id.map_or(String::new(), |id| id.short()),
+        )
+        .with(
+            Role::Plain,
+            quote::line(&format!(" {outcome}: {}.", change(record))),
+        )
+        .with(Role::Plain, indented(&self.details(record), "  "))
+    }
+
+    fn details(&self, record: &ChangeRecord) -> Vec<String> {
+        let mut lines = Vec::from_iter(approvals(record));
+        lines.extend(records::irregularities(record, &self.found.known_defects));
+        lines.extend(records::plain_facts(record));
+        let mut forge = Vec::from_iter(
+            record
+                .merged_by
+                .iter()
+                .map(|login| format!("merged by {login}")),
+        );
+        if self.all
+            && let Some(merge) = record.merge()
+        {
+            let is_checked = !record.checks.is_empty()
+                && record
+                    .checks
+                    .iter()
+                    .all(|it| matches!(it.outcome, CheckOutcome::Passed));
+            forge.push(merges::merge_result(merge, is_checked));
+        }
+        forge.extend(record.request.as_ref().and_then(|it| it.url.clone()));
+        if !forge.is_empty() {
+            lines.push(forge.join("; "));
+        }
+        lines
+    }
+
+    /// Scripts read the id after "let in by decision", so it ends its line.
+    fn commit(&self, origin: &Origin, group: &Group<'_>) -> Option<String> {
+        let commit = origin.commit?;
+        let mut line = format!("commit {}", commit.short());
+        if self.all || group.record.is_none() || origin.state != OriginState::Decided {
+            line += &format!(" by {}: {}", origin.author, origin.title);
+        }
+        line.extend(
+            origin
+                .moved_from
+                .iter()
+                .map(|path| format!(", there in {}", quote::path(path))),
+        );
+        line.extend(
+            origin
+                .cherry_pick
+                .map(|pick| format!("; cherry-picked as {}", pick.short())),
+        );
+        let is_intermediate =
+            |it: &ForgeOrigin| it.commit == commit && it.result == CommitResult::Intermediate;
+        if self.found.forge.iter().any(is_intermediate) {
+            line += "; reviewed only as a part of the whole request";
+        }
+        match (
+            origin.state,
+            origin.decision.map(|id| self.session.change_id(id).short()),
+        ) {
+            (OriginState::Decided, Some(id)) => line += &format!("; let in by decision {id}"),
+            (OriginState::Unexplained, Some(id)) => {
+                line += &format!("; came in before decision {id}")
+            }
+            _ => {}
+        }
+        Some(line)
+    }
+}
+
+fn change(record: &ChangeRecord) -> String {
+    format!(
+        "{} on {}, from {}",
+        records::quoted_title(record),
+        records::day(&record.time),
+        records::author(record)
+    )
+}
+
+/// Returns `None` for a commit that was never proposed.
+fn approvals(record: &ChangeRecord) -> Option<String> {
+    let quorum = record.quorum?;
+    let names = match records::approvers(record).as_slice() {
+        [] => "nobody".to_owned(),
+        names => with_and(names),
+    };
+    let verb = if quorum.needed == 1 { "was" } else { "were" };
+    let mut parts = vec![format!(
+        "approved by {names} ({} of {} {verb} needed)",
+        quorum.needed, quorum.voters
+    )];
+    parts.extend(records::checks(record));
+    Some(parts.join("; "))
+}

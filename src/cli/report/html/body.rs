@@ -1,0 +1,94 @@
+//! Lays out the verdict and the sections of a report.
+
+use maud::{Markup, html};
+
+use super::parts::{Index, said};
+use crate::cli::clean::clean;
+use crate::cli::report::document::{Block, Cell, Document, Item, Link, Section, Table};
+use crate::cli::style::Role;
+
+/// Dates and ids are at most this long, and stay in one line.
+const UNBROKEN: usize = 12;
+
+pub fn document(document: &Document, index: &Index<'_>) -> Markup {
+    let verdict = &document.verdict;
+    html! {
+        header {
+            h1 { (said(&document.title)) }
+            p { (said(&document.scope)) }
+        }
+        div class={ "verdict " (class(verdict.role)) } {
+            p { strong { (verdict.word) ":" } " " (said(&verdict.sentence)) }
+            (list(&verdict.details))
+        }
+        @for part in &document.sections { (section(part, index)) }
+    }
+}
+
+pub fn section(section: &Section, index: &Index<'_>) -> Markup {
+    html! {
+        section {
+            h2 { (said(&section.heading)) }
+            @for block in &section.blocks {
+                @match block {
+                    Block::Lines(lines) => { (list(lines)) },
+                    Block::Items(items) => { @for it in items { (item(it, index)) } },
+                    Block::Table(rows) => { (table(rows, index)) },
+                    Block::Verbatim(text) => { pre { (clean(&text.plain())) } },
+                }
+            }
+        }
+    }
+}
+
+fn class(role: Role) -> &'static str {
+    match role {
+        Role::Good => "passed",
+        Role::Bad => "failed",
+        _ => "qualified",
+    }
+}
+
+fn list(lines: &[String]) -> Markup {
+    html! { @if !lines.is_empty() { ul { @for line in lines { li { (said(line)) } } } } }
+}
+
+fn item(item: &Item, index: &Index<'_>) -> Markup {
+    html! {
+        article class=(class(item.severity.role())) {
+            strong { (item.label) }
+            div { h3 { (cell(&item.subject, index)) } (list(&item.details)) }
+        }
+    }
+}
+
+/// Each row is a group with its notes, so that no page break comes between them.
+fn table(table: &Table, index: &Index<'_>) -> Markup {
+    html! {
+        div class="wide" tabindex="0" { table class="rows" {
+            thead { tr { @for name in &table.head { th scope="col" { (name) } } } }
+            @for row in &table.rows {
+                tbody {
+                    tr { @for it in &row.cells {
+                        td class=[(it.text.len() <= UNBROKEN).then_some("short")] { (cell(it, index)) }
+                    } }
+                    @if !row.notes.is_empty() {
+                        tr class="notes" { td {} td colspan=(table.head.len() - 1) { (list(&row.notes)) } }
+                    }
+                }
+            }
+        } }
+    }
+}
+
+fn cell(cell: &Cell, index: &Index<'_>) -> Markup {
+    let address = match &cell.link {
+        Some(Link::Web(url)) => Some(url.clone()),
+        Some(Link::Decision(id)) => index.row(*id).map(|row| format!("#d{}", row.number)),
+        None => None,
+    };
+    match address {
+        Some(address) => html! { a href=(address) { (said(&cell.text)) } },
+        None => said(&cell.text),
+    }
+}

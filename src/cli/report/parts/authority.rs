@@ -1,0 +1,128 @@
+//! Who had authority, and when: the members of each charter, the maintainers and the machines.
+
+use std::collections::{BTreeMap, HashMap};
+
+use crate::cli::report::document::{Block, Row, Section, Table};
+use crate::cli::texts::records::day;
+use crate::cli::texts::{earlier, machines};
+use crate::client::evidence::audit::ReportWithMerges;
+use crate::client::evidence::audit::panels::PanelCounts;
+use crate::client::evidence::audit::report::{CharterPeriod, DecisionRow};
+use crate::client::evidence::records::MaintainerList;
+use crate::wording::{counted, kind_name, with_and, with_commas};
+
+pub fn section(view: &ReportWithMerges) -> Option<Section> {
+    let ReportWithMerges { report, table, .. } = view;
+    let decisions: HashMap<_, _> = report
+        .decisions
+        .iter()
+        .map(|it| (it.dossier.proposal, it))
+        .collect();
+    let rows = report
+        .charters
+        .iter()
+        .map(|it| charter(it, decisions.get(&it.charter).copied()));
+    let charters = Table::new(
+        &["Since", "Quorum", "Voters", "Without a vote"],
+        rows.collect(),
+    );
+
+    let mut lines = Vec::from_iter(table.maintainers.iter().map(maintainers));
+    if lines.is_empty() && !view.forge.forge_branches.is_empty() {
+        lines.push("The ledger has no list of maintainers.".to_owned());
+    }
+    lines.extend(table.machines.as_ref().map(machines::for_auditors));
+    lines.extend(shared_keys(&table.panels));
+    // The others are listed among the things that need attention.
+    lines.extend(
+        view.earlier_ledgers
+            .iter()
+            .filter(|it| it.passes())
+            .map(earlier::summary),
+    );
+    Section::of(
+        "Who had authority",
+        vec![Block::Table(charters), Block::Lines(lines)],
+    )
+}
+
+/// `decision` is `None` for the first charter, and for one outside the period.
+fn charter(period: &CharterPeriod, decision: Option<&DecisionRow>) -> Row {
+    let mut notes = Vec::new();
+    if let Some(title) = &period.title {
+        notes.push(format!(
+            "new rules \"{title}\"{}",
+            decision.map(adoption).unwrap_or_default()
+        ));
+    }
+    notes.extend_from_slice(period.news());
+    let cells = [
+        day(&period.since).to_owned(),
+        format!("{} of {}", period.quorum, period.voters),
+        members(period, true),
+        members(period, false),
+    ];
+    Row::new(cells).with_notes(notes)
+}
+
+fn adoption(row: &DecisionRow) -> String {
+    match &row.dossier.decision {
+        Some(decision) if !decision.overridden_by.is_empty() => {
+            format!(", by an override of {}", with_and(&decision.overridden_by))
+        }
+        _ => format!(
+            ", approved by {}",
+            with_and(row.approvers().map(|it| &it.name))
+        ),
+    }
+}
+
+/// Names the members with or without a vote, grouped by their kind.
+fn members(period: &CharterPeriod, has_vote: bool) -> String {
+    let mut by_kind: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for member in period.members.iter().filter(|it| it.vote == has_vote) {
+        by_kind
+            .entry(kind_name(member.kind))
+            .or_default()
+            .push(&member.name);
+    }
+    Vec::from_iter(
+        by_kind
+            .iter()
+            .map(|(kind, names)| format!("{} ({kind})", with_commas(names))),
+    )
+    .join("; ")
+}
+
+fn maintainers(list: &MaintainerList) -> String {
+    let accounts = match list.accounts.as_slice() {
+        [] => "none".to_owned(),
+        all => with_and(
+            all.iter()
+                .map(|it| format!("{} (account {})", it.login, it.id)),
+        ),
+    };
+    format!(
+        "Maintainers since {}, as signed by {}: {accounts}.",
+        day(&list.since),
+        list.signed_by
+    )
+}
+
+fn shared_keys(counts: &PanelCounts) -> Vec<String> {
+    let all = counted(counts.decisions, "decision");
+    [
+        (
+            counts.all_keys,
+            "all voters' keys, and could forge any approval",
+        ),
+        (
+            counts.quorum_of_keys,
+            "the keys of a quorum, and could decide alone",
+        ),
+    ]
+    .into_iter()
+    .filter(|(count, _)| *count > 0)
+    .map(|(count, keys)| format!("For {count} of {all}, one machine holds {keys}."))
+    .collect()
+}

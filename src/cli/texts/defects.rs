@@ -1,0 +1,93 @@
+//! Known defects, for people.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::client::changes::forge::relayed::accepted_over;
+use crate::client::evidence::records::defects::{KnownDefect, LineNow, by_line};
+use crate::quote;
+use crate::wording::with_and;
+
+/// Describes each defect with the texts of all its reviewers, and then says who let them in.
+pub fn lines(defects: &[KnownDefect]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for of_change in defects.chunk_by(|a, b| a.change_id == b.change_id) {
+        for findings in by_line(of_change) {
+            for (index, (first, members)) in grouped(findings, |it| &it.finding.what).enumerate() {
+                let what = &first.finding.what;
+                lines.push(match index {
+                    0 => format!(
+                        "Known defect at {}, found by {members}: {what}",
+                        place(first)
+                    ),
+                    _ => format!("At the same line, {members} found: {what}"),
+                });
+            }
+        }
+        let standings = grouped(of_change, |it| {
+            (
+                &it.accepted_by,
+                &it.reason,
+                it.is_from_earlier_version,
+                it.is_late,
+            )
+        });
+        lines.extend(standings.map(|(first, members)| standing_of(first, &members)));
+    }
+    lines
+}
+
+/// Returns the first finding with each key, and the names of all reviewers that share it.
+fn grouped<'a, K: Ord>(
+    findings: impl IntoIterator<Item = &'a KnownDefect>,
+    key: impl Fn(&'a KnownDefect) -> K,
+) -> impl Iterator<Item = (&'a KnownDefect, String)> {
+    let mut groups = BTreeMap::new();
+    for finding in findings {
+        let (_, members) = groups
+            .entry(key(finding))
+            .or_insert((finding, BTreeSet::new()));
+        members.insert(&finding.member);
+    }
+    groups
+        .into_values()
+        .map(|(first, members)| (first, with_and(members)))
+}
+
+/// Returns the file and the line of a defect, and says where that line is now.
+pub fn place(defect: &KnownDefect) -> String {
+    let file = quote::path(&defect.finding.file);
+    match (defect.finding.line, defect.now) {
+        (None, _) => file,
+        (Some(then), LineNow::Present { line }) if then != line as u64 => {
+            format!("{file}:{then} (now line {line})")
+        }
+        (Some(then), LineNow::Changed) => format!("{file}:{then} (changed since)"),
+        (Some(then), _) => format!("{file}:{then}"),
+    }
+}
+
+/// Says who let a defect in, and why.
+pub fn standing(defect: &KnownDefect) -> String {
+    standing_of(defect, defect.member.as_str())
+}
+
+fn standing_of(defect: &KnownDefect, objectors: &str) -> String {
+    let mut text = match defect.accepted_by.as_slice() {
+        [] if defect.is_late => format!("no deciding vote knew the objection of {objectors}"),
+        [] => format!("nobody has answered the objection of {objectors}"),
+        people => accepted_over(&with_and(people), objectors),
+    };
+    if defect.is_from_earlier_version {
+        text.push_str(" to an earlier version");
+    }
+    with_reason(&text, &defect.reason)
+}
+
+/// Ends a sentence, and adds the reason that somebody gave.
+pub fn with_reason(text: &str, reason: &str) -> String {
+    let text = text.trim_end_matches('.');
+    quote::line(&match reason {
+        "" => format!("{text}."),
+        _ => format!("{text}. Reason given: \"{reason}\""),
+    })
+}

@@ -1,0 +1,56 @@
+//! The name under which a report's readers know the repository.
+
+use crate::client::Result;
+use crate::client::session::service::has_service;
+use crate::client::session::{Session, usual_remote};
+use crate::repo::public_address;
+
+/// Names the forge or the server, or else this repository's directory.
+pub(super) fn name_of(session: &Session) -> Result<Option<String>> {
+    let repo = &session.repo;
+    let remote = if has_service(repo) {
+        session.forge_remote()?
+    } else {
+        usual_remote(repo)?
+    };
+    Ok(match remote {
+        Some(remote) => short_name(&repo.fetch_address(&remote)?),
+        None => short_name(&repo.work_dir().to_string_lossy()),
+    })
+}
+
+/// Keeps `OWNER/NAME` of an address, and the last part of a path. Reports get passed on, and the
+/// rest can contain a token or the auditor's own directories.
+fn short_name(address: &str) -> Option<String> {
+    let address = public_address(address);
+    let path = address.split(['?', '#']).next()?.trim_end_matches(".git");
+    let mut parts = path
+        .rsplit('/')
+        .filter_map(|it| it.rsplit([':', '@']).next())
+        .filter(|it| !matches!(*it, "" | "."));
+    let name = parts.next()?;
+    Some(match parts.next() {
+        Some(owner) if address.contains(':') => format!("{owner}/{name}"),
+        _ => name.to_owned(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_has_no_secret_and_no_local_directory() {
+        for (address, name) in [
+            (
+                "https://ann:secret@forge.example/ann/app.git?token=x",
+                "ann/app",
+            ),
+            ("git@forge.example:ann/app.git", "ann/app"),
+            ("/home/ann/app/.git", "app"),
+            ("../server.git/", "server"),
+        ] {
+            assert_eq!(short_name(address).unwrap(), name);
+        }
+    }
+}
