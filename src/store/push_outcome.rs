@@ -110,8 +110,11 @@ impl PushOutcome {
 /// Git names a reason for each ref, and without a gate that reason is "atomic transaction failed".
 fn says_moved(line: &str) -> bool {
     let races = [" but expected ", "reference already exists", "File exists"];
-    let has_lost_race = line.contains("cannot lock ref") && races.iter().any(|it| line.contains(it));
-    has_lost_race || line.ends_with(": refused [STALE]") || line.ends_with(": refused [LANE_WENT_BACK]")
+    let has_lost_race =
+        line.contains("cannot lock ref") && races.iter().any(|it| line.contains(it));
+    has_lost_race
+        || line.ends_with(": refused [STALE]")
+        || line.ends_with(": refused [LANE_WENT_BACK]")
 }
 
 #[cfg(test)]
@@ -135,8 +138,14 @@ mod tests {
             ("gate: LANE_WENT_BACK", "x"),
             ("gate: CONFLICT", "x"),
             ("failed to update ref", "x"),
-            ("atomic transaction failed", "error: cannot lock ref 'refs/a': is at 12 but expected 34"),
-            ("atomic transaction failed", "error: cannot lock ref 'refs/a': reference already exists"),
+            (
+                "atomic transaction failed",
+                "error: cannot lock ref 'refs/a': is at 12 but expected 34",
+            ),
+            (
+                "atomic transaction failed",
+                "error: cannot lock ref 'refs/a': reference already exists",
+            ),
             ("unable to migrate objects to permanent storage", "x"),
             (BY_HOOK, "refs/heads/main: refused [STALE]"),
             (

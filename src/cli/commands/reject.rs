@@ -6,7 +6,9 @@ use crate::cli::CommandResult;
 use crate::cli::table::Examples;
 use crate::ledger::Verdict;
 
-/// Reject a proposal and push. Short for `git quorum review ID --reject`.
+/// Reject a proposal, and push.
+///
+/// Short for `git quorum review ID --reject`.
 ///
 /// For a pull request, this also rejects its other proposals that you have approved. If you are an
 /// owner, it then signs a veto, also after the decision: a later merge is a gap, unless an owner

@@ -125,8 +125,11 @@ fn text(team: &Team, needs_gate: bool) -> String {
         ),
         format!("ledger {}", founded.ledger),
         format!("keys in {}", quote::path(&team.keys)),
-        "To put it to work:".to_owned(),
     ];
+    if team.hooks {
+        lines.push("hooks installed in this clone".to_owned());
+    }
+    lines.push("To put the team to work:".to_owned());
     for (number, step) in (1..).zip(steps(team, needs_gate)) {
         lines.push(format!("  {number}. {step}"));
     }
