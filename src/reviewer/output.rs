@@ -378,6 +378,16 @@ mod tests {
     }
 
     #[test]
+    fn a_spend_limit_or_an_ineligible_plan_needs_a_person() {
+        for (name, text) in [
+            ("codex", "status 429: the project has reached its enforced spend limit"),
+            ("gemini", "Error authenticating: IneligibleTierError: not eligible"),
+        ] {
+            assert!(failure(name, b"", text).lacks(Lack::Login), "{text}");
+        }
+    }
+
+    #[test]
     fn an_unknown_model_is_not_tried_again_soon() {
         let of_openai = "The model `x` does not exist or you do not have access to it.";
         for (name, text) in [

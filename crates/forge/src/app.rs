@@ -27,6 +27,8 @@ pub struct App {
 
 impl App {
     /// Takes the App ID, and an RSA key in PEM form without a passphrase.
+    ///
+    /// The key may be indented, on one line, or have `\n` in place of its line breaks.
     pub fn new(id: u64, private_key: &str) -> Result<Self> {
         let Some(signer) = rs256_signer(private_key) else {
             return Err(Error::invalid(
@@ -45,9 +47,25 @@ impl App {
 
 /// Drops the parser's errors, because they can quote a line of the key.
 fn rs256_signer(pem: &str) -> Option<Box<dyn Signer>> {
-    let der = PrivateKeyDer::from_pem_slice(pem.as_bytes()).ok()?;
+    let der = PrivateKeyDer::from_pem_slice(pem.as_bytes())
+        .or_else(|_| PrivateKeyDer::from_pem_slice(with_line_breaks(pem).as_bytes()))
+        .ok()?;
     let key = crypto_provider().key_provider.load_private_key(der).ok()?;
     key.choose_scheme(&[SignatureScheme::RSA_PKCS1_SHA256])
+}
+
+/// Undoes what secret stores do to the lines of a PEM file. Base64 has no dashes or backslashes.
+fn with_line_breaks(stored: &str) -> String {
+    let unescaped = stored.replace("\\r", " ").replace("\\n", " ");
+    let mut pem = String::new();
+    for part in unescaped.split("-----") {
+        if part.starts_with("BEGIN ") || part.starts_with("END ") {
+            pem += &format!("\n-----{part}-----\n");
+        } else {
+            pem.extend(part.split_whitespace());
+        }
+    }
+    pem
 }
 
 impl TokenSource for App {

@@ -60,7 +60,7 @@ pub(crate) fn change_machines(site: &Site<'_>, change: &MachineChange) -> Result
     for name in &change.removed {
         edits.remove(name)?;
     }
-    for text in BTreeSet::from_iter(&change.tickets) {
+    for text in BTreeSet::from_iter(change.tickets.iter().map(|it| it.trim())) {
         edits.add(&Ticket::parse(text, session.ledger())?)?;
     }
     if change.drops_tests {

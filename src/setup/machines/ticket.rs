@@ -34,7 +34,9 @@ impl Ticket {
         format!("{body}:{}", checksum.short())
     }
 
-    pub fn parse(text: &str, ledger: EntryId) -> Result<Self> {
+    /// Ignores the white space that a chat or a terminal adds around a ticket.
+    pub fn parse(pasted: &str, ledger: EntryId) -> Result<Self> {
+        let text = pasted.trim();
         match Self::from_fields(text) {
             Some(ticket) if ticket.text(ledger) == text => Ok(ticket),
             _ => {

@@ -100,7 +100,12 @@ fn no_error_repeats_an_issued_token() {
 #[test]
 fn an_app_needs_a_whole_key_and_github() {
     let key = &private_key();
-    assert!(App::new(ID, &key.replace('\n', "\r\n")).is_ok());
+    for line_break in ["\r\n", "\n    ", " ", "", "\\n", "\\r\\n"] {
+        let stored = key.replace('\n', line_break);
+        for text in [format!("    {stored}"), format!("\"{stored}\""), stored] {
+            assert!(App::new(ID, &text).is_ok(), "{line_break:?}");
+        }
+    }
     for wrong in ["", "token", &key[..900], &key.replace("MII", "AAA")] {
         assert!(App::new(ID, wrong).is_err());
     }
