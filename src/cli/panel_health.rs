@@ -6,11 +6,14 @@ use serde::Serialize;
 use super::output::note_if_possible;
 use super::run_options::host;
 use super::{environment, shell};
+use crate::client::changes::attention::{Need, lost_settings};
 use crate::client::changes::forge::roster::MachineRoster;
+use crate::client::session::machines::witnesses;
 use crate::client::{Answer, Note, Participant, Result, Session, WriteOptions};
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::own_machine;
+use crate::service::takeover::rival_ledgers;
 use crate::setup;
 
 /// A view, and the health of the clone's panel.
@@ -87,6 +90,26 @@ pub fn catch_up_from_forge(session: &mut Session, panel: Option<&PanelHealth>) -
     }
     session.notes.extend(session.note_on_panel_elsewhere()?);
     Ok(is_elsewhere)
+}
+
+/// Returns what others have done without this owner: rival ledgers, and settings that displace hers.
+///
+/// The clone of a single panel does not ask the forge, because agents run `next` there all the time.
+pub fn conflicts_with_others(session: &Session) -> Result<Vec<Need>> {
+    let mut needs = Vec::new();
+    let has_machines = witnesses(session.charter()?.1).next().is_some();
+    if (has_machines || session.has_panel_elsewhere())
+        && let Some(remote) = setup::forge_remote(&session.repo)?
+    {
+        match rival_ledgers(session, &remote) {
+            Ok(rivals) => needs.extend(rivals),
+            Err(error) => note_if_possible(format!(
+                "The forge was not asked for rival ledgers. {error}"
+            )),
+        }
+    }
+    needs.extend(lost_settings(&session.loaded.tally, now()));
+    Ok(needs)
 }
 
 /// Returns the time by the clock that times a panel's jobs, in seconds since 1970.

@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
+use crate::client::changes::forge::inherited::is_inheritance;
 use crate::client::changes::lost::LostProposal;
 use crate::client::changes::next::own_name;
 use crate::client::changes::origins::Origins;
@@ -285,8 +286,8 @@ fn discounted(session: &Session, about: Option<EntryId>, limit: usize) -> Bounde
         };
         match about {
             Some(id) => statement.proposal_in(entry.id) == Some(id),
-            // A pause before the first proposal has its effect, although no rule counts it.
-            None => !is_pause(statement),
+            // These notices have their effect before the first proposal, when no rule counts them.
+            None => !is_pause(statement) && !is_inheritance(statement),
         }
     });
     // The result must not depend on the order in which entries arrived.

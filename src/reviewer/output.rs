@@ -380,8 +380,14 @@ mod tests {
     #[test]
     fn a_spend_limit_or_an_ineligible_plan_needs_a_person() {
         for (name, text) in [
-            ("codex", "status 429: the project has reached its enforced spend limit"),
-            ("gemini", "Error authenticating: IneligibleTierError: not eligible"),
+            (
+                "codex",
+                "status 429: the project has reached its enforced spend limit",
+            ),
+            (
+                "gemini",
+                "Error authenticating: IneligibleTierError: not eligible",
+            ),
         ] {
             assert!(failure(name, b"", text).lacks(Lack::Login), "{text}");
         }

@@ -22,6 +22,9 @@ pub(crate) const REPEATS_DISMISSED: &str = "repeats dismissed findings";
 /// The last line of a rejection with findings that the program has not reported this time.
 pub(crate) const KEPT_FINDINGS: &str = "keeps earlier findings whose files have not changed";
 
+/// The same for findings that a reviewer of the earlier ledger has reported.
+pub(crate) const INHERITED_FINDINGS: &str = "keeps findings of the earlier ledger";
+
 /// The result of a run with a well-formed answer. A panel keeps it on disk.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Reading {
@@ -59,6 +62,15 @@ impl Reading {
 
     /// Adds those of the `kept` findings that the program has not reported again. It then rejects.
     pub fn keeping(&self, kept: &[&TrackedFinding]) -> Self {
+        self.with_findings(kept, KEPT_FINDINGS)
+    }
+
+    /// The same for the findings of an earlier ledger.
+    pub fn inheriting(&self, inherited: &[TrackedFinding]) -> Self {
+        self.with_findings(&Vec::from_iter(inherited), INHERITED_FINDINGS)
+    }
+
+    fn with_findings(&self, kept: &[&TrackedFinding], last_line: &str) -> Self {
         let reported = Vec::from_iter(self.text.lines().filter_map(Finding::parse));
         let mut missing = Vec::from_iter(kept.iter().map(|it| it.finding.clone()));
         for finding in reported.iter().filter(|it| it.blocking) {
@@ -77,7 +89,7 @@ impl Reading {
         }
         Self {
             verdict: Verdict::Reject,
-            text: text + KEPT_FINDINGS,
+            text: text + last_line,
             ..self.clone()
         }
     }

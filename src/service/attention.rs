@@ -71,6 +71,16 @@ fn needs_of_panel(
         let title = "Something fails in the panel";
         needs.push(Need::of(NeedKind::Failure, title, failure, Vec::new()));
     }
+    if health.readiness.is_failing() && health.readiness.spare_machines.is_some() {
+        let step = "run `git quorum doctor` on each machine that is down".to_owned();
+        let why = health.readiness.problems.join("\n");
+        needs.push(Need::of(
+            NeedKind::Failure,
+            "This machine clears nothing",
+            &why,
+            vec![NextStep::Do(step)],
+        ));
+    }
     if let Some(why) = &health.warm_off {
         let title = "The checks run cold";
         needs.push(Need::of(NeedKind::Failure, title, why, Vec::new()));

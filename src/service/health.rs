@@ -24,7 +24,8 @@ use crate::service::panel::Report;
 use crate::service::state::directory::{Recorded, is_served};
 use crate::service::state::memory::usage_by_change;
 use crate::service::state::{
-    Health, Home, Move, MoveStage, PanelHome, Rival, RunningJob, SignedSettings, StateFile, Usage,
+    Health, HealthStatus, Home, Move, MoveStage, PanelHome, Readiness, Rival, RunningJob,
+    SignedSettings, StateFile, Usage,
 };
 
 /// After how long without a response the service counts as frozen.
@@ -35,6 +36,9 @@ const FROZEN_AFTER: Duration = Duration::from_secs(3);
 pub(crate) struct PanelHealth {
     #[serde(flatten)]
     pub state: PanelState,
+    /// Whether the panel can clear changes now.
+    #[serde(rename = "health")]
+    pub readiness: Readiness,
     /// Empty unless the panel runs, because its file tells of the time before.
     #[serde(flatten)]
     pub work: Health,
@@ -120,17 +124,25 @@ impl PanelHealth {
     /// # Errors
     /// If this process may not read the files. A damaged or newer file is a part of the result.
     pub fn read(directory: &Path) -> Result<Self> {
-        let state = match PanelState::read(&PanelHome(directory.to_owned())) {
+        let panel = PanelHome(directory.to_owned());
+        let state = match PanelState::read(&panel) {
             Ok(state) => state,
             Err(error) => PanelState::failed(about_content(error)?),
         };
         let mut health = Self::idle(state);
+        if health.state == PanelState::ServiceDown
+            && let Some(home) = panel.service()
+            && !StateFile::STARTED.path(&home.0).exists()
+        {
+            health.readiness = Readiness::of(HealthStatus::Stopped);
+        }
         let dismissed = health.or_failure(StateFile::DISMISSED.read::<Dismissed>(directory))?;
         health.dismissed = dismissed.unwrap_or_default().notices;
         if health.state == PanelState::Running {
             let recorded = health.or_failure(StateFile::HEALTH.read::<Recorded>(directory))?;
             let recorded = recorded.unwrap_or_default();
             health.work = recorded.health;
+            health.readiness = recorded.readiness;
             health.failures.extend(recorded.failures);
             health.mirror = health.or_failure(MirrorState::read(directory))?;
             health.usage = health
@@ -143,6 +155,7 @@ impl PanelHealth {
 
     fn idle(state: PanelState) -> Self {
         Self {
+            readiness: state.readiness(),
             state,
             work: Health::default(),
             failures: BTreeSet::new(),
@@ -260,6 +273,19 @@ impl PanelState {
         })
     }
 
+    /// Returns the health of a panel that has not recorded its own.
+    fn readiness(&self) -> Readiness {
+        match (self, self.obstacle()) {
+            // Whoever runs `serve` by hand also ends it by hand.
+            (Self::NotServed, _) => Readiness::of(HealthStatus::Stopped),
+            (Self::Failed { reason, .. }, _) => {
+                Readiness::failing(&format!("It does not run: {reason}"))
+            }
+            (_, Some((why, _))) => Readiness::failing(why),
+            (_, None) => Readiness::of(HealthStatus::Starting),
+        }
+    }
+
     /// Returns why the panel does not run, and what helps. `None` if it runs or starts.
     pub fn obstacle(&self) -> Option<(&str, NextStep)> {
         let by_hand = |words: &str| NextStep::Do(words.to_owned());
@@ -274,6 +300,17 @@ impl PanelState {
             Self::Failed { reason, step } => (reason, step.clone()),
         })
     }
+}
+
+/// Returns whether the service has panels, and none of them is failing or unreadable.
+pub(crate) fn is_service_healthy(home: &Home) -> bool {
+    let Ok(panels) = home.panels() else {
+        return false;
+    };
+    !panels.is_empty()
+        && panels.iter().all(|panel| {
+            PanelHealth::read(&panel.home.0).is_ok_and(|it| !it.readiness.is_failing())
+        })
 }
 
 /// Returns the message of an error about a damaged or newer file, and passes other errors on.

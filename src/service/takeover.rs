@@ -4,6 +4,7 @@
 
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::excerpt::start_of;
+use crate::client::session::published::{Geneses, LEDGERS_NAMED};
 use crate::client::{Context, NextStep, Result, Session, rfc3339};
 use crate::id::EntryId;
 use crate::ledger::limits;
@@ -76,6 +77,23 @@ pub(crate) fn notice_in_clone(
     let git = session.repo.environment().clone();
     let repo = Repo::open_with(&home.panel(ledger).repository(), git)?;
     notice(&Session::open(repo, context)?, context)
+}
+
+/// Returns a notice for each ledger on a remote that claims to continue this one.
+pub(crate) fn rival_ledgers(session: &Session, remote: &str) -> Result<Vec<Need>> {
+    let rivals = Geneses::find(&session.repo, Some(remote))?.successors(session.ledger());
+    let mut needs = Vec::new();
+    for rival in rivals.iter().take(LEDGERS_NAMED).map(EntryId::short) {
+        let step =
+            format!("see who has signed it, and whom it drops: git quorum switch-ledger {rival}");
+        needs.push(Need::of(
+            NeedKind::Takeover,
+            "The forge has a rival ledger",
+            &format!("{rival} claims to continue this one, and its panel may clear requests"),
+            vec![NextStep::Do(step)],
+        ));
+    }
+    Ok(needs)
 }
 
 /// Follows the ledgers that `start --again` has put in a panel's place.

@@ -425,8 +425,15 @@ fn find_or_create(
             panel.retire()?;
         }
         Situation::Own(old) | Situation::Lost(old) if request.again => {
-            let ledger = create::successor(site, (request, forge), old)?;
-            return Ok((ledger, true, Instructed::default()));
+            let (ledger, notes) = create::successor(site, (request, forge), old)?;
+            return Ok((
+                ledger,
+                true,
+                Instructed {
+                    notes,
+                    ..Instructed::default()
+                },
+            ));
         }
         Situation::Own(ledger) | Situation::Team(ledger) => {
             return Ok((ledger, false, Instructed::default()));

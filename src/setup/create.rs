@@ -13,6 +13,7 @@ use super::forge::ci::{self, CiChoice, CiOverview};
 use super::forge::connection::Connection;
 use super::forge::request_mode::RequestMode;
 use super::forge::{ledger_copy, request_table};
+use super::inheritance::Inheritance;
 use super::instructions::{self, Guidance, Instructed};
 use super::locate::DRAFT_KEY;
 use super::lost_entries::{recover, recover_from_rival};
@@ -88,16 +89,24 @@ pub(super) fn first(
     let mut plan = Plan::agree(site, (request.clone(), forge), branch, commit)?;
     site.require_owner("create the ledger")?;
     ledger_copy::offer(site, &mut plan.document, request.publish_ledger)?;
+    let inheritance = match forge {
+        Some(forge) if request.again => Inheritance::without_ledger(forge)?,
+        _ => Inheritance::default(),
+    };
     let (owner, init) = plan.charter(site, (site.repo, commit), commit)?;
     let bare = plan.repository(site, site.repo, commit, Vec::new())?;
     let clone = plan.own_clone(site)?;
     StateFile::UNTRIED.write(&plan.draft.0, &"No trial has passed yet.")?;
     let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
     // The commit names the ledger, so it comes after the genesis.
-    let (first, instructed) = plan.first_commit(site, ledger, commit)?;
+    let (first, mut instructed) = plan.first_commit(site, ledger, commit)?;
     site.repo
         .copy_into(&bare, &[format!("+{first}:{}", plan.branch)])?;
     bare.remember_state_root(first, &[&clone, site.repo])?;
+    inheritance.sign(site, &clone, &owner)?;
+    instructed
+        .notes
+        .extend(inheritance.lines().into_iter().map(Note::Install));
     if let Some(forge) = forge {
         forge.give_token_to(&plan.draft)?;
     }
@@ -123,11 +132,12 @@ pub(super) fn again_from_clone(site: &Site<'_>, panel: &PanelHome) -> Result<Ins
 }
 
 /// Creates a successor with new keys. The ledger comes from its panel, or else from this clone.
+/// The notes name the open requests that stay blocked.
 pub(super) fn successor(
     site: &Site<'_>,
     (request, forge): (&Start, Option<&Connection>),
     old: EntryId,
-) -> Result<EntryId> {
+) -> Result<(EntryId, Vec<Note>)> {
     let panel = site.home.panel(old);
     if panel.repository().exists() && panel.clone_directory().exists() {
         // This clone follows only a successor that has all the decisions which it knows.
@@ -205,6 +215,11 @@ pub(super) fn successor(
         ));
     }
     lines.extend(plan.lines()?);
+    let inheritance = match forge {
+        Some(forge) => Inheritance::of_ledger(site, forge, old)?,
+        None => Inheritance::default(),
+    };
+    lines.extend(inheritance.lines());
     let is_new_clone =
         may_run_elsewhere && !has_service(site.repo) && configured_member(site.repo)?.is_none();
     // In a new clone the owner's key is lost with the rest, and no protection can be taken over.
@@ -240,6 +255,7 @@ pub(super) fn successor(
     for repo in [&bare, &clone] {
         succeed(repo, site.context, &switch)?;
     }
+    inheritance.sign(site, &clone, &owner)?;
     MirrorState::pass_on(&panel.0, &plan.draft.0)?;
     panel.retire()?;
     plan.finish(site, ledger, &owner)?;
@@ -255,7 +271,8 @@ pub(super) fn successor(
     if let Some(forge) = forge {
         forge.give_token_to(&site.home.panel(ledger))?;
     }
-    Ok(ledger)
+    let notes = inheritance.lines().into_iter().map(Note::Install);
+    Ok((ledger, notes.collect()))
 }
 
 /// Returns `None` in direct mode.

@@ -18,6 +18,7 @@ mod document;
 mod environment;
 mod forge;
 mod guarded_paths;
+mod inheritance;
 mod instructions;
 mod locate;
 mod lost_entries;

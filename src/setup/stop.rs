@@ -23,7 +23,7 @@ use crate::id::EntryId;
 use crate::service::daemon::Service;
 use crate::service::forge::MirrorState;
 use crate::service::forge::requests::STATUS;
-use crate::service::state::{SignedSettings, checks_directory, own_witness};
+use crate::service::state::{SignedSettings, StateFile, checks_directory, own_witness};
 use crate::store::find_ledgers;
 
 /// What has ended.
@@ -45,6 +45,7 @@ pub(crate) struct Stopped {
 /// Ends the service of this user. Nothing lands until the next `start`.
 pub(crate) fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {
     let ended = service.stop()?;
+    StateFile::STARTED.remove(&service.home.0)?;
     for panel in service.home.panels()? {
         checks_directory::remove(&panel.home.0)?;
     }

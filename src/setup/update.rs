@@ -22,6 +22,7 @@ use super::owners::further_owners;
 use super::request::{Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
 use crate::charter::{Charter, RefName};
+use crate::client::changes::forge::ending_approvals::{ended_by_charter, ended_by_settings};
 use crate::client::charter::propose::plan_charter;
 use crate::client::file::remove_if_present;
 use crate::client::session::Session;
@@ -153,6 +154,13 @@ pub(super) fn update(
     }
     changes.extend(mode.iter().flat_map(|it| it.lines(&charter)));
     changes.extend(further.lines());
+    let tally = &session.loaded.tally;
+    if !edits.is_empty() || !further.forge_edits().is_empty() {
+        changes.extend(ended_by_charter(tally, &charter));
+    }
+    if is_edited {
+        changes.extend(ended_by_settings(tally, &document.maintainers(), false));
+    }
     if let Some(forge) = forge
         && !forge.is_token_in(&panel)
         && text.contains(TOKEN_FILE)

@@ -1,6 +1,7 @@
 //! `git quorum doctor`: tests whether the gate holds.
 
 mod forge;
+mod health;
 mod machines;
 mod reviewers;
 mod text;
@@ -25,8 +26,8 @@ use crate::setup::note_on_mirror;
 /// In a bare repository, it tests the server's gate with pushes from the repository to itself. In a
 /// clone, it tests the hooks with ref transactions and a dry run of a push. No ref moves, because
 /// each ref is locked during its test. If others push to it at that moment, their push fails. Run
-/// it as the user that receives pushes. Exit status 7: a required protection is missing, or
-/// could not be tested.
+/// it as the user that receives pushes. Exit status 7: a required protection is missing or
+/// could not be tested, or the panel is failing. A panel that you have stopped is not failing.
 ///
 /// In pull-request mode, it also tries each read of the forge's API with the panel's token, and
 /// shows whether the forge requires the status "git-quorum".
@@ -78,6 +79,7 @@ pub fn run(args: DoctorArgs) -> CommandResult {
     {
         notes.extend(note_on_mirror(&repo, mirror.branch.as_str(), &mirror.url)?);
     }
+    let mut roster = None;
     // The findings say why a ledger cannot be opened.
     if (panel.is_some() || diagnosis.kind == RepositoryKind::Clone)
         && let Ok(session) = Session::open(repo, &shell::context())
@@ -91,12 +93,16 @@ pub fn run(args: DoctorArgs) -> CommandResult {
         } else if session.has_panel_elsewhere() {
             setting = Setting::PanelElsewhere;
         }
-        if let Some(roster) = panel_health::roster(&session)? {
-            diagnosis
-                .findings
-                .extend(machines::findings(&roster, panel_health::now()));
-        }
+        roster = panel_health::roster(&session)?;
     }
+    if let Some(roster) = &roster {
+        diagnosis
+            .findings
+            .extend(machines::findings(roster, panel_health::now()));
+    }
+    diagnosis
+        .findings
+        .extend(health::finding(panel.as_ref(), roster.as_ref()));
     let mut answer = conclude(diagnosis).notes(notes);
     if answer.view.is_sound() {
         answer.next = next_step(&answer.view, setting);

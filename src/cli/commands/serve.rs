@@ -13,6 +13,7 @@ use crate::cli::texts::request::event_text;
 use crate::cli::{CommandResult, Reply, environment, notes, shell};
 use crate::http::{Request, Response};
 use crate::interrupt;
+use crate::quote;
 use crate::repo::Environment;
 use crate::service::daemon::run_service;
 use crate::service::panel::{PanelEvent, PanelNews, Serve, serve};
@@ -107,12 +108,11 @@ fn print_news(news: PanelNews) -> ControlFlow<()> {
     goes_on(match news {
         PanelNews::Note(found) => note(notes::describe(&found)),
         PanelNews::Event(event) => {
-            let text = format!(
-                "{} {}: {}",
-                event.time,
-                event.panel,
-                event_text(&event.event, event.request.as_ref())
-            );
+            let what = match &event.health {
+                Some(health) => quote::continued(&health.to_string()),
+                None => event_text(&event.event, event.request.as_ref()),
+            };
+            let text = format!("{} {}: {what}", event.time, event.panel);
             let reply = Reply::new(&event, text);
             reply.map_or(Ok(()), |it| print_one("serve", &it, shell::is_json()))
         }

@@ -92,7 +92,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
         let answer = change_status(&session, &typed)?;
         let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
         let lines = with_pending(proposal_status_text(&answer.view), &owed, args.all);
-        return reply_with_panel(&session, panel, answer, (owed, Vec::new()), lines);
+        return reply_with_panel(&session, panel, answer, owed, Vec::new(), lines, args.all);
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
     let mut answer = overview(&session, limit, args.mine)?;
@@ -116,7 +116,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
         )
     };
     lines.extend(texts::request::branch_lines(&branches));
-    reply_with_panel(&session, panel, answer, (owed, branches), lines)
+    reply_with_panel(&session, panel, answer, owed, branches, lines, args.all)
 }
 
 /// Returns whether the ledger has something that only the words of the protocol can say.
@@ -144,8 +144,10 @@ fn reply_with_panel<V: Serialize>(
     session: &Session,
     panel: Option<PanelHealth>,
     mut found: Answer<V>,
-    (owed, forge_branches): (Bounded<Owed>, Vec<ForgeBranchView>),
+    owed: Bounded<Owed>,
+    forge_branches: Vec<ForgeBranchView>,
     text: Vec<Text>,
+    all: bool,
 ) -> CommandResult {
     let takeover = needs::takeover(session)?.map(ListedNeed::from);
     let mut lines = Vec::from_iter(takeover.as_ref().map(needs::need_lines));
@@ -155,7 +157,7 @@ fn reply_with_panel<V: Serialize>(
         lines.push(texts::machines::lines(roster, panel_health::now()));
     }
     if let Some(health) = &panel {
-        lines.push(texts::health::lines(health, panel_health::now()));
+        lines.push(texts::health::lines(health, panel_health::now(), all));
         found.notes.extend(panel_health::note_on_update());
         // No step on a change works until then.
         if let (Some(next), Some((_, repair))) = (&mut found.next, health.state.obstacle()) {

@@ -23,6 +23,9 @@ pub fn summary(earlier: &EarlierLedger) -> String {
         let id = earlier.ledger.short();
         line += &format!("; audit lists its decisions with --earlier {id}");
     }
+    if let Some(consent) = &earlier.handover {
+        line += &format!(". {consent}");
+    }
     line
 }
 

@@ -5,38 +5,64 @@ use crate::cli::hints;
 use crate::cli::style::{Role, Text};
 use crate::client::changes::proposal::ProposalView;
 use crate::quote;
+use crate::service::forge::MirrorCondition;
 use crate::service::health::{PanelHealth, PanelState};
-use crate::service::state::{ReviewerHealth, ReviewerState, RunningJob, Usage};
+use crate::service::state::{HealthStatus, ReviewerHealth, ReviewerState, RunningJob, Usage};
 use crate::wording::{counted, duration};
 
-/// Returns a line for the panel, and one for each job, reviewer, check, mirror and failure.
+/// Returns the verdict on the panel, its details, and what its reviewers have used.
 /// All times in this file are in seconds since 1970.
-pub fn lines(health: &PanelHealth, now: u64) -> Text {
-    let role = match health.state {
-        PanelState::Running => Role::Plain,
-        PanelState::Starting => Role::Pending,
-        _ => Role::Bad,
+pub fn lines(health: &PanelHealth, now: u64, all: bool) -> Text {
+    let role = match health.readiness.status {
+        HealthStatus::Healthy => Role::Plain,
+        HealthStatus::Degraded | HealthStatus::Starting | HealthStatus::Stopped => Role::Pending,
+        HealthStatus::Failing => Role::Bad,
     };
-    let mut details = jobs(health, now);
-    let reviewers = health.work.reviewers.iter();
-    let without_job = reviewers.filter(|(_, it)| it.state != ReviewerState::Reviewing);
-    details.extend(without_job.map(|(name, it)| reviewer(name, it, now)));
+    let mut lines = vec![Text::of(
+        role,
+        quote::continued(&health.readiness.to_string()),
+    )];
+    lines.extend(details(health, now, all));
     if health.work.week.runs > 0 {
-        details.push(usage(&health.work.week, "of reviewers this week"));
+        lines.push(indented(&usage(
+            &health.work.week,
+            "of reviewers this week",
+        )));
     }
-    details.extend(health.work.main.iter().map(ToString::to_string));
-    if let Some(mirror) = &health.mirror {
+    if let Some((_, step)) = health.state.obstacle() {
+        lines.push(indented(&hints::step(&step).text));
+    }
+    Text::lines(lines)
+}
+
+/// Returns a line for each job, and for each trouble that the verdict does not tell. `all` adds the
+/// reviewers, the checks and the mirror that are fine.
+pub fn details(health: &PanelHealth, now: u64, all: bool) -> Vec<Text> {
+    let mut details = jobs(health, now);
+    for (name, it) in &health.work.reviewers {
+        let is_fine = it.state == ReviewerState::Ready && it.cause.is_none();
+        if it.state != ReviewerState::Reviewing && (all || !is_fine) {
+            details.push(reviewer(name, it, now));
+        }
+    }
+    let checks = health.work.main.iter().filter(|it| all || !it.passed);
+    details.extend(checks.map(ToString::to_string));
+    if let Some(mirror) = &health.mirror
+        && (all || mirror.condition != MirrorCondition::Current)
+    {
         details.push(format!("since {}, {}", mirror.since, mirror.describe()));
     }
     details.extend(health.work.unpublished.clone());
-    details.extend(health.failures.iter().map(|it| format!("failed: {it}")));
-    if let Some((_, step)) = health.state.obstacle() {
-        details.push(hints::step(&step).text);
+    for failure in &health.failures {
+        if !health.readiness.problems.contains(failure) {
+            details.push(format!("failed: {failure}"));
+        }
     }
-    let details = details
-        .iter()
-        .map(|it| format!("\n  {}", quote::continued(it)));
-    Text::of(role, state(&health.state)).with(Role::Plain, String::from_iter(details))
+    details.iter().map(|it| indented(it)).collect()
+}
+
+fn indented(line: &str) -> Text {
+    Text::from(format!("  {}", quote::continued(line)))
 }
 
 /// Says what reviewers have used. `which` follows the number of runs.

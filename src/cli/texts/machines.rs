@@ -37,9 +37,13 @@ pub fn tolerance(roster: &MachineRoster) -> String {
     }
 }
 
-/// Returns a sentence for each absent machine, and one more if work has stopped.
+/// Returns a sentence for each machine that is down, and one more if work has stopped.
 pub fn absences(roster: &MachineRoster, now: u64) -> Vec<String> {
-    let mut sentences = Vec::from_iter(roster.absent().map(|it| match it.last_signed {
+    let mut sentences = Vec::from_iter(roster.down().map(|it| match it.last_signed {
+        _ if !it.is_absent => format!(
+            "{} has missed a request, and has reviewed none since.",
+            it.name
+        ),
         Some(time) => format!("{} has signed nothing for {}.", it.name, age(time, now)),
         None => format!("{} has signed nothing yet.", it.name),
     }));

@@ -336,8 +336,7 @@ pub(crate) fn findings_without_maintainers(
     let (mut found, mut ids) = (Vec::new(), BTreeSet::new());
     for said in own.iter().filter(|it| it.verdict.is_some()) {
         for finding in said.text.lines().filter_map(Finding::parse) {
-            let mut id = Digest::of(format!("{}\n{finding}", said.member).as_bytes()).to_string();
-            id.truncate(8);
+            let id = finding_id(said.member, &finding);
             let mut marks = marks.remove(id.as_str()).unwrap_or_default();
             marks.retain(|it| {
                 it.member == *said.member || !matches!(it.mark, Mark::Fixed | Mark::Retracted)
@@ -358,6 +357,12 @@ pub(crate) fn findings_without_maintainers(
     }
     found.sort_by_key(|it| !it.finding.blocking);
     found
+}
+
+pub(super) fn finding_id(member: &MemberName, finding: &Finding) -> String {
+    let mut id = Digest::of(format!("{member}\n{finding}").as_bytes()).to_string();
+    id.truncate(8);
+    id
 }
 
 /// Returns the owners' comments on the versions that came between some equal proposals. A fix in

@@ -8,7 +8,7 @@ use toml_edit::DocumentMut;
 
 use super::forge::relayed::Relayed;
 use crate::charter::{CheckName, MemberName};
-use crate::id::{EntryId, Oid};
+use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Comment, Statement};
 
 /// How the last line of a notice about a check begins.
@@ -55,6 +55,24 @@ pub(crate) enum Notice<'a> {
     Maintainers(Vec<Account>),
     /// The author names the branch of her change.
     FromBranch(&'a str),
+    /// An owner carries a rejection over from the ledger that this one continues.
+    Inherits(InheritedRejection),
+    /// The requests up to this number may have had rejections that are lost.
+    LacksHistory(u64),
+}
+
+/// A rejection that stood when its ledger was replaced. Ledgers hold the names of its fields.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct InheritedRejection {
+    pub request: u64,
+    /// The name that its member had in that ledger.
+    pub member: MemberName,
+    pub by_owner: bool,
+    /// The digest of the rejected version.
+    pub change: Digest,
+    /// An owner's reason, or a reviewer's open findings. Untrusted. It follows the line of JSON.
+    #[serde(skip)]
+    pub text: String,
 }
 
 /// A merged request. Its texts are untrusted, and ledgers hold the names of its fields.
@@ -125,10 +143,12 @@ pub(crate) enum NoticeKind {
     TeamSettings,
     Maintainers,
     FromBranch,
+    Inherits,
+    LacksHistory,
 }
 
 impl NoticeKind {
-    const ALL: [Self; 16] = [
+    const ALL: [Self; 18] = [
         Self::NeedsPerson,
         Self::CouldNotReview,
         Self::CouldNotCheck,
@@ -145,6 +165,8 @@ impl NoticeKind {
         Self::TeamSettings,
         Self::Maintainers,
         Self::FromBranch,
+        Self::Inherits,
+        Self::LacksHistory,
     ];
 
     /// Returns the words with which the comment begins. Ledgers hold them, so they cannot change.
@@ -166,6 +188,8 @@ impl NoticeKind {
             Self::TeamSettings => "team settings: ",
             Self::Maintainers => "maintainers are: ",
             Self::FromBranch => "proposed from branch: ",
+            Self::Inherits => "inherits rejection: ",
+            Self::LacksHistory => "lacks the history up to request: ",
         }
     }
 
@@ -209,6 +233,13 @@ impl<'a> Notice<'a> {
             NoticeKind::Overrules => Self::Overrules(serde_json::from_str(rest).ok()?),
             NoticeKind::Maintainers => Self::Maintainers(serde_json::from_str(rest).ok()?),
             NoticeKind::FromBranch => Self::FromBranch(rest),
+            NoticeKind::Inherits => {
+                let (json, text) = rest.split_once('\n')?;
+                let mut rejection: InheritedRejection = serde_json::from_str(json).ok()?;
+                text.clone_into(&mut rejection.text);
+                Self::Inherits(rejection)
+            }
+            NoticeKind::LacksHistory => Self::LacksHistory(rest.parse().ok()?),
             NoticeKind::TeamSettings => {
                 let (version, toml) = rest.split_once('\n')?;
                 toml.parse::<DocumentMut>().ok()?;
@@ -265,6 +296,8 @@ impl<'a> Notice<'a> {
             Self::Overrules(reason) => json_of(reason),
             Self::Maintainers(accounts) => json_of(accounts),
             Self::TeamSettings(TeamSettings { version, text }) => format!("{version}\n{text}"),
+            Self::Inherits(rejection) => format!("{}\n{}", json_of(rejection), rejection.text),
+            Self::LacksHistory(number) => number.to_string(),
         };
         format!("{}{rest}", self.kind().label())
     }
@@ -293,6 +326,8 @@ impl<'a> Notice<'a> {
             Self::TeamSettings(_) => NoticeKind::TeamSettings,
             Self::Maintainers(_) => NoticeKind::Maintainers,
             Self::FromBranch(_) => NoticeKind::FromBranch,
+            Self::Inherits(_) => NoticeKind::Inherits,
+            Self::LacksHistory(_) => NoticeKind::LacksHistory,
         }
     }
 }

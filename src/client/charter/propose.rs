@@ -15,6 +15,7 @@ use super::warnings::all_charter_warnings;
 use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshold};
 use crate::client::answer::Answer;
 use crate::client::changes::draft::approve;
+use crate::client::changes::forge::ending_approvals::ended_by_charter;
 use crate::client::changes::propose::{Proposed, check_title};
 use crate::client::changes::status::is_pending;
 use crate::client::error::{Error, Result};
@@ -114,6 +115,9 @@ fn notes_about(session: &Session, asked: &NextCharter, next: &Charter) -> Result
     notes.extend(unreviewed_branches(&added, next));
     notes.extend(unguarded_requirements(in_force, next));
     notes.extend(ending_rules(&session.loaded.tally, next));
+    for line in ended_by_charter(&session.loaded.tally, in_force) {
+        notes.push(Note::ToDo(format!("The new charter {line}")));
+    }
     notes.extend(note_on_lists(&in_force.workflow().lines, next));
     if let NextCharter::Edited { edit, .. } = asked
         && edit.includes(|it| matches!(it, CharterEdit::Set { .. }))

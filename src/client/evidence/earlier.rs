@@ -14,6 +14,7 @@ use super::violation::{verify_with_progress, view_violation};
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::{Location, RefAudit, Strictness, audit_ref};
 use crate::client::session::{Session, find_id};
+use crate::client::setup::consent::Consent;
 use crate::client::{Code, Error, Result};
 use crate::consensus::NotASuccessor;
 use crate::id::EntryId;
@@ -34,6 +35,8 @@ pub(crate) struct EarlierLedger {
     pub missing: Vec<String>,
     /// Violations, faults of members and moves without a decision, a sentence each.
     pub findings: Vec<String>,
+    /// Who has signed the handover. `None` if this clone lacks the ledger.
+    pub handover: Option<Consent>,
 }
 
 impl EarlierLedger {
@@ -48,6 +51,7 @@ impl EarlierLedger {
             values: Vec::new(),
             missing: Vec::new(),
             findings: Vec::new(),
+            handover: None,
         }
     }
 }
@@ -122,6 +126,11 @@ impl Predecessor {
         let mut view = EarlierLedger::unchecked(session.ledger());
         let first = later.loaded.tally.dag().charter(later.ledger());
         let first = first.ok_or_else(|| Error::internal("The first charter is not known."))?;
+        if let Some(old) = session.loaded.charter()
+            && let Some((_, genesis)) = later.loaded.tally.dag().entries().next()
+        {
+            view.handover = Some(Consent::of(old, &first.charter, &genesis.member));
+        }
         match tally.check_successor(&self.succession, &first.charter) {
             Ok(()) => {}
             Err(NotASuccessor::UnknownDecision(id)) => {

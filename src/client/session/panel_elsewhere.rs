@@ -31,8 +31,8 @@ impl Session {
         let earlier = self.succession()?.map(|it| it.ledger);
         Ok(Some(Note::ToDo(match named_ledger(&self.repo)? {
             Some(named) if named != self.ledger() && Some(named) != earlier => format!(
-                "{LEDGER_FILE} names another ledger, so no panel may read this one any more. If an \
-                 owner confirms that: git quorum switch-ledger {}",
+                "{LEDGER_FILE} names another ledger, so no panel may read this one any more. To see \
+                 who has signed it, and whom it drops: git quorum switch-ledger {}",
                 named.short()
             ),
             Some(_) => "The project has a panel that this clone is not connected to. The clone \

@@ -271,8 +271,8 @@ fn fetch_named(repo: &Repo, asked: &str) -> Result<Refresh> {
     let successors = geneses.successors(ledger);
     if !successors.is_empty() {
         notes.push(Note::ToDo(format!(
-            "Another ledger claims to continue this one: {}. If a member confirms that id, give it \
-             to --genesis, because this ledger knows no later decision.",
+            "Another ledger claims to continue this one: {}. Any one writer can create such a \
+             ledger, so give its id to --genesis only if the present owners and voters confirm it.",
             quote::first_few(successors.iter().map(EntryId::to_string), LEDGERS_NAMED)
         )));
     }

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::consent::Consent;
 use super::handover::{check_handovers, handover_items};
 use super::init::{Creator, Founded, Init, founded};
 use super::settings::remember;
@@ -15,11 +16,11 @@ use crate::client::error::{Error, Result};
 use crate::client::session::published::{Geneses, Genesis, PROPOSED};
 use crate::client::session::remote::PushReply;
 use crate::client::session::{Session, choose_remote, find_id};
-use crate::client::{Code, Context, NextStep};
+use crate::client::{Code, Context, NextStep, Note};
 use crate::consensus::NotASuccessor;
 use crate::id::{EntryId, Oid};
-use crate::ledger::{LedgerRefs, Succession};
-use crate::repo::{RefEdit, Repo};
+use crate::ledger::{Dag, GenesisPayload, LedgerRefs, Succession, parse};
+use crate::repo::{ObjectKind, RefEdit, Repo};
 use crate::store::{RefUpdate, push_own};
 use crate::wording::{charter_changes, with_commas};
 
@@ -160,6 +161,11 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
         check_succession(&session, succession, &payload.charter)?;
         let handovers = check_handovers(&session, remote.as_deref(), succession)?;
         session.notes.extend(handovers);
+        if !request.accept {
+            session
+                .notes
+                .push(note_on_consent(&session, *commit, payload)?);
+        }
     }
     if request.accept {
         accept(repo, ledger, *commit)?;
@@ -201,6 +207,22 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
         (true, None) => None,
     };
     Ok(Answer::yes(view).next(next).notes(session.notes))
+}
+
+/// Says who stands behind a successor. Fails if the signature of its genesis is not the founder's.
+fn note_on_consent(session: &Session, commit: Oid, genesis: &GenesisPayload) -> Result<Note> {
+    let raw = session
+        .loaded
+        .objects()
+        .expect(commit, ObjectKind::Commit)?;
+    if parse(&raw).and_then(|it| Dag::found(it, commit)).is_err() {
+        return Err(not_a_successor(session.ledger(), "has no valid genesis"));
+    }
+    let consent = Consent::of(session.charter()?.1, &genesis.charter, &genesis.member);
+    Ok(Note::ToDo(format!(
+        "{consent} Anybody can create a successor, so accept it only after you have asked those \
+         whom it drops."
+    )))
 }
 
 /// Returns the remote whose decisions must be known first. A server has none.

@@ -13,7 +13,9 @@ use super::supervisor::{Supervised, supervise};
 use crate::client::file::create_private_directory;
 use crate::client::{Code, Context, Error, NextStep, Result};
 use crate::http::{Request, Response, Server, Token};
+use crate::service::health::is_service_healthy;
 use crate::service::panel::{PanelNews, Serve, Wakers};
+use crate::service::state::StateFile;
 use crate::service::state::home::{Address, Home};
 use crate::service::state::lock::acquire;
 
@@ -38,6 +40,9 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
 ) -> Result<()> {
     let _lock = lock(home)?;
     raise_file_limit();
+    if let Err(error) = StateFile::STARTED.write(&home.0, &"`git quorum stop` removes this file.") {
+        tracing::warn!(%error, "a crash will look like a stop");
+    }
     let (server, address) = listen(home)?;
     let (pages, own, git) = (pages(&address), home.clone(), request.git.clone());
     let wakers = Wakers::default();
@@ -48,6 +53,8 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
             let rest = rest.to_owned();
             git_server::respond((&own, &on_push), &git, &rest, request)
                 .unwrap_or_else(|refusal| refusal)
+        } else if first == "healthz" {
+            health_check(&own)
         } else if token.matches(first) {
             pages(rest, &request)
         } else {
@@ -71,6 +78,15 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
     match http.join() {
         Ok(result) => result.map_err(cannot_listen).and(supervised),
         Err(_) => Err(Error::internal("The thread of the server crashed.")),
+    }
+}
+
+/// Any user of this machine can ask, so the response names no panel and no cause.
+fn health_check(home: &Home) -> Response {
+    if is_service_healthy(home) {
+        Response::text(200, "ok")
+    } else {
+        Response::text(503, "failing")
     }
 }
 

@@ -3,6 +3,7 @@
 //! `start` and the service talk through two files of a panel. `start` writes a new `request`. The
 //! service then opens the panel again, completes its proof, and writes `report.json`.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -10,7 +11,6 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use crate::client::file::{directory_of, json_line};
-use crate::client::runtime::events::{Event, EventKind};
 use crate::client::{Context, Error, Result, Session, WriteOptions};
 use crate::id::Digest;
 use crate::repo::Repo;
@@ -73,6 +73,7 @@ pub(crate) fn supervise(
                     file: file.clone(),
                     serve,
                     link: runner.link(),
+                    verified: OnceCell::new(),
                 };
                 requests.insert(file.clone(), keeper.request.clone());
                 runner.spawn(&file, keeper.link.queue.waker.clone(), move || {
@@ -96,6 +97,8 @@ struct Keeper<'a> {
     context: Context,
     serve: &'a Serve,
     link: Link,
+    /// The settings, once their signature is checked. Only then may their `notify` run.
+    verified: OnceCell<Settings>,
 }
 
 impl Keeper<'_> {
@@ -257,6 +260,7 @@ impl Keeper<'_> {
         let repo = Repo::discover_with(&clone, self.serve.git.clone())?;
         let session = fetched_session(&repo, &self.context, &WriteOptions::default())?;
         check_signature(signed, &self.home(), &session, self.is_home())?;
+        self.verified.get_or_init(|| settings.clone());
         self.check_team_settings(settings, &session)?;
         let commands = json_line(&session.charter()?.1.workflow().steps)?;
         let basis = Some(Digest::of((commands + signed.text()).as_bytes()));
@@ -291,7 +295,12 @@ impl Keeper<'_> {
 
     fn tell(&self, failure: String) {
         let names = (self.name.clone(), self.directory().to_owned());
-        let publisher = Publisher::new(names, &self.context, self.serve.is_interrupted);
-        publisher.publish(&self.link, [Event::of_remote(EventKind::Stopped, failure)]);
+        let mut publisher = Publisher::new(names, &self.context, self.serve.is_interrupted);
+        if let Some(settings) = self.verified.get()
+            && let Err(error) = publisher.notify_as_set(settings, &settings.host(&self.serve.host))
+        {
+            tracing::warn!(%error, "only the log has this failure");
+        }
+        publisher.publish_stop(&self.link, failure);
     }
 }

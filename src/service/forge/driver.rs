@@ -235,6 +235,18 @@ impl Driver {
         self.relay.as_ref()?.findings.rival.as_ref()
     }
 
+    /// Says what keeps all changes from the forge. `None` if nothing is known to.
+    pub fn outage(&self) -> Option<String> {
+        match &self.mode {
+            Mode::Unknown => None,
+            Mode::Direct(mirror) => mirror.denial(),
+            Mode::Requests(_) if self.settings.mirror.paused => {
+                Some("The mirror is paused, so the panel reads no pull request.".to_owned())
+            }
+            Mode::Requests(requests) => requests.outage().map(|it| it.message.clone()),
+        }
+    }
+
     /// Says which proposed commits the forge refuses.
     pub fn unpublished(&self) -> Option<String> {
         self.publishing.describe_refused()

@@ -7,12 +7,12 @@ use super::guards::Guards;
 use super::jobs::{Jobs, Permit, Surroundings};
 use super::keys::CloneKeys;
 use super::members::Members;
-use super::notify::Notifier;
 use super::opening::{check_members, fetched_session, open_clone, open_programs, start_driver};
 use super::overlaps::Overlaps;
 use super::planner::{OpenChange, Plan, Planner, Roster, checks_with_commands, pause_after_step};
 use super::publisher::Publisher;
 use super::queue::Wake;
+use super::readiness::assess;
 use super::runner::{Link, PanelNews, Serve};
 use super::settings::Settings;
 use super::survey::{Sources, Survey, date, main_branch};
@@ -132,9 +132,7 @@ impl<'a> Panel<'a> {
         };
         let names = (settings.name.clone(), settings.directory.clone());
         let mut publisher = Publisher::new(names, context, request.is_interrupted);
-        if let Some(words) = &settings.notify {
-            publisher.notifier = Some(Notifier::start(words, settings.base().to_owned(), &host)?);
-        }
+        publisher.notify_as_set(settings, &host)?;
         let mut reason = isolation.describe();
         if settings.testers.is_empty() && !checks_with_commands(session.charter()?.1).is_empty() {
             reason += ". The panel has no [testers.NAME], so other members must run the checks";
@@ -221,10 +219,14 @@ impl<'a> Panel<'a> {
             }
             let mut pause = next_sync.saturating_sub(self.opened.elapsed());
             let mut errors = Vec::new();
+            let mut failed_step = None;
             if ticker.outage.is_none() {
                 match self.step(link, has_synced, &mut errors) {
                     Ok(timer) => pause = pause.min(timer.unwrap_or(pause)),
-                    Err(error) => errors.push(error),
+                    Err(error) => {
+                        failed_step = Some(error.message.clone());
+                        errors.push(error);
+                    }
                 }
             }
             // What a signal has made fail must not be recorded as damage.
@@ -239,14 +241,7 @@ impl<'a> Panel<'a> {
                 pause = pause.min(RETRY);
             }
             errors.extend(self.directory.keep_up(&self.observer.session).err());
-            // Ticks have published their failures themselves.
-            let of_ticks = ticker.failures().chain(self.members.failures());
-            let all = errors.iter().map(|it| it.message.as_str()).chain(of_ticks);
-            let notes = self.observer.session.notes.iter();
-            let failures = all.chain(notes.filter_map(Note::why_not_fetched));
-            self.directory
-                .record_failures(failures.map(str::to_owned).collect());
-            self.publisher.publish_failures(link, &errors);
+            self.record_round(link, &ticker, failed_step, &errors);
             if let Some(ready) = ready.take() {
                 ready()?;
             }
@@ -267,6 +262,32 @@ impl<'a> Panel<'a> {
                 Some(Wake::JobEnded | Wake::Awaited) | None => {}
             }
         }
+    }
+
+    /// Records and publishes the failures of a round, and the health that follows from them.
+    fn record_round(
+        &mut self,
+        link: &Link,
+        ticker: &Ticker,
+        failed_step: Option<String>,
+        errors: &[Error],
+    ) {
+        let session = &self.observer.session;
+        let reviewers = &self.directory.health().reviewers;
+        let mut readiness = assess(&session.loaded.tally, reviewers, self.driver());
+        let of_ticks = ticker.failures().chain(self.members.failures());
+        let mut failures = BTreeSet::from_iter(of_ticks.map(str::to_owned).chain(failed_step));
+        for failure in &failures {
+            readiness.fail(failure.clone());
+        }
+        // The other failures may concern only one change.
+        failures.extend(errors.iter().map(|it| it.message.clone()));
+        let unfetched = session.notes.iter().filter_map(Note::why_not_fetched);
+        failures.extend(unfetched.map(str::to_owned));
+        self.directory.record_round(failures, readiness.clone());
+        // Ticks have published their failures themselves.
+        self.publisher.publish_failures(link, errors);
+        self.publisher.publish_health(link, readiness);
     }
 
     /// Takes the reports from the forge. Fails if the relay has found another copy of the panel, and

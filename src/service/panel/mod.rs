@@ -26,6 +26,7 @@ pub(crate) mod proof;
 mod proxy_logins;
 mod publisher;
 mod queue;
+pub(crate) mod readiness;
 mod repetition;
 pub(crate) mod report;
 pub(super) mod reruns;

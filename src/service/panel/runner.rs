@@ -19,6 +19,7 @@ use crate::client::runtime::events::Event;
 use crate::client::{Context, Error, Result};
 use crate::repo::Environment;
 use crate::reviewer::isolation::Host;
+use crate::service::state::Readiness;
 use crate::time::rfc3339_of_millis;
 
 /// What to serve.
@@ -48,6 +49,9 @@ pub(crate) struct PanelEvent {
     /// The pull request of the proposal. Absent if it has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request: Option<RequestView>,
+    /// The health of the panel. Absent unless the event reports a change of it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub health: Option<Box<Readiness>>,
 }
 
 impl PanelEvent {
@@ -57,6 +61,7 @@ impl PanelEvent {
             time: rfc3339_of_millis(context.clock.now()),
             event,
             request: None,
+            health: None,
         }
     }
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::health::Health;
 use super::upkeep::Upkeep;
-use super::{StateFile, lock};
+use super::{Readiness, StateFile, lock};
 use crate::charter::MemberName;
 use crate::client::file::create_private_directory;
 use crate::client::runtime::jobs::without_colors;
@@ -48,6 +48,8 @@ pub(crate) struct Recorded {
     /// What failed in its last round.
     #[serde(default)]
     pub failures: BTreeSet<String>,
+    #[serde(default)]
+    pub readiness: Readiness,
 }
 
 /// Returns whether a process serves the panel in a directory.
@@ -104,10 +106,17 @@ impl Directory {
         self.write()
     }
 
-    /// Adds to the health what has failed in the last round, so that the owner is told.
-    pub fn record_failures(&mut self, failures: BTreeSet<String>) {
-        self.is_written &= self.recorded.failures == failures;
+    /// Returns the health that was recorded last.
+    pub fn health(&self) -> &Health {
+        &self.recorded.health
+    }
+
+    /// Adds to the health what has failed in the last round, and what follows from that.
+    pub fn record_round(&mut self, failures: BTreeSet<String>, readiness: Readiness) {
+        self.is_written &=
+            self.recorded.failures == failures && self.recorded.readiness == readiness;
         self.recorded.failures = failures;
+        self.recorded.readiness = readiness;
         if let Err(error) = self.write() {
             // The next `record` tries again, and returns the error.
             tracing::debug!(%error, "the failures were not recorded");

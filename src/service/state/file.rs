@@ -65,6 +65,8 @@ macro_rules! files {
 files! {
     /// Where the service listens. It is in the data directory.
     ADDRESS "service.json" 1 Json Rebuilt;
+    /// Its presence tells a crash of the service from a `stop`. It is in the data directory.
+    STARTED "started" 1 Text Rebuilt;
     /// Its presence makes the service run a panel.
     MARKER "in-use.json" 1 Json NeedsStart("the panel does not run");
     /// Its presence keeps a new panel from opening, until `start` has seen its trial pass.

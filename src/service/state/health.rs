@@ -64,6 +64,9 @@ pub(crate) struct ReviewerHealth {
     /// Whether `start --login` can log it in.
     #[serde(default)]
     pub has_login: bool,
+    /// Whether no verdict can be expected from it, or from a stand-in.
+    #[serde(skip)]
+    pub is_down: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -154,6 +154,8 @@ pub(crate) enum NotMerged {
     LockFileBehind { path: String, command: String },
     /// It adds packages to a lock file.
     NewPackages,
+    /// It is older than the ledger, and its earlier reviews are lost.
+    LostHistory,
     /// The forge refuses, with these words.
     Refused { message: String },
 }
@@ -164,7 +166,9 @@ impl NotMerged {
         match self {
             Self::ChangesRequested { .. } | Self::ForeignPush { .. } | Self::UnrecordedPush => None,
             Self::Conflict | Self::LockFileBehind { .. } => Some(Actor::Author),
-            Self::Paused | Self::NewPackages | Self::Refused { .. } => Some(Actor::Owner),
+            Self::Paused | Self::NewPackages | Self::LostHistory | Self::Refused { .. } => {
+                Some(Actor::Owner)
+            }
         }
     }
 
@@ -193,6 +197,9 @@ impl NotMerged {
                  branch and run `{command}`. If the author is a bot, ask it to rebase, because it \
                  stops doing so after anybody else's commit."
             ),
+            Self::LostHistory => "Its reviews in the earlier ledger are lost, and one may have \
+                rejected it. Read its comments and merge by hand, or have the panel's owner approve it."
+                .to_owned(),
             Self::NewPackages => {
                 "It adds packages to a lock file. Look at them and merge by hand, \
                 or have the panel's owner approve it."

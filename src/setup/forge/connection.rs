@@ -217,13 +217,24 @@ impl ForgeGit {
 
     pub fn fetch_if_present(&self, branch: &RefName) -> Result<Option<Oid>> {
         let name = branch.as_str();
-        let listed = self.git.run(|repo| repo.ls_remote(&self.url, &[name]))??;
-        let Some(&tip) = listed.get(name) else {
+        let Some(&tip) = self.list(name)?.get(name) else {
             return Ok(None);
         };
-        let names = [name.to_owned()];
-        self.git.run(|repo| repo.fetch(&self.url, &names))??;
+        self.fetch_objects(&[name.to_owned()])?;
         Ok(Some(tip))
+    }
+
+    /// Returns the refs that match a pattern.
+    pub fn list(&self, pattern: &str) -> Result<BTreeMap<String, Oid>> {
+        Ok(self
+            .git
+            .run(|repo| repo.ls_remote(&self.url, &[pattern]))??)
+    }
+
+    /// Fetches the objects of these refs into the user's clone. No ref moves.
+    pub fn fetch_objects(&self, names: &[String]) -> Result<()> {
+        self.git.run(|repo| repo.fetch(&self.url, names))??;
+        Ok(())
     }
 
     /// Sets another branch of the forge to a commit. `name` is a short name.

@@ -8,11 +8,12 @@ use serde::Serialize;
 
 use super::{models, rules};
 use crate::charter::{Charter, MemberName};
+use crate::client::changes::forge::ending_approvals::{ended_by_charter, ended_by_settings};
 use crate::client::changes::notice_format::{Notice, TeamSettings};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::charter::propose::{ProposeCharter, propose_charter_with};
-use crate::client::session::machines::witnesses;
+use crate::client::session::machines::{Machine, witnesses};
 use crate::client::{
     Answer, Code, Error, NextStep, Participant, Result, Retry, Session, WriteOptions, Writer,
 };
@@ -69,6 +70,26 @@ impl Amendment {
         Ok(next)
     }
 
+    /// Returns a line for each objection and each approval that would end.
+    fn effects_on_requests(
+        &self,
+        tally: &Tally,
+        present: &Charter,
+        next: &Charter,
+    ) -> BTreeSet<String> {
+        let mut lines = ending_objections(tally, present, next);
+        if !self.edits.is_empty() {
+            lines.extend(ended_by_charter(tally, present));
+        }
+        let changes_codes = Machine::all_in(present).is_empty() != Machine::all_in(next).is_empty();
+        lines.extend(ended_by_settings(
+            tally,
+            &self.settings.maintainers(),
+            changes_codes,
+        ));
+        lines
+    }
+
     /// Asks the owner, signs, and waits for the machines' votes. Does nothing without a change.
     pub fn carry_out(
         self,
@@ -87,7 +108,7 @@ impl Amendment {
         }
         let next = self.apply(charter)?;
         changes.extend(charter_changes(charter, &next));
-        changes.extend(ending_objections(&session.loaded.tally, charter, &next));
+        changes.extend(self.effects_on_requests(&session.loaded.tally, charter, &next));
         site.require_owner("change the machines or their settings")?;
         site.confirm(&changes)?;
         let owner = Owner::unlock(site, &site.home.panel(session.ledger()), charter)?;
@@ -99,6 +120,12 @@ impl Amendment {
         if self.edits.is_empty() {
             sign_settings(&mut writer, base, &self.settings)?;
             writer.finish(&[])?;
+            // Each owner has her own lane, so a push succeeds beside that of another one.
+            fetch_if_possible(&mut writer)?;
+            let lost = TeamSettings::lost(&writer.session().loaded.tally);
+            if lost.iter().any(|it| it.entry.member == *writer.member()) {
+                return Err(overtaken());
+            }
             return describe(site, writer.session(), changes);
         }
         let request = ProposeCharter {
@@ -189,18 +216,25 @@ fn await_next_charter(writer: &mut Writer, base: EntryId, timeout: Duration) -> 
             return Err(Error::new(Code::NotDecided, message).next(NextStep::Do(next.to_owned())));
         }
         std::thread::sleep(POLL);
-        match writer.fetch() {
-            Err(error) if error.retry() == Retry::Never => return Err(error),
-            Err(error) => tracing::info!(%error, "the votes were not fetched"),
-            Ok(()) => {}
-        }
+        fetch_if_possible(writer)?;
     }
     Ok(())
 }
 
+/// Ignores a failure that can pass, because the change is pushed already.
+fn fetch_if_possible(writer: &mut Writer) -> Result<()> {
+    match writer.fetch() {
+        Err(error) if error.retry() != Retry::Never => {
+            tracing::info!(%error, "the other lanes were not fetched");
+            Ok(())
+        }
+        result => result,
+    }
+}
+
 fn overtaken() -> Error {
-    let message = "The charter or the team's settings have changed meanwhile, perhaps through an \
-                   earlier run of this command.";
+    let message = "The charter or the team's settings have changed meanwhile, through another \
+                   owner or an earlier run of this command.";
     let next = NextStep::Do("repeat the command, which does only what is left".to_owned());
     Error::new(Code::Superseded, message).next(next)
 }

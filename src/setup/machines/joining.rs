@@ -70,6 +70,18 @@ fn create(site: &Site<'_>, request: &Start, ledger: EntryId) -> Result<Connectio
         return Err(local::directory_is_used(&panel));
     }
     let session = fetch_ledger(site, ledger)?;
+    if let Some(old) = session.succession()?.map(|it| it.ledger)
+        && site.home.panel(old).is_in_use()
+    {
+        let message = format!(
+            "This machine still has a panel for the earlier ledger {}, and the two would compete.",
+            old.short()
+        );
+        return Err(usage(
+            message,
+            "first run in its clone: git quorum stop --remove",
+        ));
+    }
     rules::check_mode(session.charter()?.1)?;
     let name = local::name_in(request)?.ok_or_else(local::needs_one_reviewer)?;
     let forge = connect(site, request, &session)?;

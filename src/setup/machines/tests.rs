@@ -197,7 +197,11 @@ fn a_ticket_is_valid_only_whole_and_for_its_ledger() {
     let ticket = Single::new().ticket("m2 2");
     let text = ticket.text(ledger);
     assert_eq!(Ticket::parse(&text, ledger).unwrap(), ticket);
-    for pasted in [format!("{text}\r"), format!(" \t{text} \r\n"), format!("\u{a0}{text}")] {
+    for pasted in [
+        format!("{text}\r"),
+        format!(" \t{text} \r\n"),
+        format!("\u{a0}{text}"),
+    ] {
         assert_eq!(Ticket::parse(&pasted, ledger).unwrap(), ticket);
     }
     assert!(Ticket::parse(&text, EntryId::new([2; 32])).is_err());

@@ -226,3 +226,51 @@ fn a_panel_grows_to_four_machines_outlives_the_first_and_goes_back_to_one() {
     assert_eq!(ordinary["machine"], Value::Null);
     assert_eq!(ordinary["pull_requests"]["maintainers"], json!(["bob"]));
 }
+
+#[test]
+fn a_team_that_loses_two_machines_grows_to_four_again_and_keeps_its_rejections() {
+    let hosted = Hosted::new(&[]);
+    let solo = &hosted.solo;
+    let admit = |tickets: [&str; 3]| {
+        let line = format!(
+            "machines admit {} --reviewer=a --owner-key={}",
+            tickets.join(" "),
+            solo.owner_key
+        );
+        run(&solo.app, &line)["machines"].take()
+    };
+    let (number, head) = hosted.cleared("vetoed", "file");
+    solo.app.sync();
+    hosted.as_owner(&["reject", &format!("#{number}"), "-m", "Never."]);
+    let [m2, m3, m4] = ["m2", "m3", "m4"].map(|name| Joiner::new(&hosted, name));
+    admit([&m2.ticket, &m3.ticket, &m4.ticket]);
+    for lost in [m3, m4] {
+        run(&lost.server.clone, "stop");
+    }
+    m2.wait_for_event(&hosted, "\"started\"");
+    run(&m2.server.clone, "stop");
+    solo.start(&["--again"]);
+    hosted.wait_for_words(&head, "rejected it in the earlier ledger");
+
+    let url = solo.app.git(&["remote", "get-url", "origin"]);
+    let survivor = m2.server.clone.at(solo.world.seat("m2-again", &url).dir);
+    let join = join_line(&ledger_of(&hosted), "m2", "m2");
+    refuses(&survivor, &join, "stop --remove");
+    let operator = m2.server.panel.join("operator/key");
+    run(
+        &m2.server.clone,
+        &format!("stop --remove --owner-key={}", operator.display()),
+    );
+    let ticket = run(&survivor, &join)["machine"]["ticket"].take();
+    let [m5, m6] = ["m5", "m6"].map(|name| Joiner::new(&hosted, name));
+    let machines = admit([ticket.as_str().unwrap(), &m5.ticket, &m6.ticket]);
+    assert_eq!(machines, json!(["a", "m2", "m5", "m6"]));
+    let pushed = hosted
+        .project
+        .commit(&hosted.bob, "vetoed", "file", "other\n");
+    hosted.ci(&pushed, "success");
+    hosted.wait_for_words(&pushed, "rejected it in the earlier ledger");
+    solo.app.sync();
+    hosted.as_owner(&["approve", &format!("#{number}"), "-m", "Now."]);
+    hosted.wait_for_status(&pushed, CheckState::Success);
+}

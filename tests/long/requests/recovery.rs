@@ -1,7 +1,11 @@
 //! The loss of the panel's machine in pull-request mode.
 
+use git_quorum_forge::CheckState;
+
 use crate::fixtures::requests::hosted::Hosted;
 use crate::fixtures::requests::posts::EXPECT_CI;
+use crate::fixtures::solo::REVIEWER;
+use crate::fixtures::solo::colleagues::machine;
 
 #[test]
 fn a_new_clone_continues_from_the_forge_and_an_audit_covers_both_ledgers() {
@@ -30,4 +34,70 @@ fn a_new_clone_continues_from_the_forge_and_an_audit_covers_both_ledgers() {
     let earlier = auditor.ok(&["audit", "--genesis", &new, "--earlier", &old]);
     assert_eq!(earlier["clearances"][0]["request"]["number"], before);
     assert!(earlier["clearances"][0]["merged_as"].is_string());
+}
+
+/// Makes a reviewer overlook every bug, and call each finding in its prompt fixed.
+const CREDULOUS: &str = r#"
+ids=$(printf '%s\n' "$prompt" | sed -n 's/.*(id \([0-9a-f]*\))$/{"id":"\1","holds":false}/p' | paste -sd, -)
+printf '{"words":[%s],"judgements":[%s],"findings":[]}\n' "$words" "$ids"
+exit
+"#;
+
+#[test]
+fn rejections_outlast_the_loss_of_the_machine_and_of_the_owners_key() {
+    let mut hosted = Hosted::new(&[]);
+    let (vetoed, vetoed_head) = hosted.cleared("vetoed", "one");
+    let (buggy, buggy_head) = hosted.request("buggy", "code", "bug\n");
+    hosted.wait_for_status(&buggy_head, CheckState::Failure);
+    let old = hosted.ledger();
+    let url = hosted.project.clone_url(&hosted.ann);
+    let laptop = machine(&hosted.solo.world, "laptop", &url);
+    laptop.ok(&[
+        "join",
+        "--genesis",
+        &old,
+        "--as=owner",
+        "--key",
+        &hosted.solo.owner_key,
+    ]);
+    hosted.solo.wait(|| {
+        laptop.sync();
+        laptop
+            .run(&["show", &format!("#{buggy}")])
+            .out
+            .contains("It is a bug.")
+    });
+    laptop.ok(&["reject", &format!("#{vetoed}"), "-m", "Never merge this."]);
+
+    hosted.solo.lose_the_machine(&url, "second");
+    let script = REVIEWER.replace("findings=\n", CREDULOUS);
+    hosted.solo.world.script("review.sh", &script);
+    hosted.solo.app.ok(&["join", "--genesis", &old]);
+    let run = hosted.solo.app.run(&hosted.start_args(&["--again"]));
+    for number in [vetoed, buggy] {
+        assert!(
+            run.code == 0 && run.err.contains(&format!("#{number} stays rejected")),
+            "{run:?}"
+        );
+    }
+    hosted.hurry("");
+    hosted.wait_for_words(&vetoed_head, "rejected it in the earlier ledger");
+    hosted.wait_for_summary(buggy, "from the earlier ledger");
+    let fix = hosted
+        .project
+        .commit(&hosted.bob, "buggy", "code", "fine\n");
+    hosted.ci(&fix, "success");
+    hosted.wait_for_status(&fix, CheckState::Success);
+
+    let new = hosted.ledger();
+    let next = laptop.run(&["next"]);
+    assert!(
+        next.out.contains(&format!("rival ledger: {}", &new[..12])),
+        "{next:?}"
+    );
+    let auditor = hosted.solo.world.seat("auditor", &url);
+    for command in ["verify", "audit"] {
+        let run = auditor.run(&[command, "--genesis", &new]);
+        assert!(run.out.contains("NO earlier member did"), "{run:?}");
+    }
 }

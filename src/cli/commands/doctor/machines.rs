@@ -32,7 +32,7 @@ fn attendance(roster: &MachineRoster, now: u64) -> Finding {
         );
         return advice(check, found, None);
     }
-    let names = with_and(roster.absent().map(|it| &it.name));
+    let names = with_and(roster.down().map(|it| &it.name));
     let fix = format!(
         "run `git quorum start` on {names}. To replace a lost machine: \
          git quorum machines admit TICKET --replace NAME"

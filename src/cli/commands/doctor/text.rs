@@ -5,8 +5,6 @@ use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::doctor::{Diagnosis, Finding, Status, Weight};
 use crate::quote;
-use crate::service::forge::MirrorCondition;
-use crate::service::health::{PanelHealth, PanelState};
 use crate::wording::counted;
 
 /// The finding that says whether the panel can clear changes. It is a part of the verdict.
@@ -96,10 +94,8 @@ pub(super) fn report(found: &WithPanel<Diagnosis>, setting: Setting, all: bool) 
     };
     let mut lines =
         vec![Text::of(role, verdict(diagnosis, setting)).with(Role::Plain, setting.untested())];
-    if let Some(health) = &found.panel
-        && (all || has_trouble(health))
-    {
-        lines.push(texts::health::lines(health, panel_health::now()));
+    if let Some(health) = &found.panel {
+        lines.extend(texts::health::details(health, panel_health::now(), all));
     }
     let problems = problems(diagnosis);
     let limit = if all { usize::MAX } else { MAX_SYMPTOMS };
@@ -131,20 +127,6 @@ pub(super) fn report(found: &WithPanel<Diagnosis>, setting: Setting, all: bool) 
         lines.extend(passed);
     }
     Text::lines(lines)
-}
-
-/// Whether the details of a panel's health name something that has gone wrong.
-fn has_trouble(health: &PanelHealth) -> bool {
-    let mirror = health.mirror.as_ref().map(|it| &it.condition);
-    health.state != PanelState::Running
-        || !health.failures.is_empty()
-        || health.work.unpublished.is_some()
-        || health.work.main.iter().any(|it| !it.passed)
-        || health.work.reviewers.values().any(|it| it.cause.is_some())
-        || !matches!(
-            mirror,
-            None | Some(MirrorCondition::Current | MirrorCondition::Pending)
-        )
 }
 
 fn advice(finding: &Finding) -> Vec<Text> {

@@ -1,10 +1,12 @@
 //! What needs the owner: the person behind a panel, who holds `override`.
 
 mod change;
+mod lost_settings;
 mod need;
 mod replaced_design;
 
 pub(crate) use change::need_of_change;
+pub(crate) use lost_settings::lost_settings;
 pub(crate) use need::{Need, NeedKind};
 pub(crate) use replaced_design::replacement_notices;
 

@@ -13,7 +13,7 @@ pub(crate) struct Attendance<'a> {
     /// Empty for a single panel.
     pub machines: Vec<Machine<'a>>,
     /// How many of them may be faulty.
-    f: usize,
+    pub(super) f: usize,
     /// The highest term that each witness has asked for.
     asked: BTreeMap<&'a MemberName, u32>,
     /// The witnesses that miss each machine.
@@ -93,6 +93,11 @@ impl<'a> Attendance<'a> {
         self.missed
             .get(machine.name)
             .is_some_and(|by| by.len() > self.f)
+    }
+
+    /// The same, but the word of any witness is enough.
+    pub fn is_missed_by_any(&self, machine: &Machine<'_>) -> bool {
+        self.missed.contains_key(machine.name)
     }
 
     /// The same, but the word of one's own witness is enough.

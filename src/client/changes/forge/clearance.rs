@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::inherited::unanswered_by_owners;
 use crate::charter::MemberName;
 use crate::client::changes::proposal_state::ProposalState;
 use crate::client::changes::successor::successor;
@@ -173,11 +174,8 @@ pub(super) fn has_tips(tally: &Tally, id: EntryId) -> bool {
 /// Returns the owners that have rejected or vetoed the request or the change of a proposal, unless
 /// an owner has reviewed the proposal since.
 pub(crate) fn objecting_owners(tally: &Tally, id: EntryId) -> BTreeSet<MemberName> {
-    let mut owners = BTreeSet::new();
-    for objection in tally.owners_objections(id) {
-        if tally.owners_answers(id, objection).is_empty() {
-            owners.insert(tally.dag().entry(objection.entry).member.clone());
-        }
-    }
-    owners
+    unanswered_by_owners(tally, id)
+        .into_iter()
+        .map(|it| tally.dag().entry(it.entry).member.clone())
+        .collect()
 }

@@ -5,8 +5,11 @@
 pub(crate) mod attendance;
 pub(crate) mod branches;
 pub(crate) mod clearance;
+pub(crate) mod ending_approvals;
+pub(crate) mod inherited;
 pub(super) mod local_change;
 mod lookup;
+mod missed_requests;
 mod observation;
 mod overruling;
 pub(super) mod rejection;
@@ -15,5 +18,6 @@ mod relayed_reviews;
 pub(crate) mod repeated;
 pub mod request;
 pub(crate) mod roster;
+pub(crate) mod standing_rejections;
 mod status;
 pub(crate) mod team_settings;

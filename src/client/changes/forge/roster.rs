@@ -39,6 +39,14 @@ pub(crate) struct MachineView {
     pub last_signed: Option<u64>,
     /// Whether others have waited for it in vain since then. An idle machine is not absent.
     pub is_absent: bool,
+    /// Whether others have gone on without its verdict since its last review.
+    pub has_missed_request: bool,
+}
+
+impl MachineView {
+    pub fn is_down(&self) -> bool {
+        self.is_absent || self.has_missed_request
+    }
 }
 
 /// What a reader knows about the machine that it runs on, beyond the ledger.
@@ -64,6 +72,11 @@ impl MachineRoster {
                     .iter()
                     .map(|it| dag.entry(*it).time)
                     .max(),
+                has_missed_request: attendance.has_missed_request(
+                    tally,
+                    machine,
+                    own.map(|it| it.machine.witness),
+                ),
                 is_absent: match own {
                     Some(own) => attendance.is_absent_for(own.machine.witness, machine),
                     None => attendance.is_missed(machine),
@@ -96,7 +109,7 @@ impl MachineRoster {
         })
     }
 
-    pub fn absent(&self) -> impl Iterator<Item = &MachineView> {
-        self.all.iter().filter(|it| it.is_absent)
+    pub fn down(&self) -> impl Iterator<Item = &MachineView> {
+        self.all.iter().filter(|it| it.is_down())
     }
 }

@@ -3,7 +3,14 @@
 use crate::client::changes::notice_format::{Notice, TeamSettings};
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::ledger::Entry;
+use crate::ledger::{Entry, EntryIndex};
+
+/// Settings that qualify, and their entry.
+pub(crate) struct SignedVersion<'a> {
+    pub settings: TeamSettings,
+    pub entry: &'a Entry,
+    index: EntryIndex,
+}
 
 impl TeamSettings {
     pub fn in_force(tally: &Tally) -> Option<Self> {
@@ -12,16 +19,49 @@ impl TeamSettings {
 
     /// Returns the settings that apply while this charter is in force.
     pub fn under(tally: &Tally, charter: EntryId) -> Option<Self> {
-        notices_of_owners(tally, charter).find_map(|notices| {
-            let versions = notices
-                .into_iter()
-                .filter_map(|(entry, notice)| match notice {
-                    Notice::TeamSettings(settings) => Some((settings, entry.id)),
-                    _ => None,
-                });
-            Some(versions.max_by_key(|(it, id)| (it.version, *id))?.0)
-        })
+        Some(versions(tally, charter).next()?.settings)
     }
+
+    /// Returns the last settings of each owner, if others that did not know them have won.
+    pub fn lost(tally: &Tally) -> Vec<SignedVersion<'_>> {
+        let mut ranked = Vec::from_iter(versions(tally, tally.charter_in_force()));
+        let mut lost = Vec::new();
+        while let Some(version) = ranked.pop() {
+            let is_last = ranked
+                .iter()
+                .all(|it| it.entry.member != version.entry.member);
+            let is_overtaken = ranked
+                .iter()
+                .any(|it| !tally.dag().reaches(version.index, it.index));
+            let is_repeated = ranked
+                .iter()
+                .any(|it| it.settings.text == version.settings.text);
+            if is_last && is_overtaken && !is_repeated {
+                lost.push(version);
+            }
+        }
+        lost
+    }
+}
+
+/// Returns the settings that qualify under a charter, the winner first.
+fn versions(tally: &Tally, charter: EntryId) -> impl Iterator<Item = SignedVersion<'_>> {
+    notices_of_owners(tally, charter).flat_map(move |notices| {
+        let mut versions = Vec::new();
+        for (entry, notice) in notices {
+            if let Notice::TeamSettings(settings) = notice
+                && let Some(index) = tally.dag().find(entry.id)
+            {
+                versions.push(SignedVersion {
+                    settings,
+                    entry,
+                    index,
+                });
+            }
+        }
+        versions.sort_by_key(|it| (it.settings.version, it.entry.id));
+        versions.into_iter().rev()
+    })
 }
 
 /// Returns the notices that qualify on a charter, and then on each one before it.

@@ -49,6 +49,17 @@ fn every_notice_keeps_its_bytes() {
         version: 2,
         text: "a = 1\n".to_owned(),
     };
+    let inherited = InheritedRejection {
+        request: 7,
+        member: name("r1"),
+        by_owner: false,
+        change: "c".repeat(64).parse().unwrap(),
+        text: "a\nb".to_owned(),
+    };
+    let inherits = format!(
+        "inherits rejection: {{\"by_owner\":false,\"change\":\"{}\",\"member\":\"r1\",\"request\":7}}\na\nb",
+        inherited.change
+    );
     let table = [
         (Notice::NeedsPerson("why"), "needs the person: why"),
         (Notice::CouldNotReview("why"), "could not review: why"),
@@ -85,6 +96,11 @@ fn every_notice_keeps_its_bytes() {
             Notice::FromBranch("fix/cart"),
             "proposed from branch: fix/cart",
         ),
+        (Notice::Inherits(inherited), inherits.as_str()),
+        (
+            Notice::LacksHistory(7),
+            "lacks the history up to request: 7",
+        ),
     ];
     assert_eq!(table.each_ref().map(|row| row.0.kind()), NoticeKind::ALL);
     for (notice, text) in table {
@@ -103,6 +119,11 @@ fn a_malformed_notice_has_a_kind_but_no_content() {
         ("misses machine: m2\n", NoticeKind::Misses),
         ("asks for term: 4294967296", NoticeKind::AsksForTerm),
         ("overrules: {}", NoticeKind::Overrules),
+        ("inherits rejection: {}\n", NoticeKind::Inherits),
+        (
+            "lacks the history up to request: #7",
+            NoticeKind::LacksHistory,
+        ),
         ("team settings: 1", NoticeKind::TeamSettings),
         ("team settings: x\na = 1", NoticeKind::TeamSettings),
         ("team settings: 1\n[", NoticeKind::TeamSettings),

@@ -162,6 +162,16 @@ impl Mirror {
         self.state.mirrored == Some(self.landed.commit)
     }
 
+    /// Says why the forge denies access. Unlike a lost network, that does not pass by itself.
+    pub fn denial(&self) -> Option<String> {
+        match &self.state.condition {
+            denied @ MirrorCondition::Denied { .. } => {
+                Some(denied.error("push to the forge").message)
+            }
+            _ => None,
+        }
+    }
+
     /// Returns the time until a visit has something to push.
     pub fn until_work(
         &self,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::reconciler::Action;
 use crate::backoff::Backoff;
-use crate::client::Error;
+use crate::client::{Code, Error};
 
 /// The longest pause before an action is tried again.
 const LONGEST: Duration = Duration::from_secs(3600);
@@ -45,6 +45,15 @@ impl Attempts {
     pub fn pause_before(&self, action: &Action, now: i64) -> Duration {
         let attempt = self.0.iter().find(|it| it.action == *action);
         attempt.map_or(Duration::ZERO, |it| it.backoff.left(now))
+    }
+
+    /// Returns the failure of a status that the token may not post.
+    pub fn denied_status(&self) -> Option<&Error> {
+        self.0
+            .iter()
+            .filter(|it| matches!(it.action, Action::SetStatus(..)))
+            .filter_map(|it| it.failure.as_ref())
+            .find(|it| it.code == Code::AccessDenied)
     }
 
     /// Returns why planned actions have failed.

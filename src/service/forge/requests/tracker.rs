@@ -175,6 +175,19 @@ impl RequestTracker {
         failures
     }
 
+    /// Returns a failure that holds all requests up.
+    pub fn outage(&self) -> Option<&Error> {
+        let view = &self.reader.view;
+        if !view.is_current || view.values.is_empty() {
+            return self.errors.last();
+        }
+        // Only other machines need the published ledger for a clearance.
+        if !self.machines.is_empty() && self.publishing_error.is_some() {
+            return self.publishing_error.as_ref();
+        }
+        self.attempts.denied_status()
+    }
+
     /// Returns the time until a visit has something to write, or a fetch to make for a signature.
     pub fn until_work(
         &self,

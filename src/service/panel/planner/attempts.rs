@@ -174,8 +174,38 @@ impl Attempts {
         });
     }
 
+    /// Returns whether no verdict can be expected in a reviewer's name.
+    fn is_down(&self, situation: &Situation<'_>, name: &MemberName, has_stand_in: bool) -> bool {
+        let unread = Vec::from_iter(
+            self.attempts
+                .iter()
+                .filter(|(id, it)| id.reviewer == *name && it.reading.is_none())
+                .map(|(_, it)| it),
+        );
+        // A quota comes back by itself, and an idle panel would never notice that.
+        let is_out = self.outages.get(name).is_some_and(|it| {
+            it.last.reaction != Reaction::WaitForQuota
+                || self.has_outage(name, situation.now)
+                || !unread.is_empty()
+        });
+        if is_out || situation.paused.contains(name) {
+            return !has_stand_in || unread.iter().any(|it| it.stand_in == StandInRun::Ended);
+        }
+        // One malformed answer or one huge change says little about a reviewer.
+        self.causes.contains_key(name)
+            && unread
+                .iter()
+                .filter_map(|it| it.failure.as_ref())
+                .any(|it| it.backoff.failures > 1 && it.last.reaction != Reaction::LeaveToPerson)
+    }
+
     /// The executor adds what only it knows: the use of today, and whether there is a login.
-    pub fn health(&self, situation: &Situation<'_>, name: &MemberName) -> ReviewerHealth {
+    pub fn health(
+        &self,
+        situation: &Situation<'_>,
+        name: &MemberName,
+        has_stand_in: bool,
+    ) -> ReviewerHealth {
         let outage = self.outages.get(name);
         let mut running = self.attempts.iter().filter(|(_, it)| it.is_running);
         let is_running = running.any(|(id, _)| id.reviewer == *name);
@@ -194,6 +224,7 @@ impl Attempts {
             retry_at: outage.and_then(|it| u64::try_from(it.backoff.end() / 1000).ok()),
             today: Usage::default(),
             has_login: false,
+            is_down: self.is_down(situation, name, has_stand_in),
         }
     }
 }

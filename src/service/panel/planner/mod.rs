@@ -119,7 +119,8 @@ impl Planner {
 
     /// Returns how a reviewer is doing. The planner does not know its usage.
     pub fn reviewer_health(&self, situation: &Situation<'_>, name: &MemberName) -> ReviewerHealth {
-        self.attempts.health(situation, name)
+        let has_stand_in = self.roster.with_stand_in.contains(name);
+        self.attempts.health(situation, name, has_stand_in)
     }
 
     /// Returns the known results of checks on the main branch.

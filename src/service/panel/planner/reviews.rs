@@ -11,6 +11,7 @@ use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::Referral;
 use super::situation::{Guard, OpenChange, budget_holder};
 use crate::charter::{MemberKind, MemberName};
+use crate::client::changes::forge::inherited::open_findings;
 use crate::client::changes::notice_format::Notice;
 use crate::client::changes::request_versions::{
     VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
@@ -224,7 +225,11 @@ impl<'a> Standing<'a> {
                         || !standing.has_objected(planning, name) =>
                 {
                     let kept = change.kept_findings.iter().filter(|it| it.member == *name);
-                    let complete = reading.keeping(&Vec::from_iter(kept));
+                    let charter = planning.situation.charter;
+                    let inherited = open_findings(tally, charter, change.id, name, &reading.text);
+                    let complete = reading
+                        .keeping(&Vec::from_iter(kept))
+                        .inheriting(&inherited);
                     standing.is_rejected |= complete.rejects();
                     standing.unsigned.push((name, complete));
                 }

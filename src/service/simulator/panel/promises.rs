@@ -15,7 +15,7 @@ use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
 use crate::reviewer::prompt::review_key;
-use crate::reviewer::reading::KEPT_FINDINGS;
+use crate::reviewer::reading::{INHERITED_FINDINGS, KEPT_FINDINGS};
 use crate::service::panel::members::{Keys as _, NOT_SIGNED};
 use crate::service::panel::planner::{JobId, Plan, Priority, ReviewKind, Roster, Work};
 
@@ -45,7 +45,7 @@ pub fn check_statements(
         let standing = standing_verdict(tally, review.proposal, member);
         if review.verdict == Verdict::Reject {
             assert_eq!(standing, None, "{member} rejects again");
-            if review.text.ends_with(KEPT_FINDINGS) {
+            if review.text.ends_with(KEPT_FINDINGS) || review.text.ends_with(INHERITED_FINDINGS) {
                 continue;
             }
         }

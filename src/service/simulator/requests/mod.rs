@@ -1,6 +1,7 @@
 //! Panels in pull-request mode, with the people on their forge (`docs/internals/simulator.md`,
 //! "Pull requests").
 
+mod health;
 mod help;
 mod liar;
 mod panel;

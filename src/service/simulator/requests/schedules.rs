@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use git_quorum_forge::{CheckState, Error, MergeMethod, RequestState};
 
+use super::health::FAULTS;
 use super::panel::BUG;
 use super::world::{LIAR, Setup, World};
 use crate::ledger::Verdict;
@@ -110,6 +111,7 @@ impl Schedule {
             let seconds = self.dice.pick(&[1, 3, 15, 40, 40, 120]);
             let pause = Duration::from_millis(self.dice.below(seconds * 1000));
             self.world.run_for(pause);
+            self.world.check_health_after(pause);
             self.world.site.first_run = Some(self.dice.pick(&RESULTS));
             let told = self.happen();
             self.story.push(format!("after {pause:?}: {told}"));
@@ -134,6 +136,7 @@ impl Schedule {
         for number in self.waiting() {
             self.world.follow_page(number);
         }
+        self.world.check_health_through(self.dice.pick(&FAULTS));
     }
 
     /// Returns the open requests for the branch that nobody has merged by hand.

@@ -184,7 +184,7 @@ fn rejected_versions_are_counted_across_branches_and_titles() {
 fn what_the_forge_refuses_has_a_way_out_and_a_file_over_its_limit_is_not_proposed() {
     let solo = started_after("true");
     solo.wait(|| {
-        solo.works("git quorum status")
+        solo.works("git quorum status --all")
             .contains("the forge has main")
     });
     let refuses = r#"read old new _; test -z "$(git log --format=%h -S TOKEN $old..$new)""#;

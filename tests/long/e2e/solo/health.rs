@@ -1,6 +1,8 @@
 //! All commands show the same health of a panel, also if its files are damaged.
 
 use std::fs;
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
 
 use serde_json::Value;
 
@@ -61,12 +63,12 @@ fn a_pending_change_names_its_running_tests_and_a_panel_that_fails_ends_the_wait
     reopen_in_vain(&solo);
     // Far longer than a test may take.
     assert_wait_ends(&solo, "3600", 9, "the panel does not run");
-    assert_shown(&solo, "failed", "panel does not run");
+    assert_shown(&solo, "failed", "does not run");
 
     // The service holds this lock during a part of each new attempt.
     let lock = fs::File::open(solo.panel().join("lock")).unwrap();
     lock.lock().unwrap();
-    assert_shown(&solo, "failed", "panel does not run");
+    assert_shown(&solo, "failed", "does not run");
 }
 
 #[test]
@@ -97,6 +99,54 @@ fn a_frozen_and_a_dead_service_are_shown_as_such() {
     shown.unwrap();
     solo.wait(|| health(&solo, "status")["state"] == "service-down");
     assert_shown(&solo, "service-down", "The service is not running");
+    solo.app.no(7, "NOT_SOUND", &["doctor"]);
+    assert_eq!(
+        solo.app.ok(&["status"])["panel"]["health"]["status"],
+        "failing"
+    );
+    solo.app.ok(&["stop"]);
+    assert_eq!(
+        solo.app.ok(&["doctor"])["panel"]["health"]["status"],
+        "stopped"
+    );
+}
+
+/// Returns the status code of `GET /healthz`.
+fn healthz(solo: &Solo) -> String {
+    let host = format!("127.0.0.1:{}", solo.address()["port"]);
+    let mut stream = TcpStream::connect(&host).unwrap();
+    write!(stream, "GET /healthz HTTP/1.0\r\nHost: {host}\r\n\r\n").unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    response.split(' ').nth(1).unwrap().to_owned()
+}
+
+#[test]
+fn a_failed_login_and_a_failed_panel_reach_every_kind_of_monitor() {
+    let solo = Solo::unstarted();
+    let notified = solo.world.path("notified");
+    solo.world
+        .script("notify.sh", &format!("cat >>{notified:?}"));
+    solo.start(&["--reviewer=a=../review.sh", "--notify=../notify.sh"]);
+    let assert_reported = |event: &str| {
+        solo.wait(|| {
+            let lines = fs::read_to_string(&notified).unwrap_or_default();
+            let mut events = lines.lines().flat_map(serde_json::from_str::<Value>);
+            events.any(|it| it["event"] == event && it["health"]["status"] == "failing")
+        });
+        assert_eq!(healthz(&solo), "503");
+        assert_eq!(solo.app.run(&["doctor"]).code, 7);
+    };
+    assert_eq!(healthz(&solo), "200");
+
+    fs::write(solo.panel().join("homes/a/before"), "exit 77").unwrap();
+    solo.write("code", "fine\n");
+    solo.app.ok(&["propose", "-m", "Code"]);
+    assert_reported("failed");
+
+    fs::remove_file(solo.panel().join("keys/a")).unwrap();
+    reopen_in_vain(&solo);
+    assert_reported("stopped");
 }
 
 #[test]

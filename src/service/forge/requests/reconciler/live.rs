@@ -7,6 +7,7 @@ use super::input::{HeadFacts, Input};
 use super::plan::Planning;
 use crate::charter::MemberName;
 use crate::client::Result;
+use crate::client::changes::forge::inherited::unanswered_by_owners;
 use crate::consensus::{ProposalReport, State};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
@@ -130,10 +131,7 @@ fn merged_at(input: &Input<'_>, id: EntryId) -> Option<usize> {
 
 /// Returns whether an owner has rejected this request or change, and none has reviewed it since.
 pub(super) fn awaits_owners_answer(input: &Input<'_>, id: EntryId) -> bool {
-    let objections = input.tally.owners_objections(id);
-    objections
-        .iter()
-        .any(|objection| input.tally.owners_answers(id, *objection).is_empty())
+    !unanswered_by_owners(input.tally, id).is_empty()
 }
 
 /// Returns the owners whose last review of this very change is a rejection that stands.
@@ -169,6 +167,11 @@ pub(super) fn ask_owner_again(planning: &mut Planning<'_>, report: &ProposalRepo
         && awaits_owners_answer(input, id)
         && rejecting_owners(input, id).is_empty()
     {
-        planning.leave_to_owner(id, "an owner has rejected an earlier version");
+        let why = if input.tally.owners_objections(id).is_empty() {
+            "an owner has rejected it in the earlier ledger"
+        } else {
+            "an owner has rejected an earlier version"
+        };
+        planning.leave_to_owner(id, why);
     }
 }

@@ -10,6 +10,7 @@ use super::plan::{Action, Candidate, Planning};
 use super::{status, untrusted};
 use crate::backoff::time_between;
 use crate::client::Result;
+use crate::client::changes::forge::inherited::last_without_history;
 use crate::client::changes::notices::needs_person;
 use crate::id::EntryId;
 use crate::ledger::Verdict;
@@ -137,6 +138,9 @@ fn obstacle(people: People<'_>, candidate: &Candidate<'_>) -> Result<Option<NotM
     let mut opinions = input.tally.opinions(id).into_iter();
     let is_approved_by_owner =
         opinions.any(|it| it.verdict == Verdict::Approve && input.charter.may_override(&it.member));
+    if !is_approved_by_owner && Some(seen.request.number) <= last_without_history(input.tally) {
+        return Ok(Some(NotMerged::LostHistory));
+    }
     if !input.is_local_change(id) && !is_approved_by_owner && input.history.adds_packages(id)? {
         return Ok(Some(NotMerged::NewPackages));
     }
@@ -179,6 +183,7 @@ fn hold(planning: &mut Planning<'_>, candidate: &Candidate<'_>, why: NotMerged) 
             "{branch} has changed a lock file too, so its author must merge {branch} and run \
              `{command}`"
         )),
+        NotMerged::LostHistory => Some("its reviews in the earlier ledger are lost".to_owned()),
         NotMerged::NewPackages => Some("it adds packages to a lock file".to_owned()),
         NotMerged::Refused { message } => Some(format!("the forge does not merge it: {message}")),
         // Its author waits in a clone, and does not see the page.

@@ -4,8 +4,10 @@ mod branches;
 mod budget;
 mod ci;
 mod commands;
+mod ending_approvals;
 mod expected_ci;
 mod failures;
+mod health;
 mod help;
 mod intake;
 mod liar;
@@ -19,6 +21,7 @@ mod objections;
 mod observations;
 mod page;
 mod publishing;
+mod recovery;
 mod versions;
 
 use std::time::Duration;

@@ -8,6 +8,7 @@ use crate::client::changes::pause::paused_reviewers;
 use crate::client::changes::request_versions::standing_verdict;
 use crate::client::session::machines::Machine;
 use crate::id::{EntryId, Oid};
+use crate::ledger::Statement;
 use crate::service::forge::requests::reconciler::input::Input;
 use crate::service::forge::requests::reconciler::plan::Planning;
 use crate::service::forge::requests::waits::{Awaited, Version};
@@ -160,7 +161,7 @@ pub fn sign_notices(planning: &mut Planning<'_>) {
         let awaited = sign_of_life(input, machine);
         let silence = input.waits.spent_on(&awaited);
         if machine.witness == input.proposer {
-            if silence >= wait / 2 || input.attendance.is_missed(machine) {
+            if silence >= wait / 2 || must_answer_notices(input, machine) {
                 planning.sign(input.proposer, Notice::IsPresent.on(charter));
             }
         } else if silence >= wait && input.waits.is_running(&awaited) {
@@ -170,6 +171,17 @@ pub fn sign_notices(planning: &mut Planning<'_>) {
             );
         }
     }
+}
+
+/// A single notice gets no second answer in a row, because a liar could repeat it without end.
+fn must_answer_notices(input: &Input<'_>, own: &Machine<'_>) -> bool {
+    let dag = input.tally.dag();
+    let has_answered = dag
+        .tips(own.witness)
+        .into_iter()
+        .flat_map(|tip| &dag.entry(tip).statements)
+        .any(|it| matches!(it, Statement::Comment(it) if Notice::parse(&it.text) == Some(Notice::IsPresent)));
+    input.attendance.is_missed(own) || (input.attendance.is_missed_by_any(own) && !has_answered)
 }
 
 fn sign_of_life(input: &Input<'_>, machine: &Machine<'_>) -> Awaited {

@@ -2,8 +2,10 @@
 
 mod absences;
 mod forgeries;
+mod health;
 mod lies;
 mod objections;
+mod recovery;
 mod schedules;
 mod together;
 

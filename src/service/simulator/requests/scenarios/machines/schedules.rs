@@ -69,6 +69,8 @@ impl Schedule {
             }
         }
         self.check();
+        let [observer, lost @ ..] = [1, 2, 3].map(|it| (self.liar.index + it) % 4);
+        self.world.check_health_through_loss(observer, lost);
     }
 
     /// Lets one thing happen, and says what.

@@ -1,0 +1,54 @@
+//! The finding of `doctor` that says whether changes can get through.
+
+use super::text::PANEL_HEALTH;
+use crate::cli::hints;
+use crate::cli::texts::machines::NO_QUORUM;
+use crate::client::changes::forge::roster::MachineRoster;
+use crate::doctor::{Finding, Status, Weight};
+use crate::service::health::PanelHealth;
+use crate::service::state::HealthStatus;
+
+/// Returns `None` for a clone without a panel, unless its ledger shows that the quorum is lost.
+pub(super) fn finding(
+    panel: Option<&PanelHealth>,
+    roster: Option<&MachineRoster>,
+) -> Option<Finding> {
+    let Some(health) = panel else {
+        if roster?.has_quorum {
+            return None;
+        }
+        let fix = "start the machines that are down, and then run here: git quorum sync";
+        return Some(needed(
+            format!("{NO_QUORUM} This clone saw that at its last sync."),
+            Some(fix.to_owned()),
+        ));
+    };
+    let fix = match health.state.obstacle() {
+        Some((_, step)) => Some(hints::step(&step).text),
+        None if !health.readiness.is_failing() => None,
+        None if roster.is_some_and(|it| !it.has_quorum) => {
+            Some("run `git quorum doctor` on the machines that are down".to_owned())
+        }
+        None => Some("git quorum next".to_owned()),
+    };
+    let mut finding = needed(health.readiness.to_string(), fix);
+    if health.readiness.status == HealthStatus::Stopped {
+        finding.weight = Weight::Advised;
+    }
+    Some(finding)
+}
+
+/// `fix` is `None` if all is well.
+fn needed(found: String, fix: Option<String>) -> Finding {
+    Finding {
+        check: PANEL_HEALTH,
+        status: if fix.is_some() {
+            Status::Missing
+        } else {
+            Status::Proven
+        },
+        weight: Weight::Needed,
+        found,
+        mend: fix.unwrap_or_default(),
+    }
+}

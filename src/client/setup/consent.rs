@@ -1,0 +1,61 @@
+//! Who has signed a handover, and who has not (`ledger-spec/succession.md`, section 2).
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::charter::{Charter, MemberName};
+use crate::wording::with_and;
+
+/// Who has agreed to a successor. Keys are compared, because its creator can choose any names.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub(crate) struct Consent {
+    /// The member of the earlier ledger whose key has created the successor. `None` for a new key.
+    pub signer: Option<MemberName>,
+    /// Whether that member could override the earlier ledger's reviewers.
+    pub by_owner: bool,
+    /// The other members whose keys have lost a vote or that right.
+    pub dropped: Vec<MemberName>,
+}
+
+impl Consent {
+    /// Compares the old charter in force with the first one of a successor that `founder` has signed.
+    pub fn of(old: &Charter, new: &Charter, founder: &MemberName) -> Self {
+        let key = new.member(founder).map(|it| it.key);
+        let signer = old.members().iter().find(|it| Some(it.key) == key);
+        let mut dropped = Vec::new();
+        for member in old.members().iter().filter(|it| Some(it.key) != key) {
+            let heir = new.members().iter().find(|it| it.key == member.key);
+            let loses_vote = member.vote && !heir.is_some_and(|it| it.vote);
+            let loses_override = old.may_override(&member.name)
+                && !heir.is_some_and(|it| new.may_override(&it.name));
+            if loses_vote || loses_override {
+                dropped.push(member.name.clone());
+            }
+        }
+        Self {
+            signer: signer.map(|it| it.name.clone()),
+            by_owner: signer.is_some_and(|it| old.may_override(&it.name)),
+            dropped,
+        }
+    }
+}
+
+impl fmt::Display for Consent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.signer {
+            Some(name) if self.by_owner => write!(f, "An owner ({name}) signed the handover.")?,
+            Some(name) => write!(f, "One member ({name}) signed the handover.")?,
+            None => f.write_str("A new key signed the handover, and NO earlier member did.")?,
+        }
+        if self.dropped.is_empty() {
+            return Ok(());
+        }
+        write!(
+            f,
+            " It drops the keys of {} without their consent.",
+            with_and(&self.dropped)
+        )
+    }
+}

@@ -1,0 +1,63 @@
+//! The health of a single panel.
+
+use git_quorum_forge::RequestState;
+
+use super::super::health::FAULTS;
+use super::world;
+use crate::service::simulator::panel::{Habit, minutes, name};
+use crate::service::state::HealthStatus::{Degraded, Failing, Healthy};
+
+#[test]
+fn health_fails_for_as_long_as_a_fault_holds_requests_up() {
+    for fault in FAULTS {
+        world().check_health_through(fault);
+    }
+}
+
+#[test]
+fn a_reviewer_without_a_login_degrades_a_panel_that_keeps_its_quorum() {
+    let mut world = world();
+    world.set_habit("r1", Habit::NoLogin);
+    world.open_good_request();
+    world.wait();
+    world.assert_health(0, Degraded);
+    assert_eq!(
+        world.health_of(0).problems,
+        ["r1 cannot review: it needs a login or credit."]
+    );
+}
+
+#[test]
+fn a_reviewer_is_down_only_if_its_stand_in_fails_too() {
+    for (stand_in, status) in [(Habit::Honest, Healthy), (Habit::Crashes, Degraded)] {
+        let mut world = world();
+        world.panels[0].roster.with_stand_in.insert(name("r1"));
+        world.panels[0].machine.programs.stand_in = stand_in;
+        world.set_habit("r1", Habit::NoQuota);
+        world.restart();
+        world.open_good_request();
+        world.wait();
+        world.assert_health(0, status);
+    }
+}
+
+#[test]
+fn only_a_failure_that_needs_a_person_outlasts_its_request() {
+    for (habit, while_open, afterwards) in [
+        (Habit::RejectsAll, Healthy, Healthy),
+        (Habit::SmallContext, Healthy, Healthy),
+        (Habit::Crashes, Failing, Healthy),
+        (Habit::NoQuota, Failing, Healthy),
+        (Habit::NoLogin, Failing, Failing),
+    ] {
+        let mut world = world();
+        world.set_habit("r1", habit);
+        world.set_habit("r2", habit);
+        let number = world.open_good_request();
+        world.run_for(minutes(3));
+        world.assert_health(0, while_open);
+        world.site.set_state(number, RequestState::Closed);
+        world.run_for(minutes(7));
+        world.assert_health(0, afterwards);
+    }
+}
