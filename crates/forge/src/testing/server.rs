@@ -114,7 +114,15 @@ impl Gitea {
             self.create_as(ADMIN, "/admin/users", &body);
             users.insert(name.to_owned());
         }
-        self.with_scopes(name, &["write:repository", "write:issue", "write:user"])
+        self.with_scopes(
+            name,
+            &[
+                "write:repository",
+                "write:issue",
+                "write:user",
+                "write:organization",
+            ],
+        )
     }
 
     /// Returns an existing user with a new token, for example with the scope `read:repository`.

@@ -106,6 +106,13 @@ impl Setup {
         ];
         let voters = VOTERS.into_iter().chain(self.has_liar.then_some(LIAR));
         members.extend(voters.map(|it| member(it, MemberKind::Agent, true, false)));
+        // As after `start`, the owner holds the local check too, so that she can waive it.
+        for holder in members
+            .iter_mut()
+            .filter(|it| [OWNER, TESTS].contains(&it.name.as_str()))
+        {
+            holder.roles.extend(self.has_tests.then(|| name(TESTS)));
+        }
         if self.has_second_panel {
             members.push(member(OTHER_PROPOSER, MemberKind::Ci, false, true));
             members.extend(OTHER_VOTERS.map(|it| member(it, MemberKind::Agent, true, false)));
@@ -140,7 +147,7 @@ impl Setup {
         let rules = (rules, Workflow::default(), policy);
         let mut charter = assemble_in(Version::THREE, parts, rules).unwrap();
         if self.has_tests {
-            let check = CharterEdit::Check(condition(TESTS, Holders::Member(name(TESTS))));
+            let check = CharterEdit::Check(condition(TESTS, Holders::Role(name(TESTS))));
             let run = CharterEdit::Run(name(TESTS), "make test".to_owned());
             let edit = CharterEdit::Several(vec![check, run]);
             charter = edit.apply(&charter, None, |_| Vec::new()).unwrap();

@@ -94,11 +94,12 @@ pub(super) fn way_to_ignore(input: &Input<'_>, name: &str) -> String {
 
 /// Returns the command with which an owner changes the settings, as a code span.
 pub(super) fn settings_command(input: &Input<'_>, options: &str) -> String {
-    if input.has_peers() {
-        format!("`git quorum machines settings {options}`")
+    let command = if input.has_peers() {
+        "git quorum machines settings"
     } else {
-        format!("`git quorum start {options}`")
-    }
+        "git quorum start"
+    };
+    format!("`{command} {options}`")
 }
 
 #[cfg(test)]

@@ -354,8 +354,18 @@ enum OwnersAct<'a> {
 
 fn owners_way(page: &Page<'_>, act: OwnersAct<'_>) -> String {
     let charter = page.input.charter;
-    let names = charter.members().iter().map(|it| &it.name);
-    let owners = Vec::from_iter(names.filter(|it| charter.may_override(it)));
+    let mut members = Vec::from_iter(charter.members());
+    members.retain(|it| charter.may_override(&it.name));
+    if let OwnersAct::Waive(name) = act
+        && let Some(check) = charter
+            .rules()
+            .checks
+            .iter()
+            .find(|it| it.name.as_str() == name)
+    {
+        members.retain(|it| check.by.include(it));
+    }
+    let owners = Vec::from_iter(members.iter().map(|it| &it.name));
     let number = page.seen.request.number;
     let command = match act {
         OwnersAct::Approve => format!("git quorum approve '#{number}'"),
@@ -363,6 +373,7 @@ fn owners_way(page: &Page<'_>, act: OwnersAct<'_>) -> String {
         OwnersAct::Waive(check) => format!("git quorum check '#{number}' {check} --pass"),
     };
     match owners.as_slice() {
+        [] => "the charter must change, because it lets no owner decide that".to_owned(),
         [owner] => format!(
             "the panel's owner (the person who has set up these reviews) can run this in a clone: \
              `{command} --as {owner} -m WHY`"

@@ -149,3 +149,14 @@ fn a_slow_speaker_drops_the_answer_that_another_machine_has_posted_meanwhile() {
     world.wait();
     assert_eq!(world.page(number).answers(), [""; 0]);
 }
+
+#[test]
+#[ignore = "takes long"]
+fn the_page_of_a_new_speaker_leads_past_red_ci_and_a_finding() {
+    let mut world = four_machines();
+    world.panels[0].stop();
+    world.site.first_run = Some(Failure);
+    let number = world.site.open(".claude/settings.json:1", BUG);
+    world.run_for(WAIT + minutes(2));
+    world.follow_page(number);
+}
