@@ -2,7 +2,6 @@
 //!
 //! Each working tree has its own copy, so that one agent's old answer cannot hide another's turn.
 
-use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use super::line::{ConflictLine, LINE_HEADER};
@@ -14,47 +13,45 @@ use crate::id::EntryId;
 use crate::repo::Repo;
 
 fn path_in(repo: &Repo) -> PathBuf {
-    repo.worktree_git_dir().join("quorum-line")
+    repo.worktree_git_dir().join("quorum").join("line")
 }
 
-/// Returns the line as this working tree last heard it. `None` if no service has announced one.
+/// Returns the line as this working tree of a service last heard it. `None` if the service has none.
+///
+/// Until the first answer the line counts as empty, so that no command advises a merge out of turn.
 pub(super) fn known_line(repo: &Repo) -> Option<ConflictLine> {
-    // The file is a cache. Without it, an author hears of a conflict at once.
-    let text = std::fs::read_to_string(path_in(repo)).ok()?;
-    if !has_service(repo) {
-        return None;
+    match std::fs::read_to_string(path_in(repo)) {
+        Ok(text) => ConflictLine::from_names(text.lines()),
+        Err(_) => Some(ConflictLine::default()),
     }
-    ConflictLine::from_names(text.lines())
 }
 
 /// Asks for the line, and tells the service that the author of `change` is present.
 ///
-/// A failure leaves the old answer. Callers also sync, which reports a service that is away.
-pub(super) fn ask_for_line(repo: &Repo, change: Option<EntryId>) {
-    if let Err(error) = fetch_line(repo, change) {
+/// Returns `None` without a service that announces turns, and after a failure. That leaves the old
+/// answer. Callers also sync, which reports a service that is away.
+pub(super) fn ask_for_line(repo: &Repo, change: Option<EntryId>) -> Option<ConflictLine> {
+    fetch_line(repo, change).unwrap_or_else(|error| {
         tracing::info!(%error, "the line is not known");
-    }
+        None
+    })
 }
 
 fn fetch_line(
     repo: &Repo,
     change: Option<EntryId>,
-) -> std::result::Result<(), Box<dyn std::error::Error>> {
+) -> std::result::Result<Option<ConflictLine>, Box<dyn std::error::Error>> {
     let (true, Some(remote)) = (has_service(repo), repo.config(REMOTE_KEY)?) else {
-        return Ok(());
+        return Ok(None);
     };
     let value = change.map_or("none".to_owned(), |id| id.to_string());
     let header = format!("{LINE_HEADER}: {value}");
     let refs = with_limits_for(repo, &remote).ask_service(&remote, &header)?;
-    let path = path_in(repo);
-    if let Some(line) = ConflictLine::from_names(refs.keys().map(String::as_str)) {
-        let text = line.to_names().join("\n");
-        return Ok(repo.sharing()?.write(&path, text.as_bytes())?);
-    }
-    match std::fs::remove_file(path) {
-        Err(error) if error.kind() != ErrorKind::NotFound => Err(error.into()),
-        _ => Ok(()),
-    }
+    let line = ConflictLine::from_names(refs.keys().map(String::as_str));
+    let names = line.as_ref().map_or_else(Vec::new, ConflictLine::to_names);
+    repo.sharing()?
+        .write(&path_in(repo), names.join("\n").as_bytes())?;
+    Ok(line)
 }
 
 impl Session {

@@ -5,7 +5,7 @@ use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_va
 use super::file_sizes::check_file_sizes;
 use super::forge::clearance::forge_state;
 use super::forge::local_change::{cannot_stack, check_options, starting_commit};
-use super::known_line::{ask_for_line, known_line};
+use super::known_line::ask_for_line;
 use super::old_base::old_base;
 use super::own_hooks;
 use super::own_merge::Merger;
@@ -87,8 +87,7 @@ impl Order<'_> {
         if !outlives_slot || tally.period(name).is_some() {
             return Ok(None);
         }
-        ask_for_line(&session.repo, self.replaces.first().copied());
-        if let Some(line) = known_line(&session.repo)
+        if let Some(line) = ask_for_line(&session.repo, self.replaces.first().copied())
             && !self.replaces.iter().any(|old| line.holders().contains(old))
             && let Some(tip) = self.commit(session, latest.from)?
             && let Some(slot) = old_base(session, name, latest, tip)?

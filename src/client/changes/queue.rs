@@ -32,7 +32,7 @@ pub struct Queue {
     pub refs: Vec<RefQueue>,
     /// How many changes were left out.
     pub more: usize,
-    /// Changes that have lost their place in line, until their authors replace or withdraw them.
+    /// Changes that conflict, are rejected or are stale, until their authors replace or withdraw them.
     pub waiting_for_authors: Bounded<ProposalView>,
 }
 

@@ -21,6 +21,7 @@ use super::ref_standing::{RefStanding, Route};
 use crate::charter::MemberName;
 use crate::client::NextStep;
 use crate::client::session::Session;
+use crate::client::session::service::has_service;
 use crate::consensus::{ConditionKind, Need, Proposal, ProposalReport, State, Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
@@ -284,13 +285,13 @@ impl Status {
         self.blocker == Some(Blocker::Conflict) && self.can_be_in_line()
     }
 
-    /// Adds the change's place. A conflict that the panel has not seen yet waits too.
-    pub(crate) fn add_place(&mut self, line: &ConflictLine, change: EntryId) {
-        self.line = match line.place_of(change) {
+    /// Returns the change's place. A conflict that the panel has not seen yet waits too.
+    pub(crate) fn place_in(&self, line: &ConflictLine, change: EntryId) -> Option<LinePlace> {
+        match line.place_of(change) {
             place if self.needs_turn() => place.or(Some(LinePlace::Ready)),
             place @ Some(LinePlace::Behind(_)) if self.can_be_in_line() => place,
             _ => None,
-        };
+        }
     }
 
     /// Returns whether the change waits for its turn, so that its author should not merge.
@@ -463,8 +464,10 @@ impl Session {
         }
         if status.can_be_in_line()
             && let Some(line) = known_line(&self.repo)
+            && let Some(place) = status.place_in(&line, tally.first_version(id))
+            && has_service(&self.repo)
         {
-            status.add_place(&line, tally.first_version(id));
+            status.line = Some(place);
         }
         status
     }

@@ -63,7 +63,7 @@ impl Reader {
             && let Some(LinePlace::Turn | LinePlace::Behind(_)) =
                 health.work.line.place_of(view.change_id)
         {
-            view.status.add_place(&health.work.line, view.change_id);
+            view.status.line = view.status.place_in(&health.work.line, view.change_id);
         }
         let mut steps = self.reviews(&view)?;
         let results = test_results(&self.session.loaded.tally, view.id);

@@ -103,7 +103,7 @@ pub(crate) struct Situation<'a> {
     pub paused: BTreeSet<MemberName>,
     /// The changes that only a conflict with their branch stops.
     pub conflicting: BTreeSet<EntryId>,
-    /// How long ago somebody last waited or polled for each change. Zero during a wait.
+    /// How long ago somebody last waited or polled for each change.
     pub last_seen: BTreeMap<EntryId, Duration>,
     /// The last rejections, the newest first.
     pub rejections: Vec<&'a Rejection>,

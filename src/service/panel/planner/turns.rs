@@ -169,10 +169,9 @@ fn phases(
         if !has_files || change.kind_for_person.is_some() || tally.is_for_forge(change.id) {
             continue;
         }
-        let is_mirror = roster.is_mirror(&change.author);
         let phase = if unchecked.contains(&change.id) || is_stopped(change) {
             stopped_phase(tally, change.id)
-        } else if is_mirror || tally.is_reviewed(change.version) {
+        } else if roster.is_mirror(&change.author) || tally.is_reviewed(change.version) {
             Phase::Exempt
         } else if change.guard == Guard::Unknown {
             Phase::Stalled

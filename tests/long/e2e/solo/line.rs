@@ -1,7 +1,8 @@
 //! Authors take turns to resolve their conflicts, with the real service.
 
-use super::habits::{assert_has, command_in};
+use super::habits::{assert_has, command_in, started_after};
 use crate::fixtures::solo::Solo;
+use crate::world::id;
 
 /// Returns the exit status and all output of a command in an author's worktree.
 fn run(solo: &Solo, author: &str, command: &str) -> String {
@@ -46,9 +47,9 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
     let states = Vec::from_iter(line.iter().map(|it| it["line"]["state"].as_str().unwrap()));
     assert_eq!(states, ["turn", "turn", "behind"]);
     assert_eq!(line[2]["line"]["waits_for"], line[0]["change_id"]);
-    let id = line[2]["change_id"].as_str().unwrap();
-    let show = format!("show {id}");
-    let wait = format!("wait {id} --timeout 0");
+    let late = line[2]["change_id"].as_str().unwrap();
+    let show = format!("show {late}");
+    let wait = format!("wait {late} --timeout 0");
     for command in [
         poll,
         "status",
@@ -63,11 +64,45 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
         assert!(!shown.contains("git merge"), "{command}: {shown}");
     }
 
+    // This worktree has never asked for the line.
+    assert!(!run(&solo, "both", &show).contains("git merge"));
+
+    // A change that merges cleanly waits too, and a landing costs it no renewal.
+    solo.works(
+        "cd ../both && sed -i.old 's/2 both/2/' code && rm code.old && git commit -qam Clean && \
+         git quorum propose -m Clean",
+    );
     resolve_and_land(&solo, "end", &merges[1]);
+    let synced = solo.app.ok(&["sync"]);
+    let clean = &synced["proposals"]["shown"][0];
+    assert_eq!(clean["line"]["waits_for"], line[0]["change_id"]);
+    assert_eq!(clean["id"], clean["change_id"]);
+
     resolve_and_land(&solo, "top", &merges[0]);
     resolve_and_land(&solo, "late", &await_turn(&solo, "late"));
     let landed = solo.works(&format!("git show {}:code", solo.main()));
     assert_eq!(landed, "1\n2 late\n3\n4\n5\n6\n7\n8 end\n9\n");
     assert_eq!(solo.runs("a"), reviews + 3);
     solo.assert_sound();
+}
+
+#[test]
+fn a_branch_with_a_commit_that_a_rewrite_has_removed_joins_no_line() {
+    let solo = started_after("true");
+    let before = solo.main();
+    solo.write("readme", "secret\n");
+    solo.works(&format!(
+        "git quorum propose --wait && git switch -qc mine && echo more >>readme && \
+         git commit -qam More && git switch -qc clean {before} && echo clean >readme && \
+         git commit -qam Clean"
+    ));
+    let rewrite = id(&solo.app.ok(&["propose", "--rewrite", "-m", "Clean"]));
+    solo.works(&format!(
+        "git quorum approve {rewrite} --as owner --key '{}' --override -m Leak && \
+         git quorum wait {rewrite} && git switch -q mine",
+        solo.owner_key
+    ));
+    solo.app.no(4, "MERGE_CONFLICT", &["propose", "--wait"]);
+    let queue = solo.app.ok(&["queue"]);
+    assert_eq!(queue["waiting_for_authors"]["shown"], serde_json::json!([]));
 }
