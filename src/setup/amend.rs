@@ -6,19 +6,20 @@
 use super::lost_entries::ensure_may_vote;
 use super::owner::Owner;
 use super::request::Site;
-use crate::charter::Version;
+use crate::charter::{ProposedCharter, Version};
 use crate::client::changes::draft::approval;
 use crate::client::changes::overruling::ReviewOptions;
 use crate::client::changes::propose::Proposed;
 use crate::client::changes::review::review_with;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::forge::ForgeEdit;
-use crate::client::charter::propose::{NextCharter, ProposeCharter, propose_charter_with};
+use crate::client::charter::propose::{NextCharter, ProposeCharter, propose_charter_with, submit};
 use crate::client::charter::upgrade::{ProposeUpgrade, propose_upgrade_towards};
 use crate::client::runtime::sync::sync;
 use crate::client::session::Session;
 use crate::client::{Answer, Code, Error, NextStep, Participant, Result, WriteOptions, Writer};
 use crate::id::EntryId;
+use crate::ledger::CharterProposal;
 use crate::service::panel::context_of_panel;
 use crate::service::state::PanelHome;
 
@@ -50,6 +51,24 @@ pub(super) fn amend(
     };
     decide(site, panel, owner, |writer| {
         propose_charter_with(writer, &request, forge)
+    })
+}
+
+/// Decides the charter of the genesis again, so that it has a proposal which takes comments.
+pub(super) fn restate_first_charter(
+    site: &Site<'_>,
+    panel: &PanelHome,
+    owner: &Owner,
+) -> Result<()> {
+    decide(site, panel, owner, |writer| {
+        let (base, charter) = writer.session().charter()?;
+        let proposal = CharterProposal {
+            base,
+            charter: ProposedCharter::Known(Box::new(charter.clone())),
+            text: String::new(),
+            title: "Put the maintainers on record".to_owned(),
+        };
+        submit(writer, proposal, Vec::new(), false)
     })
 }
 

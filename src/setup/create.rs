@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::announce::announce;
 use super::attach::{authors, check_remote_is_free};
+use super::authority::record_maintainers;
 use super::charter::{Wishes, check_of};
 use super::detect::{self, forge_remote};
 use super::document::{Document, changed_names};
@@ -111,6 +112,7 @@ pub(super) fn first(
         forge.give_token_to(&plan.draft)?;
     }
     plan.finish(site, ledger, &owner)?;
+    plan.record_maintainers(site, ledger, &owner)?;
     Ok((ledger, instructed))
 }
 
@@ -271,6 +273,7 @@ pub(super) fn successor(
     if let Some(forge) = forge {
         forge.give_token_to(&site.home.panel(ledger))?;
     }
+    plan.record_maintainers(site, ledger, &owner)?;
     let notes = inheritance.lines().into_iter().map(Note::Install);
     Ok((ledger, notes.collect()))
 }
@@ -591,6 +594,13 @@ impl<'a> Plan<'a> {
     fn own_clone(&self, site: &Site<'_>) -> Result<Repo> {
         let remote = path_setting(&self.draft.repository())?;
         own_clone::create(site, &self.draft, &remote, &self.draft.clone_directory())
+    }
+
+    fn record_maintainers(&self, site: &Site<'_>, ledger: EntryId, owner: &Owner) -> Result<()> {
+        if self.document.maintainers().is_empty() {
+            return Ok(());
+        }
+        record_maintainers(site, &site.home.panel(ledger), owner, &self.document)
     }
 
     /// Signs the settings, and makes the draft a panel.

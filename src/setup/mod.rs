@@ -7,6 +7,7 @@
 mod amend;
 mod announce;
 mod attach;
+mod authority;
 mod cause;
 mod charter;
 mod command;

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use super::amend::{amend, edited, upgrade};
 use super::attach::{Link, attach, authors};
+use super::authority::{is_on_record, record_maintainers};
 use super::charter::{Wishes, check_of};
 use super::copies::{relocate, restore_modes};
 use super::document::{Document, difference};
@@ -181,6 +182,12 @@ pub(super) fn update(
     if !panel.is_in_use() && !is_new {
         changes.push("The service runs this panel.".to_owned());
     }
+    // A list that an older version has left out of the ledger waits until the owner signs anyway.
+    let records_maintainers = !is_on_record(&session, &document)
+        && (is_edited || !request.requests.maintainers.is_empty());
+    if records_maintainers {
+        changes.push("The ledger records who the maintainers are.".to_owned());
+    }
     let is_only_renewal = !is_edited && edits.is_empty() && forge.is_none() && panel.is_in_use();
     if !changes.is_empty() || is_edited {
         site.require_owner("change the panel")?;
@@ -212,6 +219,9 @@ pub(super) fn update(
                 further.copy_into(site, &panel)?;
                 if let Some(mode) = &mode {
                     mode.follow_forge(site, &panel)?;
+                }
+                if records_maintainers {
+                    record_maintainers(site, &panel, &owner, &document)?;
                 }
                 save_token(&panel, &document, forge)?;
                 save_settings(site, (ledger, &panel), &document, &owner.signer)?;

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::Branch;
+use super::branch_claim::claim_target;
 use super::draft::Wanted;
 use super::forge::clearance::{forge_state, is_final};
 use super::guards::refuse_hazard;
@@ -301,6 +302,9 @@ fn carry_out(
         Prepared::Ready(ready) => {
             let (commit, notes) = (ready.commit, ready.notes.clone());
             let (id, existing) = ready.sign(writer, intent.withdraws)?;
+            if !existing {
+                claim_target(writer, id, order.target)?;
+            }
             approve_own(writer, id, intent)?;
             if let Some(commit) = commit {
                 let stacked = stacked_id(writer.member(), &intent.name, commit);

@@ -1,5 +1,6 @@
 //! Stacks a change, proposes it when its turn comes, or gives it up.
 
+use super::branch_claim::claim_branch;
 use super::draft::expected_value;
 use super::origins::Origins;
 use super::overruling::check_may_override;
@@ -164,6 +165,9 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
         }
         match sign(writer, &mut record) {
             Ok(Some(id)) => {
+                if let Some(branch) = Origins::of(writer.session())?.branch(record.id()) {
+                    claim_branch(writer, id, branch)?;
+                }
                 approve_own(writer, id, &record.intent)?;
                 record.stage = Stage::Proposed(id);
             }

@@ -214,7 +214,7 @@ pub(crate) fn propose_charter_with(
 }
 
 /// Appends a proposal unless the member has the same one open, and pushes. `changes` are for the view.
-pub(super) fn submit(
+pub(crate) fn submit(
     writer: &mut Writer,
     proposal: CharterProposal,
     changes: Vec<String>,

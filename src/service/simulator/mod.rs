@@ -8,3 +8,4 @@ mod direct;
 mod forge;
 mod panel;
 mod requests;
+mod truth;

@@ -309,3 +309,23 @@ fn an_accepted_objection_to_an_earlier_version_is_a_known_defect() {
     assert_once(&shown, words);
     assert!(!shown.contains("mallory"), "{shown}");
 }
+
+#[test]
+fn only_an_owner_puts_maintainers_on_record() {
+    let mut scene = scene();
+    let charter = scene.forge.lab.tally.charter_in_force();
+    let shared = "[pull_requests]\nmaintainers = [{ id = '8', login = 'bea' }]";
+    for (member, text) in [
+        (OWNER, r#"maintainers are: [{"id":"7","login":"bea"}]"#),
+        ("forge", r#"maintainers are: [{"id":"9","login":"eve"}]"#),
+        (OWNER, &format!("team settings: 1\n{shared}")),
+        (OWNER, &format!("team settings: 2\n{shared}\nexpect = []")),
+        (OWNER, "team settings: 3\n"),
+    ] {
+        scene.forge.sign(&[member], comment(charter, text));
+    }
+    assert_eq!(
+        column(&scene.auditor().ok(&["audit"])["maintainers"], "accounts"),
+        json!([[{"id": "7", "login": "bea"}], [{"id": "8", "login": "bea"}], []])
+    );
+}

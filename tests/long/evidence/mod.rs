@@ -10,3 +10,4 @@ mod history;
 pub mod merges;
 mod policy;
 mod tampering;
+mod truth;

@@ -281,5 +281,10 @@ fn a_maintainer_is_a_writer_who_never_shares_the_panels_account() {
     assert!(!requirements().contains("forge-maintainer"));
 
     solo.start(&["--maintainer=ann"]);
+    solo.app.sync();
+    let audit = solo.app.ok(&["audit"]);
+    let lists = audit["maintainers"].as_array().unwrap().iter();
+    let logins = Vec::from_iter(lists.map(|it| it["accounts"][0]["login"].as_str()));
+    assert_eq!(logins, [Some("bob"), None, Some("ann")]);
     assert!(requirements().contains("forge-maintainer"));
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::evidence_line::{MaintainerAct, NoCi};
+use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
 use crate::charter::MemberName;
 use crate::client::evidence::decision_record::{CheckFact, Dossier};
 use crate::client::session::witnesses::Witnesses;
@@ -21,6 +21,12 @@ pub struct CheckRecord {
     pub name: MemberName,
     /// How it ended.
     pub outcome: CheckOutcome,
+    /// The runs of the forge's CI that passed, as one text. Absent unless witnesses confirm them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub passed_runs: Option<String>,
+    /// The same for the runs that the forge skipped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub skipped_runs: Option<String>,
 }
 
 /// How a check ended.
@@ -67,10 +73,33 @@ pub(super) fn checks_of(tally: &Tally, dossier: &Dossier, head: Option<Oid>) -> 
             let mut reports = Vec::from_iter(&dossier.checks);
             reports.retain(|it| it.name == name && applies(tally, it, head) == Some(true));
             let outcome = outcome(&witnesses, &reports);
-            records.push(CheckRecord { name, outcome });
+            let mut record = CheckRecord {
+                name,
+                outcome,
+                passed_runs: None,
+                skipped_runs: None,
+            };
+            if matches!(record.outcome, CheckOutcome::Passed) {
+                add_runs(&mut record, &witnesses, &reports);
+            }
+            records.push(record);
         }
     }
     records
+}
+
+fn add_runs(record: &mut CheckRecord, witnesses: &Witnesses<'_>, reports: &[&CheckFact]) {
+    let last = BTreeMap::from_iter(reports.iter().map(|it| (&it.member.name, &it.evidence)));
+    let claims = last.into_iter().flat_map(|(member, evidence)| {
+        EvidenceLine::all_in(evidence).map(move |line| (member, line))
+    });
+    for line in witnesses.confirmed(claims) {
+        match line {
+            EvidenceLine::CiPassed(runs) => record.passed_runs = Some(runs.to_owned()),
+            EvidenceLine::CiSkipped(runs) => record.skipped_runs = Some(runs.to_owned()),
+            _ => {}
+        }
+    }
 }
 
 /// Returns whether a report is by a holder of its check, and names no other head.

@@ -1,6 +1,7 @@
 //! A quarter with ten different irregular events. `GIT_QUORUM_QUARTER=FILE` keeps its HTML report.
 
 mod team;
+mod truth;
 
 use serde_json::{Value, json};
 
@@ -309,7 +310,7 @@ fn check_approvals(audit: &Value) {
     );
     assert_eq!(
         records[4]["people"],
-        json!([{"name": "bea", "basis": "maintainer", "is_author": false}])
+        json!([{"name": "bea", "account": "id-bea", "basis": "maintainer", "is_author": false}])
     );
     assert_eq!(
         audit["forge_branches"][0]["merges"]["shown"][1]["approvals"],

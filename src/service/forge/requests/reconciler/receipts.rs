@@ -81,8 +81,25 @@ fn ending_at(input: &Input<'_>, proposal: EntryId, after: Oid) -> Result<Option<
     if input.history.position(after).is_none() {
         return Ok(None);
     }
-    let before = input.history.before_merge(proposal, after)?;
-    Ok(before.map(|before| Receipt {
+    let Some(mut before) = input.history.before_merge(proposal, after)? else {
+        return Ok(None);
+    };
+    // A stacked request has the commits of the one below it, which may have its own merge.
+    let position = |commit| input.history.position(commit);
+    for other in input.view.requests.values() {
+        if let Some(merge) = other.merge_commit()
+            && position(before) < position(merge)
+            && position(merge) < position(after)
+        {
+            let proposals = input.proposals_of(other);
+            if !proposals.contains(&proposal)
+                && proposals.iter().any(|id| was_cleared_at(input, *id, merge))
+            {
+                before = merge;
+            }
+        }
+    }
+    Ok(Some(Receipt {
         after,
         before,
         proposal,

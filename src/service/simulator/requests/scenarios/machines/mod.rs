@@ -8,6 +8,7 @@ mod objections;
 mod recovery;
 mod schedules;
 mod together;
+mod truth;
 
 use std::time::Duration;
 

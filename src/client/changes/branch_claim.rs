@@ -1,0 +1,45 @@
+//! Signs the name of a change's branch (`ledger-spec/records.md`, section 6). All agents in a clone
+//! of `start` are one member, so nothing else in the ledger tells them apart.
+
+use super::notice_format::Notice;
+use super::propose_request::Target;
+use crate::charter::RefName;
+use crate::client::{Result, Writer, has_service};
+use crate::id::EntryId;
+use crate::repo::valid_ref_name;
+
+/// Names the branch that a new proposal was made from, if there is one.
+pub(super) fn claim_target(writer: &mut Writer, id: EntryId, target: &Target) -> Result<()> {
+    match target {
+        Target::Commit(revision) | Target::Merge(revision) => claim_branch(writer, id, revision),
+        Target::Rewrite(_) | Target::Delete => Ok(()),
+    }
+}
+
+/// The same for a revision. The name of a protected branch would say nothing about the author.
+pub(super) fn claim_branch(writer: &mut Writer, id: EntryId, revision: &str) -> Result<()> {
+    let session = writer.session();
+    let repo = &session.repo;
+    if !has_service(repo) {
+        return Ok(());
+    }
+    let named = format!("refs/heads/{}", RefName::shorten(revision));
+    let branch = match revision {
+        "HEAD" | "@" => repo.head()?,
+        _ if valid_ref_name(&named) && repo.read(&named)?.is_some() => Some(named),
+        _ => None,
+    };
+    // Git allows characters in a name that a ledger refuses, and that must not stop the proposal.
+    if let Some(branch) = branch
+        && !session.covers(&branch)?
+        && branch
+            .chars()
+            .all(|it| it.is_ascii_graphic() || it.is_alphanumeric())
+    {
+        writer.append(
+            vec![Notice::FromBranch(RefName::shorten(&branch)).on(id)],
+            None,
+        )?;
+    }
+    Ok(())
+}
