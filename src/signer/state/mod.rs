@@ -136,7 +136,7 @@ impl Drop for Lock {
 /// stays: removing it would let two processes lock two files of the same name.
 fn lock(path: &Path, wait: Duration) -> Result<Lock, StateError> {
     let file = private_fs::open_or_create(path).map_err(StateError::io("open", path))?;
-    // Where the time cannot be read or set, all holders count as one.
+    // Where the time cannot be read, all holders count as one.
     let taken_at = |file: &File| file.metadata().and_then(|it| it.modified()).ok();
     let mut holder = taken_at(&file);
     let mut start = Instant::now();
@@ -147,6 +147,7 @@ fn lock(path: &Path, wait: Duration) -> Result<Lock, StateError> {
         }
         match file.try_lock() {
             Ok(()) => {
+                // Without the new time, others only give up sooner.
                 let _ = file.set_modified(SystemTime::now());
                 return Ok(Lock(file));
             }
