@@ -82,7 +82,9 @@ impl Repo {
                 .args(careful);
             let output = merge.arg(to.to_string()).shown().output()?;
             if !output.status.success() {
-                self.undo_checkout(to)?;
+                if let Some(old) = old {
+self.undo_checkout(branch, old, to)?;
+}
                 return Ok(Err(output.message()));
             }
             if self.is_on("submodule.recurse")? {
@@ -140,18 +142,21 @@ impl Repo {
         Ok(None)
     }
 
-    /// Brings back the files of `HEAD` if exactly those of `goal` are staged. Git writes the files
+    /// Brings back the files of `old` if exactly those of `goal` are staged. Git writes the files
     /// first, and leaves them when a lock or a hook then keeps the branch from moving.
-    pub(super) fn undo_checkout(&self, goal: Oid) -> Result<(), RepoError> {
-        let goal = goal.to_string();
-        let diff = self
-            .git("diff-index")
-            .args(["--cached", "--quiet", &goal, "--"]);
-        if diff.output()?.status.success() {
-            // Git refuses if that would lose an edit. The caller reports the first failure.
-            self.git("read-tree")
-                .args(["-m", "-u", &goal, "HEAD"])
-                .output()?;
+    fn undo_checkout(&self, branch: &str, old: Oid, goal: Oid) -> Result<(), RepoError> {
+        let diff = self.git("diff-index").args(["--cached", "--quiet", &goal.to_string(), "--"]);
+        if !diff.output()?.status.success() || self.read(branch)? != Some(old) {
+            return Ok(());
+        }
+        // Git refuses if that would lose an edit. The caller reports the first failure.
+        let change_files = |from: Oid, to: Oid| {
+            self.git("read-tree").args(["-m", "-u", &from.to_string(), &to.to_string()]).output()
+        };
+        change_files(goal, old)?;
+        // The lock may have been that of her own `git pull`.
+        if self.read(branch)? == Some(goal) {
+            change_files(old, goal)?;
         }
         Ok(())
     }
@@ -301,8 +306,6 @@ mod tests {
             "#!/bin/sh\n! grep -q refs/heads/\n",
         );
         assert!(repo.catch_up(&branch, two).unwrap().is_err());
-        assert_clean_at(one);
-        assert!(repo.move_head(two).is_err());
         assert_clean_at(one);
         sandbox.hook(&repo, "reference-transaction", "#!/bin/sh\n");
 

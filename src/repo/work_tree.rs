@@ -98,10 +98,7 @@ impl Repo {
             .args(["--quiet", "--no-overwrite-ignore", &place]);
         match switch.arg(to.to_string()).shown().run() {
             // Git also fails after the move, with the status of a `post-checkout` hook.
-            Err(error) if self.resolve("HEAD")? != Some(to) => {
-                self.undo_checkout(to)?;
-                Err(error.into())
-            }
+            Err(error) if self.resolve("HEAD")? != Some(to) => Err(error.into()),
             _ => Ok(()),
         }
     }
