@@ -83,8 +83,8 @@ impl Repo {
             let output = merge.arg(to.to_string()).shown().output()?;
             if !output.status.success() {
                 if let Some(old) = old {
-self.undo_checkout(branch, old, to)?;
-}
+                    self.undo_checkout(branch, old, to)?;
+                }
                 return Ok(Err(output.message()));
             }
             if self.is_on("submodule.recurse")? {
@@ -145,13 +145,17 @@ self.undo_checkout(branch, old, to)?;
     /// Brings back the files of `old` if exactly those of `goal` are staged. Git writes the files
     /// first, and leaves them when a lock or a hook then keeps the branch from moving.
     fn undo_checkout(&self, branch: &str, old: Oid, goal: Oid) -> Result<(), RepoError> {
-        let diff = self.git("diff-index").args(["--cached", "--quiet", &goal.to_string(), "--"]);
+        let diff = self
+            .git("diff-index")
+            .args(["--cached", "--quiet", &goal.to_string(), "--"]);
         if !diff.output()?.status.success() || self.read(branch)? != Some(old) {
             return Ok(());
         }
         // Git refuses if that would lose an edit. The caller reports the first failure.
         let change_files = |from: Oid, to: Oid| {
-            self.git("read-tree").args(["-m", "-u", &from.to_string(), &to.to_string()]).output()
+            self.git("read-tree")
+                .args(["-m", "-u", &from.to_string(), &to.to_string()])
+                .output()
         };
         change_files(goal, old)?;
         // The lock may have been that of her own `git pull`.

@@ -28,7 +28,7 @@ pub(crate) struct Waiters {
 
 #[derive(Default)]
 struct State {
-    /// A hash of the ledger's refs, so that it means the same after a restart.
+    /// A hash of the ledger's refs and of who waits for whom. It means the same after a restart.
     ledger: u64,
     changes: BTreeMap<EntryId, Awaited>,
 }
@@ -108,7 +108,8 @@ impl Waiters {
         open: &BTreeMap<EntryId, ProposalView>,
         waiting: &BTreeMap<EntryId, EntryId>,
     ) {
-        let ledger = BuildHasherDefault::<DefaultHasher>::new().hash_one(&session.loaded.tips);
+        let ledger =
+            BuildHasherDefault::<DefaultHasher>::new().hash_one((&session.loaded.tips, waiting));
         self.update(ledger, |id| match open.get(&id) {
             _ if waiting.contains_key(&id) => false,
             Some(view) => !is_on_its_way(view),

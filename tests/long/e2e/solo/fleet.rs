@@ -117,12 +117,23 @@ fn killed_authors_that_come_back_together_propose_each_change_once() {
         ));
         assert_eq!(killed.code, 137, "{point}: {killed:?}");
     }
-    solo.works(&format!(
-        "for name in {names} {names}; do git -C ../$name quorum propose --wait --timeout=300 &
-         all=\"$all $!\"; done; for id in $all; do wait $id || exit; done"
+    let outputs = solo.sh(&format!(
+        "for name in {names} {names}; do
+         git -C ../$name quorum propose --wait --timeout=300 --json >$(mktemp ../out.XXXXXX) & done
+         wait; cat ../out.*"
     ));
+    assert_eq!(outputs.out.lines().count(), 2 * points.len());
+    for line in outputs.out.lines() {
+        let output: serde_json::Value = serde_json::from_str(line).unwrap();
+        // The next author pushes what a killed one has signed, so that may have landed by now.
+        assert!(
+            output["ok"] == true || output["code"] == "NOTHING_TO_PROPOSE",
+            "{output}"
+        );
+    }
     let titles = proposed_titles(&solo);
     for point in points {
+        assert!(solo.has(point), "{point}");
         assert_eq!(
             titles.iter().filter(|it| *it == point).count(),
             1,
