@@ -5,7 +5,7 @@ use crate::cli::style::{Role, Text};
 use crate::quote;
 
 /// A longer cell moves the rest of its own row, and does not widen its column.
-const WIDEST_COLUMN: usize = 44;
+const WIDEST_COLUMN: usize = 52;
 
 pub fn page(document: &Document) -> Text {
     let scope = format!("{}. {}", document.title, document.scope);

@@ -6,11 +6,12 @@ use super::facts::{Extent, Facts};
 use crate::cli::report::document::{Block, Cell, Item, Link, Section, Severity};
 use crate::cli::texts::{bypass, defects, earlier, merges, records};
 use crate::client::Bounded;
-use crate::client::evidence::audit::report::{Question, Report};
+use crate::client::evidence::audit::ReportWithMerges;
+use crate::client::evidence::audit::report::{DecisionRow, Question};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::records::{ChangeRecord, ChangeState, Weight};
 use crate::client::evidence::verify::{ViolationKind, ViolationView};
-use crate::wording::{fault_kind, fault_rule};
+use crate::wording::{fault_kind, fault_rule, with_and};
 
 impl Item {
     fn new(severity: Severity, label: &'static str, subject: impl Into<Cell>) -> Self {
@@ -45,7 +46,8 @@ pub fn of(facts: &Facts<'_>) -> Vec<Item> {
 }
 
 /// Adds what only the decisions show, such as a charter that weakens a rule.
-pub fn of_audit(facts: &Facts<'_>, report: &Report) -> Vec<Item> {
+pub fn of_audit(facts: &Facts<'_>, view: &ReportWithMerges) -> Vec<Item> {
+    let report = &view.report;
     let mut items = of_ledger(facts);
     if !report.population.is_complete {
         let text = "the counts of decisions do not add up, so this report may lack some";
@@ -54,28 +56,11 @@ pub fn of_audit(facts: &Facts<'_>, report: &Report) -> Vec<Item> {
     let violating = BTreeSet::from_iter(facts.violations.iter().flat_map(|it| &it.decisions));
     let mut of_decisions = BTreeMap::new();
     for row in &report.decisions {
-        let dossier = &row.dossier;
-        let labelled = Vec::from_iter(
-            row.exceptions
-                .iter()
-                .filter_map(|it| Some((label_of(*it, facts.extent)?, it.meaning()))),
-        );
-        if let Some((label, _)) = labelled.first()
-            && !violating.contains(&dossier.proposal)
+        let id = row.dossier.proposal;
+        if !violating.contains(&id)
+            && let Some(item) = of_decision(view, row, facts.extent)
         {
-            let subject = Cell {
-                text: format!(
-                    "\"{}\" by {}, {}",
-                    dossier.title,
-                    dossier.proposer.name,
-                    records::day(&dossier.proposed)
-                ),
-                link: Some(Link::Decision(dossier.proposal)),
-            };
-            let meanings = labelled.iter().map(|(_, meaning)| (*meaning).to_owned());
-            let item = Item::new(Severity::Exception, label, subject)
-                .with_details(meanings.chain(row.problem.clone()));
-            of_decisions.insert(dossier.proposal, item);
+            of_decisions.insert(id, item);
         }
     }
     for record in facts.records {
@@ -91,6 +76,35 @@ pub fn of_audit(facts: &Facts<'_>, report: &Report) -> Vec<Item> {
             .filter_map(|row| of_decisions.remove(&row.dossier.proposal)),
     );
     items
+}
+
+fn of_decision(view: &ReportWithMerges, row: &DecisionRow, extent: Extent) -> Option<Item> {
+    let label = row.exceptions.iter().find_map(|it| label_of(*it, extent))?;
+    let dossier = &row.dossier;
+    let subject = Cell {
+        text: format!(
+            "\"{}\" by {}, {}",
+            dossier.title,
+            dossier.proposer.name,
+            records::day(&dossier.proposed)
+        ),
+        link: Some(Link::Decision(dossier.proposal)),
+    };
+    let questions = row
+        .exceptions
+        .iter()
+        .filter(|it| label_of(**it, extent).is_some());
+    let meanings = questions.map(|question| match view.powers.get(&dossier.proposal) {
+        Some(powers) if *question == Question::WeakensRule => format!(
+            "these rules are gone, narrower, or open to more members: {}",
+            with_and(&powers.weakened)
+        ),
+        _ => question.meaning().to_owned(),
+    });
+    Some(
+        Item::new(Severity::Exception, label, subject)
+            .with_details(meanings.chain(row.problem.clone())),
+    )
 }
 
 /// Returns `None` for a plain fact, and for whatever a record or a violation says already.

@@ -21,9 +21,15 @@ pub fn section(view: &ReportWithMerges) -> Option<Section> {
     let rows = report
         .charters
         .iter()
-        .map(|it| charter(it, decisions.get(&it.charter).copied()));
+        .map(|it| charter(view, it, decisions.get(&it.charter).copied()));
     let charters = Table::new(
-        &["Since", "Quorum", "Voters", "Without a vote"],
+        &[
+            "Since",
+            "Quorum",
+            "Voters",
+            "Can override",
+            "Without a vote",
+        ],
         rows.collect(),
     );
 
@@ -47,7 +53,7 @@ pub fn section(view: &ReportWithMerges) -> Option<Section> {
 }
 
 /// `decision` is `None` for the first charter, and for one outside the period.
-fn charter(period: &CharterPeriod, decision: Option<&DecisionRow>) -> Row {
+fn charter(view: &ReportWithMerges, period: &CharterPeriod, decision: Option<&DecisionRow>) -> Row {
     let mut notes = Vec::new();
     if let Some(title) = &period.title {
         notes.push(format!(
@@ -55,11 +61,17 @@ fn charter(period: &CharterPeriod, decision: Option<&DecisionRow>) -> Row {
             decision.map(adoption).unwrap_or_default()
         ));
     }
-    notes.extend_from_slice(period.news());
+    notes.extend_from_slice(&period.changes);
     let cells = [
         day(&period.since).to_owned(),
         format!("{} of {}", period.quorum, period.voters),
         members(period, true),
+        with_commas(
+            view.powers
+                .get(&period.charter)
+                .iter()
+                .flat_map(|it| &it.overriders),
+        ),
         members(period, false),
     ];
     Row::new(cells).with_notes(notes)

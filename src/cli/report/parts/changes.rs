@@ -52,16 +52,18 @@ pub fn on_each_ref(facts: &Facts<'_>, exceptions: &[Exception], limit: usize) ->
                 .filter(|id| ids.contains(id))
                 .count();
             if count > 0 {
-                counts.push(format!("{count} of {} {text}", all.len()));
+                counts.push(format!("{count} {text}"));
             }
         }
+        let summary =
+            (!counts.is_empty()).then(|| format!("Of {}: {}.", all.len(), counts.join("; ")));
         let Bounded { shown, more } =
             cut(all, limit, |it| it.is_outvoted() || concern(it).is_some());
         let table = Table::new(&COLUMNS, shown.iter().map(|it| row(facts, it)).collect());
         let blocks = vec![
             Block::Table(table),
             Block::left_out(more),
-            Block::Lines(counts),
+            Block::Lines(Vec::from_iter(summary)),
         ];
         sections.extend(Section::of(format!("Changes on {}", name.short()), blocks));
     }
@@ -105,12 +107,20 @@ fn row(facts: &Facts<'_>, record: &ChangeRecord) -> Row {
         },
         title(record),
         records::author(record).into(),
-        with_commas(records::approvers(record)).into(),
+        approved_by(record).into(),
         with_commas(records::checks(record)).into(),
         record.merged_by.clone().unwrap_or_default().into(),
         attention.to_owned().into(),
     ];
     Row::new(cells).with_notes(notes)
+}
+
+fn approved_by(record: &ChangeRecord) -> String {
+    match records::approvers(record).as_slice() {
+        [] if record.proposal.is_none() => records::NOT_RECORDED.to_owned(),
+        [] => "no reviewer".to_owned(),
+        names => with_commas(names),
+    }
 }
 
 fn title(record: &ChangeRecord) -> Cell {

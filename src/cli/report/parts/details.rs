@@ -113,6 +113,13 @@ fn ledger(view: &ReportWithMerges) -> Option<Section> {
     for (subject, decided, listed) in counts_by_subject(subjects) {
         lines.push(format!("{subject}: {decided} decided, {listed} listed"));
     }
+    if let Some(charter) = report.charters.last() {
+        lines.push(format!(
+            "the charter in force protects {}",
+            with_commas(&charter.protects)
+        ));
+        lines.extend_from_slice(&charter.policy);
+    }
     lines.extend(report.delays.as_ref().map(delay_words));
     lines.push(
         "If another clone has a higher number for a member, this one lacks entries:".to_owned(),

@@ -21,7 +21,7 @@ use facts::Facts;
 pub fn audit(view: &ReportWithMerges, limit: usize) -> Document {
     let ReportWithMerges { report, table, .. } = view;
     let facts = Facts::of_audit(view);
-    let items = attention::of_audit(&facts, report);
+    let items = attention::of_audit(&facts, view);
     let mut verdict = verdict::of(&facts, &items);
     if items.is_empty() {
         verdict

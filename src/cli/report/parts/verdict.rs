@@ -8,7 +8,7 @@ use crate::charter::RefName;
 use crate::cli::report::document::{Item, Severity, Verdict};
 use crate::cli::style::Role;
 use crate::client::evidence::freshness::Freshness;
-use crate::client::evidence::records::{ChangeRecord, ChangeState, ExceptionKind};
+use crate::client::evidence::records::{ApprovalBasis, ChangeRecord, ChangeState, ExceptionKind};
 use crate::client::evidence::verify::{ViolationKind, ViolationView};
 use crate::quote;
 use crate::wording::{counted, with_and, with_commas};
@@ -39,6 +39,15 @@ pub fn of(facts: &Facts<'_>, items: &[Item]) -> Verdict {
         }
         None => (Role::Good, "Verified"),
     };
+    let overridden = facts
+        .records
+        .iter()
+        .filter(|it| rests_on_one_person(it))
+        .count();
+    if overridden > 0 {
+        let changes = counted(overridden, "other change");
+        details.push(format!("An owner or a maintainer approved {changes} in place of reviewers, which the rules allow."));
+    }
     details.extend(concerns(facts, items));
     let outvoted = facts.records.iter().filter(|it| it.is_outvoted()).count();
     if outvoted > 0 {
@@ -65,7 +74,10 @@ fn approvals(facts: &Facts<'_>) -> String {
     let mut changes = Vec::from_iter(facts.records);
     changes.retain(|it| it.state != ChangeState::Missing && !facts.freshness.may_lack(it));
     let total = changes.len();
-    let approved = changes.iter().filter(|it| has_quorum(it)).count();
+    let approved = changes
+        .iter()
+        .filter(|it| it.state != ChangeState::Gap && !rests_on_one_person(it))
+        .count();
     // What came in past the gate has no record, so these would not be all changes.
     let is_complete = facts.violations.is_empty() && facts.moves.is_empty();
     let share = match total {
@@ -78,12 +90,20 @@ fn approvals(facts: &Facts<'_>) -> String {
     format!("a quorum approved {share} on {place}")
 }
 
-fn has_quorum(record: &ChangeRecord) -> bool {
+/// Returns whether a change passed only because an owner or a maintainer set reviews aside.
+fn rests_on_one_person(record: &ChangeRecord) -> bool {
+    let people = record.approvers.people.iter();
+    let signed = record.approvers.models.len()
+        + people
+            .filter(|it| it.basis == ApprovalBasis::Signed)
+            .count();
+    let is_short = record.quorum.is_some_and(|it| signed < it.needed);
     record.state != ChangeState::Gap
-        && record
-            .exceptions
-            .iter()
-            .all(|it| it.kind != ExceptionKind::Override)
+        && record.exceptions.iter().any(|it| match it.kind {
+            ExceptionKind::Override => true,
+            ExceptionKind::Accepted | ExceptionKind::Dismissed => is_short,
+            _ => false,
+        })
 }
 
 /// Names the refs, each with the value that was checked. A remote's value counts before a local one.

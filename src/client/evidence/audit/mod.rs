@@ -1,6 +1,7 @@
 //! The report for auditors: every decision that this clone knows, what is unusual about them, and
 //! what the report cannot show. Checks every signature again and trusts no cache.
 
+pub(crate) mod charters;
 pub(crate) mod panels;
 mod period;
 mod questions;
@@ -29,25 +30,25 @@ use crate::analysis::reviewers::reviewers;
 use crate::audit::Strictness;
 use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
-use crate::audit::weakening::weakenings;
-use crate::charter::{Charter, Member, MemberKind, RefName};
+use crate::charter::{MemberKind, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::proposal::ProposalState;
 use crate::client::error::Result;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Context, NextStep};
-use crate::consensus::{ConditionKind, Subject, Tally};
+use crate::consensus::{Subject, Tally};
 use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::time::rfc3339;
-use crate::wording::{charter_changes, describe_policy};
+use charters::Powers;
+pub(crate) use charters::charter_periods;
 use period::{Moment, Moments, Period};
 use questions::{approval_matrix, delays, exceptions};
 use report::Question::AgentsOnly;
 use report::{
-    CharterMember, CharterPeriod, DecisionRow, LaneEnd, Population, Report, Sample, SubjectCount,
-    Undecided, UnexplainedMove, changes,
+    DecisionRow, LaneEnd, Population, Report, Sample, SubjectCount, Undecided, UnexplainedMove,
+    changes,
 };
 use rows::{RowMaker, carrying_batch, decided, was_brought};
 use table::{MergeTable, Selection};
@@ -68,12 +69,11 @@ pub struct Audit {
 }
 
 /// What the report cannot show, whatever it lists.
-const NOT_SHOWN: [&str; 5] = [
+const NOT_SHOWN: [&str; 4] = [
     "An approval shows that a key signed. It does not show who held the key, or read the change.",
-    "Times, branch names, credits and the kinds of members are claims of whoever signed them.",
-    "A server can hide entries from a clone. `git quorum compare` checks this one against another.",
+    "Times, branch names, credits, test logs and the kinds of members are their signers' claims.",
+    "A server can hide entries from a clone. Only a comparison with another copy shows that.",
     "Unprotected branches are not covered, nor is a push that was undone before anybody saw it.",
-    "Logs and other evidence that reviews name are kept elsewhere, and were not checked.",
 ];
 
 /// The caveat that the report adds if nobody vouched for the ledger id.
@@ -89,10 +89,9 @@ pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to 
      A member can wait, vary its words and claim any time. Faults that nobody found are not counted.";
 
 /// The caveats that the report adds if a forge has merged a branch.
-const FORGE_NOT_SHOWN: [&str; 3] = [
-    "Merges, approvals and waivers on the forge are the panel's observations, not signatures.",
+const FORGE_NOT_SHOWN: [&str; 2] = [
+    "Accounts, merges, reviews and CI on the forge are what it showed the panel, not signatures.",
     "Only the files after each merge are verified, and not messages or the commits in a request.",
-    "The voters trust the forge for the order of merges, for accounts and for the results of its CI.",
 ];
 
 /// What this clone knows about the decisions of a period, and about what a forge has merged.
@@ -112,6 +111,9 @@ pub(crate) struct ReportWithMerges {
     pub repository: Option<String>,
     #[serde(skip)]
     pub freshness: Freshness,
+    /// What each charter means for authority.
+    #[serde(skip)]
+    pub powers: HashMap<EntryId, Powers>,
     /// Whether `table` was read from the ledger.
     #[serde(skip)]
     pub has_records: bool,
@@ -130,6 +132,7 @@ impl ReportWithMerges {
             earlier_ledgers: Vec::new(),
             repository: None,
             freshness: Freshness::default(),
+            powers: HashMap::new(),
             has_records: false,
         }
     }
@@ -348,6 +351,7 @@ fn report_on(
         earlier_ledgers: earlier_ledgers(session)?,
         repository: repository::name_of(session)?,
         freshness,
+        powers: charters::powers(tally),
         has_records: true,
     })
 }
@@ -488,49 +492,4 @@ fn undecided(
     }
     found.sort_by(|a, b| (&a.proposed, a.proposal).cmp(&(&b.proposed, b.proposal)));
     Ok(found)
-}
-
-/// Lists the charters that were in force, the first one first.
-pub(crate) fn charter_periods(tally: &Tally) -> Vec<CharterPeriod> {
-    let moments = Moments::new(tally);
-    let mut lineage: Vec<_> = tally.dag().lineage(tally.charter_in_force()).collect();
-    lineage.reverse();
-    let mut before: Option<&Charter> = None;
-    let mut found = Vec::new();
-    for (id, node) in lineage {
-        let charter = &node.charter;
-        let since = moments.of_decision_or_entry(id);
-        let change = tally.charter_change(id);
-        let mut changes = before.map_or(Vec::new(), |before| charter_changes(before, charter));
-        for weakening in weakenings(tally, id).iter().filter(|it| !it.is_dropped) {
-            let kind = match weakening.kind {
-                ConditionKind::Check => "check",
-                _ => "requirement",
-            };
-            changes.push(format!("so it WEAKENS the {kind} {}", weakening.name));
-        }
-        found.push(CharterPeriod {
-            charter: id,
-            since: since.map_or(String::new(), |moment| rfc3339(moment.time)),
-            title: change.map(|change| change.title.clone()),
-            quorum: charter.threshold().q,
-            voters: charter.threshold().n,
-            members: charter.members().iter().map(view_member).collect(),
-            protects: charter.protected().to_vec(),
-            policy: describe_policy(charter),
-            changes,
-        });
-        before = Some(charter);
-    }
-    found
-}
-
-fn view_member(member: &Member) -> CharterMember {
-    CharterMember {
-        name: member.name.clone(),
-        kind: member.kind,
-        domain: member.domain.clone(),
-        vote: member.vote,
-        roles: member.roles.clone(),
-    }
 }

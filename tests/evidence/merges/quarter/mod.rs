@@ -207,6 +207,12 @@ fn the_audit_of_a_quarter_names_ten_irregular_events_and_who_is_responsible() {
             assert!(format == "csv" || text.contains(caveat), "{format}");
         }
     }
+    // Three changes are gaps, and three rest on an override, an acceptance or a dismissal.
+    let verdict = auditor.run(&["verify"]).out;
+    assert!(
+        verdict.contains("approved 13 of 19 changes") && verdict.contains("3 other changes"),
+        "{verdict}"
+    );
     let run = "codex ran codex 2.1 with the model gpt-5\n";
     let text = auditor.run(&["audit", "--all"]).out;
     assert!(text.contains(run) && !text.contains(&format!("{run}    {run}")));
@@ -338,4 +344,43 @@ fn check_why(plain: &Seat, ledger: &str) {
         gap.contains("Known defect") && gap.contains("Responsible: dana"),
         "{gap}"
     );
+}
+
+mod on_demand {
+    use git_quorum::id::ObjectFormat;
+
+    use super::Team;
+    use crate::fixtures::evidence::merges::scene::publish;
+    use crate::forge_lab::files::create_repository;
+
+    /// Writes the repositories `3.git`, `300.git` and `3000.git` into `$GIT_QUORUM_HISTORIES`, for
+    /// judging the layout of reports. Each line of the file `findings` there becomes a known defect.
+    #[test]
+    #[ignore = "writes files"]
+    fn write_histories() {
+        let directory = std::path::PathBuf::from(std::env::var_os("GIT_QUORUM_HISTORIES").unwrap());
+        let text = std::fs::read_to_string(directory.join("findings")).unwrap();
+        let mut findings = text.lines();
+        let mut team = Team::new();
+        for number in 1..=3000 {
+            let title = format!("Move endpoint {number} to the new client");
+            let edits = [("client.py", title.as_str())];
+            if number % 30 == 2
+                && let Some(finding) = findings.next()
+            {
+                let request = team.open("dana", &title, &edits);
+                team.reject(&request, finding);
+                team.relay(&request, finding, "accepted", "bea", "We fix it next week.");
+                team.pass_ci(&request);
+                team.merge(&request, "dana", &[]);
+            } else {
+                team.ordinary("bob", &title, &edits);
+            }
+            if [3, 300, 3000].contains(&number) {
+                let git_dir = directory.join(format!("{number}.git"));
+                create_repository(&git_dir, ObjectFormat::Sha1);
+                publish(&team.forge, &git_dir);
+            }
+        }
+    }
 }
