@@ -17,7 +17,7 @@ use crate::id::{EntryId, Oid};
 use crate::install::{ForeignHooks, is_installed, lacking_refspecs, why_not_run};
 use crate::quote::shell_word;
 use crate::repo::{RefEdit, RefError, Repo, RepoError, TransportError};
-use crate::store::{Loaded, load_with_incoming};
+use crate::store::{Loaded, find_ledgers, load_with_incoming};
 
 const INSTALL: &str = "git quorum install";
 
@@ -33,8 +33,13 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
         holds: "this clone has joined a ledger, and trusts no other",
         missing: "this clone has not joined a ledger",
     };
+    let mend = if pinned.is_none() && !repo.has_remotes()? && find_ledgers(repo)?.is_empty() {
+        "create one for your team: git quorum team new NAME..."
+    } else {
+        "git quorum join"
+    };
     // This comes before the hooks, which cannot be installed without a ledger.
-    findings.need("pinned", pinned.is_some(), wording, "git quorum join");
+    findings.need("pinned", pinned.is_some(), wording, mend);
     report_silenced(&ForeignHooks::of(repo)?, INSTALL, &mut findings);
     examine_installation(repo, &mut findings);
     if let Some(ledger) = pinned {

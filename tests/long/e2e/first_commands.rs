@@ -83,19 +83,25 @@ impl Newcomer {
     fn follow_hints(&self, first: &str) {
         let (mut succeeded, mut text) = typed(&self.seat, first);
         let mut story = format!("$ {first}\n{text}");
+        let mut last = first.to_owned();
+        let mut repeat = None;
         for _ in 0..MAX_STEPS {
             if succeeded {
                 break;
             }
-            let (seat, step) = self
-                .choose(&text)
-                .unwrap_or_else(|| panic!("No hint helps:\n{story}"));
+            let chosen = repeat.take().or_else(|| self.choose(&text));
+            let (seat, step) = chosen.unwrap_or_else(|| panic!("No hint helps:\n{story}"));
+            if text.contains("then run this command again") {
+                repeat = Some((seat, last));
+            }
             (succeeded, text) = typed(seat, &step);
             story += &format!("$ {step}\n{text}");
-            if succeeded {
+            // Her own command with a further option gives her what she wanted.
+            if succeeded && !step.starts_with(first) {
                 (succeeded, text) = typed(&self.seat, first);
                 story += &format!("$ {first}\n{text}");
             }
+            last = step;
         }
         assert!(succeeded, "The hints take too many steps:\n{story}");
     }
@@ -112,7 +118,10 @@ impl Newcomer {
             for (capitals, value) in &self.knows {
                 command = command.replace(capitals, value);
             }
-            if !command.contains(char::is_uppercase) {
+            if !command
+                .split(' ')
+                .any(|word| word.starts_with(char::is_uppercase))
+            {
                 let seat = if words.contains("in a clone") {
                     &self.clone
                 } else {

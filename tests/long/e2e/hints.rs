@@ -121,7 +121,7 @@ fn a_refused_push_is_proposed_as_the_gate_says() {
 
 #[test]
 fn the_gate_and_the_hook_name_what_holds_a_change_up() {
-    let team = Team::new(&FOUR);
+    let team = Team::with_options(&FOUR, &["--check", "true"]);
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
         panic!()
     };
@@ -137,10 +137,14 @@ fn the_gate_and_the_hook_name_what_holds_a_change_up() {
     };
     bob.ok(&["reject", &proposal, "-m", "No."]);
     both_say("it was rejected by bob");
-    bob.run(&["check", &proposal, "--name", "lint", "--fail", "-m", "No."]);
-    both_say("it has 1 failed check: lint");
-    carol.approve(&proposal);
-    dave.approve(&proposal);
+    bob.ok(&["check", &proposal, "--name", "tests", "--fail", "-m", "No."]);
+    both_say("it has 1 failed check: tests");
+    for seat in [carol, dave] {
+        seat.ok(&[
+            "check", &proposal, "--name", "tests", "--pass", "-m", "Yes.",
+        ]);
+        seat.approve(&proposal);
+    }
     both_say("it needs votes, which `git quorum sync` casts");
 }
 
