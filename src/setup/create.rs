@@ -195,7 +195,7 @@ pub(super) fn successor(
     let ci = choose_ci(site, Some(&earlier), &request, forge)?;
     if signed.is_none() && request.reviewers.is_empty() {
         detect::add_reviewers(site, &mut request)?;
-        if !has_ci(ci.as_ref(), forge) {
+        if !ci_overview(ci.as_ref(), forge).tests_changes() {
             detect::add_tests(site, (&source, commit), &mut request)?;
         }
     }
@@ -288,10 +288,10 @@ fn choose_ci(
     forge.map_or(Ok(None), |it| ci::choose(site, earlier, request, &it.ci))
 }
 
-fn has_ci(choice: Option<&CiChoice>, forge: Option<&Connection>) -> bool {
+fn ci_overview(choice: Option<&CiChoice>, forge: Option<&Connection>) -> CiOverview {
     match (choice, forge) {
-        (Some(choice), Some(forge)) => CiOverview::of(choice, &forge.ci, None).tests_changes(),
-        _ => false,
+        (Some(choice), Some(forge)) => CiOverview::of(choice, &forge.ci, None),
+        _ => CiOverview::default(),
     }
 }
 
@@ -335,9 +335,14 @@ impl<'a> Plan<'a> {
         commit: Oid,
     ) -> Result<Self> {
         let ci = choose_ci(site, None, &request, forge)?;
+        let overview = ci_overview(ci.as_ref(), forge);
         if request.reviewers.is_empty() {
             detect::add_reviewers(site, &mut request)?;
         } else if request.check.is_some() || site.person.is_none() {
+            // A script gets only the tests that it names, unless it may take a review for its CI.
+            if !overview.tests_changes() && !overview.advice.is_empty() {
+                detect::add_tests(site, (site.repo, commit), &mut request)?;
+            }
             let plan = Self::make(site, (request, forge), ci.as_ref(), branch, None)?;
             plan.lines()?.iter().for_each(|line| site.tell(line));
             for line in plan.left_out(site, commit)? {
@@ -345,13 +350,13 @@ impl<'a> Plan<'a> {
             }
             return Ok(plan);
         }
-        if !has_ci(ci.as_ref(), forge) {
+        if !overview.tests_changes() {
             detect::add_tests(site, (site.repo, commit), &mut request)?;
         }
         let Some(person) = site.person else {
             return Self::make(site, (request, forge), ci.as_ref(), branch, None);
         };
-        if request.check.is_none() && !has_ci(ci.as_ref(), forge) {
+        if request.check.is_none() && !overview.tests_changes() {
             if forge.is_some() {
                 person.tell("The panel expects no CI on the forge. --expect NAME names it.");
             }

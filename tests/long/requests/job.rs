@@ -81,3 +81,19 @@ fn a_job_reviews_only_its_request_and_leaves_no_stale_result_in_its_comment() {
     job.no(1, "NO_RESULT", &late);
     assert_eq!(only_comment(), failure);
 }
+
+#[test]
+fn a_panel_takes_the_projects_tests_if_its_only_workflow_is_such_a_job() {
+    let hosted = Hosted::unstarted();
+    let advice = "{on: pull_request, jobs: {a: {steps: [{uses: ann/git-quorum@1}]}}}";
+    for (file, text) in [
+        (".github/workflows/review.yml", advice),
+        ("Makefile", "test:\n\ttrue\n"),
+    ] {
+        hosted.project.commit(&hosted.ann, "main", file, text);
+    }
+    hosted.instruct_agents();
+    let started = hosted.start(&[]);
+    assert_eq!(started["pull_requests"]["expected"], json!([]));
+    assert!(hosted.charter().to_string().contains("make "));
+}
