@@ -16,7 +16,7 @@ use crate::client::changes::finding_likeness::{is_same, latest_forms};
 use crate::client::changes::finding_state::{
     FindingState, TrackedFinding, dismissed_findings, findings_without_maintainers,
 };
-use crate::client::changes::forge::inherited;
+use crate::client::changes::forge::inherited_findings::open_findings;
 use crate::client::changes::successor::replaced_changes;
 use crate::client::changes::test_result::{TestedAs, test_results};
 use crate::client::design::{Design, DesignText, is_design_decision};
@@ -157,7 +157,7 @@ impl Assignment {
             open.retain(|it| it.member != old.member || !is_same(&it.finding, &old.finding));
         }
         let first = session.change_id(id);
-        let inherited = inherited::open_findings(tally, charter, first, reviewer, "");
+        let inherited = open_findings(tally, charter, first, reviewer, "");
         open.retain(|it| inherited.iter().all(|old| old.finding != it.finding));
         let shown = [inherited.as_slice(), &open].concat();
         let mut text = briefing::findings(briefing::EARLIER, &shown);

@@ -336,11 +336,15 @@ pub fn step(next: &NextStep) -> Hint {
             format!("git quorum join --as NAME --key FILE --genesis {ledger}"),
         ),
         NextStep::Succeed { ledger, accept } => {
-            let accept = if *accept { " --accept" } else { "" };
-            Hint::command(format!(
-                "git quorum switch-ledger {}{accept}",
-                ledger.short()
-            ))
+            let command = format!("git quorum switch-ledger {}", ledger.short());
+            if *accept {
+                Hint::both(
+                    format!("only if the other members agree: {command} --accept"),
+                    format!("{command} --accept"),
+                )
+            } else {
+                Hint::command(command)
+            }
         }
         NextStep::AskFounder => {
             Hint::words("ask the ledger's creator for its id, and whether this is the right remote")

@@ -8,13 +8,13 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::consent::Consent;
 use super::fault::FaultView;
 use super::unexplained::unexplained_moves;
 use super::violation::{verify_with_progress, view_violation};
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::{Location, RefAudit, Strictness, audit_ref};
 use crate::client::session::{Session, find_id};
-use crate::client::setup::consent::Consent;
 use crate::client::{Code, Error, Result};
 use crate::consensus::NotASuccessor;
 use crate::id::EntryId;

@@ -8,6 +8,7 @@ pub mod audit;
 pub mod certificate;
 pub mod checkpoint;
 pub mod compare;
+pub(crate) mod consent;
 pub mod decision_record;
 pub(crate) mod earlier;
 pub mod export;

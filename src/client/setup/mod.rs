@@ -1,6 +1,5 @@
 //! Creating a ledger, joining it, and installing its hooks.
 
-pub(crate) mod consent;
 pub mod doctor;
 pub(crate) mod handover;
 pub mod init;

@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::consent::Consent;
 use super::handover::{check_handovers, handover_items};
 use super::init::{Creator, Founded, Init, founded};
 use super::settings::remember;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
+use crate::client::evidence::consent::Consent;
 use crate::client::session::published::{Geneses, Genesis, PROPOSED};
 use crate::client::session::remote::PushReply;
 use crate::client::session::{Session, choose_remote, find_id};

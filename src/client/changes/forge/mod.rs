@@ -7,6 +7,7 @@ pub(crate) mod branches;
 pub(crate) mod clearance;
 pub(crate) mod ending_approvals;
 pub(crate) mod inherited;
+pub(crate) mod inherited_findings;
 pub(super) mod local_change;
 mod lookup;
 mod missed_requests;

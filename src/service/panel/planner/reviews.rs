@@ -11,7 +11,7 @@ use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::Referral;
 use super::situation::{Guard, OpenChange, budget_holder};
 use crate::charter::{MemberKind, MemberName};
-use crate::client::changes::forge::inherited::open_findings;
+use crate::client::changes::forge::inherited_findings::open_findings;
 use crate::client::changes::notice_format::Notice;
 use crate::client::changes::request_versions::{
     VERSIONS, carried_rejections, rejections_of_version, standing_verdict,

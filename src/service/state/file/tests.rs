@@ -52,7 +52,7 @@ fn an_object_is_written_with_its_version_and_read_without_one() {
 
 #[test]
 fn a_damaged_file_counts_as_missing_only_if_it_can_be_rebuilt() {
-    let rebuilt = "service.json ssh-agent request report.json health.json temporary \
+    let rebuilt = "service.json started ssh-agent request report.json health.json temporary \
                    checks-directory warm.json warm-off untried dismissed.json proxy-logins";
     for_each_file(|file, directory| {
         let cut_off = (file.format == Format::Json).then_some(r#"{"field": "o"#);

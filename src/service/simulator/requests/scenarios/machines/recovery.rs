@@ -9,7 +9,7 @@ use crate::charter::{Holders, MemberKind};
 use crate::client::changes::attention::lost_settings;
 use crate::client::changes::notice_format::{Notice, TeamSettings};
 use crate::client::charter::edit::CharterEdit;
-use crate::client::setup::consent::Consent;
+use crate::client::evidence::consent::Consent;
 use crate::service::simulator::panel::{OWNER, member, name};
 
 #[test]
