@@ -155,13 +155,6 @@ pub(super) fn update(
     }
     changes.extend(mode.iter().flat_map(|it| it.lines(&charter)));
     changes.extend(further.lines());
-    let tally = &session.loaded.tally;
-    if !edits.is_empty() || !further.forge_edits().is_empty() {
-        changes.extend(ended_by_charter(tally, &charter));
-    }
-    if is_edited {
-        changes.extend(ended_by_settings(tally, &document.maintainers(), false));
-    }
     if let Some(forge) = forge
         && !forge.is_token_in(&panel)
         && text.contains(TOKEN_FILE)
@@ -187,6 +180,15 @@ pub(super) fn update(
         && (is_edited || !request.requests.maintainers.is_empty());
     if records_maintainers {
         changes.push("The ledger records who the maintainers are.".to_owned());
+    }
+    let tally = &session.loaded.tally;
+    // The first list of maintainers needs a charter that is not the genesis.
+    let restates_charter = records_maintainers && tally.charter_in_force() == ledger;
+    if !edits.is_empty() || !further.forge_edits().is_empty() || restates_charter {
+        changes.extend(ended_by_charter(tally, &charter));
+    }
+    if is_edited {
+        changes.extend(ended_by_settings(tally, &document.maintainers(), false));
     }
     let is_only_renewal = !is_edited && edits.is_empty() && forge.is_none() && panel.is_in_use();
     if !changes.is_empty() || is_edited {

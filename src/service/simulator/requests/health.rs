@@ -52,7 +52,7 @@ impl World {
     pub fn check_health_after(&self, pause: Duration) {
         if self.site.outage.is_some()
             && self.panel().running.is_some()
-            && pause > minutes(1) + Duration::from_secs(10)
+            && pause > Duration::from_secs(70)
         {
             self.assert_health(0, HealthStatus::Failing);
         }
