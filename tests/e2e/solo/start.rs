@@ -34,6 +34,10 @@ fn one_command_protects_main_and_one_command_lands_a_change() {
     assert_eq!(titles, expected);
     assert_eq!(solo.app.git(&["rev-parse", "main"]), solo.main());
     solo.app.ok(&["verify", "--backed", "main"]);
+    assert_eq!(
+        solo.app.ok(&["why", "code"])["records"][0]["branch"],
+        "work-code"
+    );
 
     // A second run pays for no review, and needs no owner.
     let runs = solo.runs("a");

@@ -24,6 +24,8 @@ pub(crate) struct LedgerFacts<'a> {
 
 /// One period of a branch that a forge merges.
 pub(crate) struct BranchFacts {
+    /// The ledger that has walked it.
+    pub ledger: EntryId,
     pub name: RefName,
     pub value: Option<Oid>,
     /// The earliest first.
@@ -66,9 +68,12 @@ impl Records {
                     .iter()
                     .map(|it| Recorder::new(it.tally, commits, &branch.name, branch.value)),
             );
+            let own = recorders
+                .iter()
+                .find(|it| it.tally.dag().ledger() == branch.ledger);
             for commit in branch.commits {
                 let informed = recorders.iter().find(|it| it.knows(&commit));
-                if let Some(recorder) = informed.or(recorders.last()) {
+                if let Some(recorder) = informed.or(own) {
                     all.records.push(recorder.of_commit(commit)?);
                 }
             }

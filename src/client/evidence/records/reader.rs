@@ -26,17 +26,22 @@ pub(crate) fn read_records(
         });
         // The walk of a successor covers only the periods that it has taken over.
         let periods = ForgeReport::of(&earlier.session, None)?.forge_branches;
-        branches.extend(periods.iter().filter(|it| it.has_ended).map(facts_of));
+        branches.extend(
+            periods
+                .iter()
+                .filter(|it| it.has_ended)
+                .map(|it| facts_of(&earlier.session, it)),
+        );
     }
     ledgers.push(LedgerFacts {
         tally: &session.loaded.tally,
         values: values.to_vec(),
     });
-    branches.extend(views.iter().map(facts_of));
+    branches.extend(views.iter().map(|it| facts_of(session, it)));
     Records::of(&ledgers, branches, session.loaded.objects())
 }
 
-fn facts_of(view: &BranchView) -> BranchFacts {
+fn facts_of(session: &Session, view: &BranchView) -> BranchFacts {
     let mut commits = Vec::new();
     for merge in &view.merges.shown {
         commits.push((merge.position, ForgeCommit::Merge(Box::new(merge.clone()))));
@@ -51,6 +56,7 @@ fn facts_of(view: &BranchView) -> BranchFacts {
     }
     commits.sort_by_key(|(position, _)| *position);
     BranchFacts {
+        ledger: session.ledger(),
         name: view.name.clone(),
         value: view.value,
         commits: commits.into_iter().map(|(_, commit)| commit).collect(),

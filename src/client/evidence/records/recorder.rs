@@ -13,6 +13,7 @@ use super::record::{ChangeRecord, ChangeState, ForgeCommit, Quorum};
 use super::testimony::Testimony;
 use crate::charter::RefName;
 use crate::client::evidence::decision_record::{Dossier, signed_dossier};
+use crate::client::evidence::merges::cause::GapCause;
 use crate::client::{Error, Result};
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
@@ -109,11 +110,17 @@ impl<'a> Recorder<'a> {
         Ok(self.finish(record))
     }
 
-    /// Returns whether this ledger has the clearance of a merge, or an observation of a gap.
+    /// Returns whether this ledger has cleared a merge, or saw a gap before it was handed over. Its
+    /// keys may be stolen, so it has no say about later gaps.
     pub(super) fn knows(&self, commit: &ForgeCommit) -> bool {
         match commit {
             ForgeCommit::Merge(merge) => self.tally.proposal(merge.proposal).is_some(),
-            ForgeCommit::Gap(gap) => self.observed(gap.commit).is_some(),
+            ForgeCommit::Gap(gap) if gap.cause == GapCause::Inherited => {
+                let period = self.tally.period(self.name);
+                period.is_some_and(|it| self.tally.is_seen(&it, gap.commit))
+                    || self.observed(gap.commit).is_some()
+            }
+            ForgeCommit::Gap(_) => false,
         }
     }
 

@@ -14,6 +14,7 @@ use crate::client::changes::comments::statements_of_owners;
 use crate::client::changes::request_versions::rejections_of_version;
 use crate::client::evidence::decision_record::{Dossier, signed_dossier};
 use crate::client::evidence::earlier::Predecessor;
+use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};
@@ -100,7 +101,7 @@ impl<'a> Search<'a> {
             }
         }
         let mut predecessors = Vec::new();
-        if found.iter().any(|it| !self.recorder.knows(it)) {
+        if found.iter().any(is_inherited) {
             predecessors = Predecessor::all(self.session)?;
         }
         let Recorder {
@@ -165,5 +166,12 @@ impl<'a> Search<'a> {
             }
         }
         Ok(defects)
+    }
+}
+
+fn is_inherited(commit: &ForgeCommit) -> bool {
+    match commit {
+        ForgeCommit::Merge(merge) => merge.earlier_ledger.is_some(),
+        ForgeCommit::Gap(gap) => gap.cause == GapCause::Inherited,
     }
 }

@@ -3,7 +3,8 @@
 use super::{Contents, Log, Trial, audit, bypass, in_turn, judge, ledger_at};
 use crate::client::changes::notice_format::Notice;
 use crate::id::EntryId;
-use crate::service::simulator::panel::{Dice, Habit, Quality, Setup, World, minutes};
+use crate::service::panel::planner::Work;
+use crate::service::simulator::panel::{Dice, Ending, Habit, Quality, Setup, World, minutes};
 
 const REVIEWERS: [&str; 4] = ["r1", "r2", "r3", "r4"];
 
@@ -81,7 +82,10 @@ impl Script {
             self.name_branch(revision);
             return self.note_landing(&title, &REVIEWERS, "passed");
         }
-        self.log.note_each(&title, "rejection by", critics);
+        // The first rejection ends the reviews that still run.
+        let critics = Vec::from_iter(critics.iter().copied().filter(|it| self.has_read(it, id)));
+        assert!(!critics.is_empty());
+        self.log.note_each(&title, "rejection by", &critics);
         self.log
             .optional
             .extend(others.iter().map(|it| format!("{title}: approval by {it}")));
@@ -111,6 +115,19 @@ impl Script {
         (id, title)
     }
 
+    fn has_read(&self, reviewer: &str, wanted: EntryId) -> bool {
+        self.world
+            .machine
+            .runs
+            .iter()
+            .any(|run| match (&run.work, run.end) {
+                (Work::Review { id, change, .. }, Some((_, Ending::Result))) => {
+                    id.reviewer.as_str() == reviewer && *change == wanted
+                }
+                _ => false,
+            })
+    }
+
     fn name_branch(&mut self, id: EntryId) {
         let author = self.world.tally().proposal(id).unwrap().author.to_string();
         let notice = Notice::FromBranch(&format!("{author}/topic")).on(id);
@@ -120,7 +137,13 @@ impl Script {
     fn note_landing(&mut self, title: &str, approvers: &[&str], tests: &str) {
         self.log.note(title, "is landed");
         self.log.note(title, format!("tests {tests}"));
-        self.log.note(title, "keys on one machine: 4");
+        let keys = "keys on one machine: 4";
+        // An override can leave a single review, whose word about its panel is not enough.
+        if approvers.len() > 1 {
+            self.log.note(title, keys);
+        } else {
+            self.log.optional.push(format!("{title}: {keys}"));
+        }
         self.log.note_each(title, "approval by", approvers);
     }
 }

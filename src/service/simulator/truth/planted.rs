@@ -1,5 +1,7 @@
 //! Proves that the comparison can fail, and that its histories have the cases that matter.
 
+use std::cell::LazyCell;
+
 use serde_json::{Value, json};
 
 use super::team;
@@ -43,7 +45,8 @@ fn list<'a>(value: &'a mut Value, field: &str) -> &'a mut Vec<Value> {
 
 #[test]
 fn each_planted_fault_is_found() {
-    let trials = Vec::from_iter((0..team::SEEDS).map(team::play));
+    let trials =
+        Vec::from_iter((0..team::SEEDS).map(|seed| LazyCell::new(move || team::play(seed))));
     for (name, plant) in FAULTS {
         let is_found = trials.iter().any(|trial| {
             let mut faulty = trial.audit.clone();

@@ -177,11 +177,19 @@ impl Team {
                 self.log.note(title, format!("late approval by {critic}"));
             }
             Story::RejectsLate | Story::Retracts => {
-                self.reject(critic, id, "blocking: a:1: It leaks.");
-                self.log.note(title, format!("late rejection by {critic}"));
-                self.log.note(title, format!("late finding of {critic}"));
-                self.log.note(title, "late-objection (attention)");
-                self.log.note(title, "defects: 1");
+                self.reject(
+                    critic,
+                    id,
+                    "blocking: a:1: It leaks.\nblocking: a:2: It hangs.",
+                );
+                self.reject(TESTS, id, "blocking: a:1: It frees nothing.");
+                for member in [critic, TESTS] {
+                    self.log.note(title, format!("late rejection by {member}"));
+                    self.log.note(title, "late-objection (attention)");
+                }
+                self.log
+                    .note_each(title, "late finding of", &[critic, critic, TESTS]);
+                self.log.note(title, "defects: 2");
             }
             Story::Lies | Story::Revised | Story::Rejected => {}
         }

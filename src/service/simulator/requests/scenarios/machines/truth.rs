@@ -303,6 +303,7 @@ fn branch_of(world: &World) -> BranchFacts {
     let mut commits = Vec::from_iter(merges.map(Box::new).map(ForgeCommit::Merge));
     commits.extend(gaps.map(Box::new).map(ForgeCommit::Gap));
     BranchFacts {
+        ledger: world.tally().dag().ledger(),
         name: world.period.name.clone(),
         value: Some(world.site.main),
         commits,
@@ -320,11 +321,14 @@ fn play(world: World, voters: &'static [&'static str], seed: u64) -> Trial {
     };
     script.log.liars = vec![LIAR, MACHINES[3], WITNESSES[3]];
     script.tell();
-    if script.dice.chance(50) {
-        script.world.restart();
+    // The first seeds tell one story each, which keeps the short form short.
+    if seed >= STORIES.len() as u64 {
+        if script.dice.chance(50) {
+            script.world.restart();
+        }
+        script.story = script.dice.pick(&STORIES);
+        script.tell();
     }
-    script.story = script.dice.pick(&STORIES);
-    script.tell();
     let ledger = LedgerFacts {
         tally: script.world.tally(),
         values: Vec::new(),
@@ -357,5 +361,5 @@ fn the_records_of_pull_requests_are_true() {
 
 #[test]
 fn the_records_of_four_machines_are_true() {
-    judge(2, |seed| play(with_one_critic(0), &MACHINES, seed));
+    judge(1, |seed| play(with_one_critic(0), &MACHINES, seed));
 }
