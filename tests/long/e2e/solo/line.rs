@@ -88,14 +88,11 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
 
 #[test]
 fn a_branch_with_a_commit_that_a_rewrite_has_removed_joins_no_line() {
-    let solo = started_after("true");
-    let before = solo.main();
-    solo.write("readme", "secret\n");
-    solo.works(&format!(
-        "git quorum propose --wait && git switch -qc mine && echo more >>readme && \
-         git commit -qam More && git switch -qc clean {before} && echo clean >readme && \
-         git commit -qam Clean"
-    ));
+    let solo = started_after("echo secret >readme && git commit -qam Secret && git push -q");
+    solo.works(
+        "git switch -qc mine && echo more >>readme && git commit -qam More && \
+         git switch -qc clean main~ && echo clean >readme && git commit -qam Clean",
+    );
     let rewrite = id(&solo.app.ok(&["propose", "--rewrite", "-m", "Clean"]));
     solo.works(&format!(
         "git quorum approve {rewrite} --as owner --key '{}' --override -m Leak && \

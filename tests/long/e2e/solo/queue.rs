@@ -109,7 +109,6 @@ fn an_approved_change_whose_tests_failed_is_not_shown_as_queued() {
     let solo = panel();
     let ids = propose_at_once(&solo, &["a1", "a2", "a3", "broken"]);
     solo.app.no(6, "CHECK_FAILED", &WAIT);
-    // An author who waits would renew the broken change, which makes it open again.
     solo.write("other", "fine\n");
     solo.app.ok(&["propose", "-m", "other"]);
     solo.wait(|| solo.has("other"));
