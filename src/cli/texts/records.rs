@@ -167,7 +167,7 @@ pub fn irregularities(record: &ChangeRecord, shown: &[KnownDefect]) -> Vec<Strin
                 responsible(record, exception),
             );
             acts.entry(key).or_default().push(match exception.kind {
-                ExceptionKind::Gap => "it came in without the approval of a quorum",
+                ExceptionKind::Gap => "no decision of a quorum let it in",
                 _ => exception.text.trim_end_matches('.'),
             });
         }

@@ -322,9 +322,10 @@ fn verified_records(
     values: &[RefAudit],
     branches: &[BranchView],
 ) -> Result<Vec<ChangeRecord>> {
-    let direct = BTreeSet::from_iter(values.iter().map(|it| &it.name));
+    let mut names = BTreeSet::from_iter(values.iter().map(|it| &it.name));
     let mut walked = BTreeSet::new();
     for branch in branches {
+        names.insert(&branch.name);
         let gaps = branch
             .open_gaps
             .shown
@@ -336,7 +337,7 @@ fn verified_records(
     let mut records = read_records(session, values, branches)?.records;
     records.retain(|record| match record.forge {
         Some(_) => record.commit.is_some_and(|it| walked.contains(&it)),
-        None => record.state == ChangeState::Landed && direct.contains(&record.name),
+        None => record.state == ChangeState::Landed && names.contains(&record.name),
     });
     Ok(records)
 }

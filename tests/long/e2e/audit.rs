@@ -294,7 +294,7 @@ fn an_approval_that_was_taken_back_is_shown_as_such() {
     assert_eq!(question(&report, "taken-back"), &json!([proposal]));
     assert_eq!(question(&report, "objection"), &json!([proposal]));
     let text = alice.run(&["audit", "--sample", "1", "--seed", "7"]).out;
-    assert!(text.contains("retracted by dave"), "{text}");
+    assert!(text.contains("rejected by dave: I missed a bug."), "{text}");
     assert!(
         text.contains("approved by dave (agent), RETRACTED later"),
         "{text}"

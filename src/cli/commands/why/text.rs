@@ -232,6 +232,20 @@ impl<'a> Explanation<'a> {
 
     fn details(&self, record: &ChangeRecord) -> Vec<String> {
         let mut lines = Vec::from_iter(approvals(record));
+        for check in &record.checks {
+            lines.extend(
+                check
+                    .passed_runs
+                    .iter()
+                    .map(|runs| format!("runs that passed: {runs}")),
+            );
+            lines.extend(
+                check
+                    .skipped_runs
+                    .iter()
+                    .map(|runs| format!("runs that were skipped: {runs}")),
+            );
+        }
         lines.extend(records::irregularities(record, &self.found.known_defects));
         lines.extend(records::plain_facts(record));
         let mut forge = Vec::from_iter(

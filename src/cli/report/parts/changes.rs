@@ -40,19 +40,20 @@ pub fn on_each_ref(facts: &Facts<'_>, exceptions: &[Exception], limit: usize) ->
     let counted = exceptions
         .iter()
         .filter(|it| COUNTED.contains(&it.question));
-    let answers =
-        Vec::from_iter(counted.map(|it| (it.text, it.decisions.iter().collect::<HashSet<_>>())));
+    let answers = Vec::from_iter(
+        counted.map(|it| (it.question, it.decisions.iter().collect::<HashSet<_>>())),
+    );
     let mut sections = Vec::new();
     for (name, all) in by_ref {
         let mut counts = Vec::new();
-        for (text, ids) in &answers {
-            let count = all
-                .iter()
-                .filter_map(|it| it.proposal)
-                .filter(|id| ids.contains(id))
-                .count();
+        for (question, ids) in &answers {
+            let mut found = all.clone();
+            found.retain(|it| it.proposal.is_some_and(|id| ids.contains(&id)));
+            // A row also shows the people who approved on the forge, which no decision counts.
+            found.retain(|it| *question != Question::AgentsOnly || it.approvers.people.is_empty());
+            let count = found.len();
             if count > 0 {
-                counts.push(format!("{count} {text}"));
+                counts.push(format!("{count} {}", question.meaning()));
             }
         }
         let summary =

@@ -73,7 +73,7 @@ const NOT_SHOWN: [&str; 4] = [
     "An approval shows that a key signed. It does not show who held the key, or read the change.",
     "Times, branch names, credits, test logs and the kinds of members are their signers' claims.",
     "A server can hide entries from a clone. Only a comparison with another copy shows that.",
-    "Unprotected branches are not covered, nor is a push that was undone before anybody saw it.",
+    "It covers no unprotected branch, no history before the ledger, and no push undone unseen.",
 ];
 
 /// The caveat that the report adds if nobody vouched for the ledger id.

@@ -30,7 +30,9 @@ fn short_name(address: &str) -> Option<String> {
         .filter(|it| !matches!(*it, "" | "."));
     let name = parts.next()?;
     Some(match parts.next() {
-        Some(owner) if address.contains(':') => format!("{owner}/{name}"),
+        Some(owner) if address.contains(':') && !address.starts_with("file:") => {
+            format!("{owner}/{name}")
+        }
         _ => name.to_owned(),
     })
 }
@@ -48,6 +50,7 @@ mod tests {
             ),
             ("git@forge.example:ann/app.git", "ann/app"),
             ("/home/ann/app/.git", "app"),
+            ("file:///home/ann/app.git", "app"),
             ("../server.git/", "server"),
         ] {
             assert_eq!(short_name(address).unwrap(), name);
