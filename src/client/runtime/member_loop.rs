@@ -82,8 +82,8 @@ pub(crate) struct LoopOptions {
     pub yields_to_watch_of: Option<MemberName>,
     /// Whether the loop signs nothing, even in the clone of a member.
     pub is_observer: bool,
-    /// Whether the command has just fetched, so that a subscriber's first tick need not.
-    pub has_fetched: bool,
+    /// Whether the command has just fetched and pushed, so that a subscriber's first tick need not.
+    pub has_synced: bool,
     /// Whether the next tick is due without a sleep.
     pub ticks_at_once: bool,
     /// Limits the next sleep.
@@ -153,9 +153,11 @@ impl<'a> CloneNode<'a> {
             author = Author::of(&session, options)?;
         }
         Ok(Self {
-            has_unsent_entries: author
-                .as_ref()
-                .is_some_and(|it| it.has_unsent_entries(&session)),
+            // After a sync, unsent entries are those of a worktree that is about to push them.
+            has_unsent_entries: !plan.has_synced
+                && author
+                    .as_ref()
+                    .is_some_and(|it| it.has_unsent_entries(&session)),
             name: author.as_ref().map(|it| it.name.clone()),
             author,
             subscription: Subscription::new(),
@@ -372,7 +374,7 @@ impl<'a> CloneNode<'a> {
 
     /// Syncs for a subscriber. The panel renews and lands, so only a stacked change can need her key.
     fn sync_without_key(&mut self) -> Result<()> {
-        if !std::mem::take(&mut self.plan.has_fetched)
+        if !std::mem::take(&mut self.plan.has_synced)
             && let Some(remote) = &self.remote
         {
             self.session = Session::open(self.repo.clone(), self.context)?;
@@ -448,7 +450,7 @@ impl Node for CloneNode<'_> {
                 return Ok(true);
             }
         }
-        self.plan.has_fetched = false;
+        self.plan.has_synced = false;
         let member = self.plan.yields_to_watch_of.as_ref();
         if member.is_some_and(|member| is_watching(&self.repo, member, Mark::Exchanges)) {
             self.shown = None;

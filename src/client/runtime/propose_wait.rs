@@ -16,7 +16,7 @@ use crate::client::changes::propose::{Propose, ProposeOptions, propose_with};
 use crate::client::changes::retry::ask_for_retry;
 use crate::client::changes::test_result::KnownEntries;
 use crate::client::session::Session;
-use crate::client::session::author::with_proposer;
+use crate::client::session::author::{Author, with_proposer};
 use crate::client::session::service::has_service;
 use crate::client::{
     Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN, WriteOptions,
@@ -91,14 +91,18 @@ pub(crate) fn propose_and_wait(
         let left = || order.timeout.saturating_sub(started.elapsed());
         let deadline = Instant::now().checked_add(left().max(SHORTEST_PROPOSAL));
         let limited = deadline.map_or_else(|| pinned.clone(), |end| pinned.with_deadline(end));
-        let (id, known) = propose(&limited, (context, write), order, head.as_ref())?;
+        let Proposal {
+            id,
+            known,
+            has_synced,
+        } = propose(&limited, (context, write), order, head.as_ref())?;
         if let Some(owner) = owner.take() {
             owner.sign(id, order.request.text.as_deref())?;
         }
         let waiting = LoopOptions {
             interval: INTERVAL,
             timeout: Some(left()),
-            has_fetched: true,
+            has_synced,
             ..LoopOptions::default()
         };
         let mut answer = follow(repo, (context, write), (id, waiting), &mut report)?;
@@ -132,13 +136,22 @@ pub(crate) fn propose_and_wait(
     Ok(answer)
 }
 
-/// Returns the id of the change, and what the ledger had before. The key is free afterwards.
+/// The change that a run waits for.
+struct Proposal {
+    id: EntryId,
+    /// What the ledger had before.
+    known: KnownEntries,
+    /// Whether the service has all entries of the author.
+    has_synced: bool,
+}
+
+/// Proposes, unless the change exists already. The key is free afterwards.
 fn propose(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     order: &ProposeWait,
     head: Option<&Head>,
-) -> Result<(EntryId, KnownEntries)> {
+) -> Result<Proposal> {
     let session = Session::open(repo.clone(), context)?;
     let (request, options) = (&order.request, &order.options);
     let (proposed, _) = with_proposer(session, context, write, |writer| {
@@ -150,7 +163,13 @@ fn propose(
         if order.asks_for_retry {
             ask_for_retry(writer, id)?;
         }
-        Ok((id, known))
+        let author = Author::of(writer.session(), write)?;
+        let has_synced = author.is_some_and(|it| !it.has_unsent_entries(writer.session()));
+        Ok(Proposal {
+            id,
+            known,
+            has_synced,
+        })
     })
     .map_err(|error| match head {
         Some(_) => advise(repo, error),
