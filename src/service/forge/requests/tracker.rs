@@ -14,7 +14,7 @@ use super::waits::Waits;
 use crate::backoff::time_left;
 use crate::charter::{MemberName, RefName};
 use crate::client::changes::forge::attendance::Attendance;
-use crate::client::{Error, Result};
+use crate::client::{Code, Error, Result};
 use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
@@ -185,7 +185,15 @@ impl RequestTracker {
         if !self.machines.is_empty() && self.publishing_error.is_some() {
             return self.publishing_error.as_ref();
         }
-        self.attempts.denied_status()
+        self.attempts.denied_status().or_else(|| self.denied_ci())
+    }
+
+    /// Returns the forge's refusal if the token may read the CI of no open request.
+    fn denied_ci(&self) -> Option<&Error> {
+        if self.plan.open.is_empty() || !self.reader.view.ci.is_empty() {
+            return None;
+        }
+        self.errors.iter().rfind(|it| it.code == Code::AccessDenied)
     }
 
     /// Returns the time until a visit has something to write, or a fetch to make for a signature.

@@ -193,6 +193,10 @@ impl Forge for Api<'_> {
     }
 
     fn runs(&self, head: &str) -> Result<Vec<Run>> {
+        if self.site().refuses_ci {
+            let permission = "actions".to_owned();
+            return Err(Error::Forbidden { permission });
+        }
         self.call(|site| site.runs.get(&oid(head)).cloned().unwrap_or_default())
     }
 

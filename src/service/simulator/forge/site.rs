@@ -95,6 +95,8 @@ pub struct Site {
     pub merges_differently: bool,
     /// Whether it refuses every post on a request.
     pub refuses_posts: bool,
+    /// Whether the token lacks the permission to read CI.
+    pub refuses_ci: bool,
     /// The login whose writes through the API fail, and the one whose calls all do.
     pub refuses_writes_of: Option<&'static str>,
     pub refuses_calls_of: Option<&'static str>,
@@ -156,6 +158,7 @@ impl Site {
             refuses_update_of: None,
             merges_differently: false,
             refuses_posts: false,
+            refuses_ci: false,
             refuses_writes_of: None,
             refuses_calls_of: None,
             outage: None,

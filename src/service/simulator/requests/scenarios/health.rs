@@ -15,6 +15,19 @@ fn health_fails_for_as_long_as_a_fault_holds_requests_up() {
 }
 
 #[test]
+fn health_fails_while_the_token_may_not_read_ci() {
+    let mut world = world();
+    world.site.refuses_ci = true;
+    let number = world.open_good_request();
+    world.run_for(minutes(3));
+    world.assert_health(0, Failing);
+    world.site.refuses_ci = false;
+    world.run_for(minutes(8));
+    world.expect_green(number);
+    world.assert_health(0, Healthy);
+}
+
+#[test]
 fn a_reviewer_without_a_login_degrades_a_panel_that_keeps_its_quorum() {
     let mut world = world();
     world.set_habit("r1", Habit::NoLogin);
