@@ -40,7 +40,9 @@ pub(crate) fn standing_rejections(
         }
     }
     for (place, rejection) in inherited::rejections(tally) {
-        let request = requests.get(&rejection.request);
+        let request = [Link::Named, Link::Bound]
+            .into_iter()
+            .find_map(|link| requests.get(&(rejection.request, link)));
         let stands = if rejection.by_owner {
             request.is_none_or(|it| tally.owners_answers(it.last, place).is_empty())
         } else {
@@ -53,7 +55,15 @@ pub(crate) fn standing_rejections(
     standing
 }
 
-/// The newest proposals of one request.
+/// How a proposal belongs to a request. Anybody can bind a local change to one, so its clearance
+/// must not end the rejections of the proposals that name the request.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Link {
+    Named,
+    Bound,
+}
+
+/// The newest proposals that have the same link to one request.
 struct Request<'a> {
     tally: &'a Tally,
     number: u64,
@@ -62,7 +72,7 @@ struct Request<'a> {
     last_by_proposer: BTreeMap<&'a MemberName, EntryId>,
 }
 
-fn requests_in(tally: &Tally) -> BTreeMap<u64, Request<'_>> {
+fn requests_in(tally: &Tally) -> BTreeMap<(u64, Link), Request<'_>> {
     let mut proposals = Vec::from_iter(tally.proposals());
     proposals.sort_by_key(|it| it.place);
     let mut requests = BTreeMap::new();
@@ -70,7 +80,11 @@ fn requests_in(tally: &Tally) -> BTreeMap<u64, Request<'_>> {
         let Some(number) = tally.request_of(proposal.id).map(|it| it.number) else {
             continue;
         };
-        let request = requests.entry(number).or_insert_with(|| Request {
+        let link = match tally.named_request(proposal.id) {
+            Some(_) => Link::Named,
+            None => Link::Bound,
+        };
+        let request = requests.entry((number, link)).or_insert_with(|| Request {
             tally,
             number,
             last: proposal.id,
