@@ -50,13 +50,19 @@ pub(crate) fn last_without_history(tally: &Tally) -> Option<u64> {
 /// answered on it. They can come from this ledger or from an earlier one.
 pub(crate) fn unanswered_by_owners(tally: &Tally, id: EntryId) -> Vec<Place> {
     let mut places = tally.owners_objections(id);
-    for (place, rejection) in rejections(tally) {
-        if rejection.by_owner && rejection.concerns(tally, id) {
-            places.push(place);
-        }
-    }
     places.retain(|it| tally.owners_answers(id, *it).is_empty());
+    for (place, _) in unanswered_inherited(tally, id) {
+        places.push(place);
+    }
     places
+}
+
+/// Returns the owners' inherited rejections that still hold a forge proposal up.
+pub(crate) fn unanswered_inherited(tally: &Tally, id: EntryId) -> Vec<(Place, InheritedRejection)> {
+    rejections(tally)
+        .filter(|(_, it)| it.by_owner && it.concerns(tally, id))
+        .filter(|(place, _)| tally.owners_answers(id, *place).is_empty())
+        .collect()
 }
 
 impl InheritedRejection {

@@ -70,6 +70,7 @@ fn only_an_owner_ends_an_owners_rejection_whatever_is_pushed() {
     for text in ["second", "third"] {
         world.start_again();
         world.expect(number, Pending, "rejected it in the earlier ledger");
+        world.assert_summary(number, "**Rejected by owner in the earlier ledger");
         world.site.push(number, "a:1", text);
         world.expect(number, Pending, "rejected it in the earlier ledger");
     }

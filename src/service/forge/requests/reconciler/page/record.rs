@@ -10,6 +10,7 @@ use crate::audit::evidence_line::MaintainerAct;
 use crate::audit::provenance::{Provenance, is_for_maintainer};
 use crate::charter::MemberName;
 use crate::client::changes::findings::{Finding, latest_reviews};
+use crate::client::changes::forge::inherited::unanswered_inherited;
 use crate::client::changes::forge::relayed::{Relayed, reason_in};
 use crate::client::changes::notice_format::{Notice, OverrulingReason};
 use crate::client::changes::objection::signed_report;
@@ -69,6 +70,10 @@ pub(super) fn decisions(page: &Page<'_>) -> Vec<String> {
         return Vec::new();
     };
     let mut sentences = Vec::new();
+    for (_, rejection) in unanswered_inherited(input.tally, id) {
+        let what = format!("Rejected by {} in the earlier ledger", rejection.member);
+        sentences.push(with_reason(&what, &rejection.text));
+    }
     let reviews = latest_reviews(input.tally, id);
     for (member, review) in &reviews {
         if !is_for_maintainer(review) {
