@@ -71,7 +71,7 @@ fn examine_installation(repo: &Repo, findings: &mut Findings) {
         Ok((here, None)) => {
             let wording = Wording {
                 holds: "the hooks are installed",
-                missing: "no hooks are installed in this clone",
+                missing: "no hooks are installed in this clone (you need none if you only audit)",
             };
             findings.need(check, here, wording, INSTALL);
         }

@@ -276,7 +276,11 @@ impl Installation<'_> {
         if self.repo.local_config(key)?.as_deref() != Some(value) {
             self.remember(key, value)?;
             self.repo.set_config(key, value)?;
-            self.changes.push(format!("{key} = {value}"));
+            let meaning = match key {
+                FOUNDED_KEY => " (records that the ledger has reached this server)",
+                _ => "",
+            };
+            self.changes.push(format!("{key} = {value}{meaning}"));
         }
         Ok(())
     }

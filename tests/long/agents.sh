@@ -5,6 +5,12 @@ git clone -q server.git app
 git -C app commit -q --allow-empty -m Begin
 git -C app push -q origin HEAD:main
 git -C app quorum team new alice bob carol dave --check 'test -f hello'
+
+# A local clone inherits the mark of a partial clone. The hint removes it.
+touch server.git/objects/pack/pack-1.promisor
+if git -C server.git quorum install --server 2>install.log; then exit 1; fi
+grep -F '[INCOMPLETE]' install.log
+(cd server.git && eval "$(sed -n 's/.*remove the mark: //p' ../install.log)")
 git -C server.git quorum install --server
 
 git-quorum -C app team watch >watch.log 2>&1 &
@@ -34,8 +40,14 @@ start_agent dave --approve-all
 propose bob settings 'password = hunter2' >bad.log 2>&1 &
 bad=$!
 await '^approve ' dave.log
+
+# A wait without reviewers explains itself, also without a terminal.
+git-quorum -C app-bob propose --wait >waiting.log 2>&1 &
+waiting=$!
+await 'is pending' waiting.log
 for member in alice bob carol; do start_agent $member; done
-if wait $bad; then exit 1; fi
+if wait $bad || wait $waiting; then exit 1; fi
+test "$(grep -c 'Still waiting' waiting.log)" = 1
 grep 'alice objects to .*: It adds a password' bad.log
 grep 'carol objects to .*: It adds a password' bad.log
 if git -C app-bob push --no-verify origin HEAD:main; then exit 1; fi

@@ -1,9 +1,10 @@
 //! `git quorum propose`: proposes a value of a protected ref.
 
 use std::ops::ControlFlow;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::cli::forge_wait::await_delivery;
+use crate::cli::output::note_if_possible;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
@@ -29,6 +30,9 @@ use crate::wording::counted;
 
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;
+
+/// How long `--wait` waits before it explains why nothing happens.
+const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 
 /// Propose a commit for a protected branch.
 ///
@@ -231,6 +235,9 @@ fn run_and_wait(
 ) -> CommandResult {
     // In a team, other members may take a change further without this user's panel.
     let depends_on_panel = has_service(repo);
+    // A stopped panel ends the wait, but nothing shows whether the members of a team are running.
+    let mut must_explain = !depends_on_panel && !shell::is_json();
+    let started = Instant::now();
     let mut answer = propose_and_wait(repo, writing, order, owner, |so_far| {
         let panel = panel_health::read(repo);
         let is_reading = panel
@@ -239,7 +246,15 @@ fn run_and_wait(
         if so_far.may_get_findings && !is_reading {
             return ControlFlow::Break(());
         }
-        progress::say(&texts::progress::summary(so_far, panel.as_ref()));
+        let summary = texts::progress::summary(so_far, panel.as_ref());
+        if must_explain && so_far.stage == Stage::Pending && started.elapsed() >= EXPLAIN_AFTER {
+            must_explain = false;
+            note_if_possible(format!(
+                "{summary}\nStill waiting. The reviewers must be running, and in a team also \
+                 `git quorum team watch`."
+            ));
+        }
+        progress::say(&summary);
         match panel.map(|health| health.state) {
             Some(PanelState::Failed { .. } | PanelState::ServiceFrozen) if depends_on_panel => {
                 ControlFlow::Break(())

@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result, path_setting};
 use crate::client::session::project::{CREATE_IN_A_CLONE, no_ledger};
-use crate::client::session::usual_remote;
+use crate::client::session::{check_whole, usual_remote};
 use crate::client::{Code, NextStep, Note};
 use crate::doctor::{TRIAL_PUSH, try_single_hook};
 use crate::id::EntryId;
@@ -97,7 +97,10 @@ pub fn install_gate(
 ) -> Result<Answer<Installed>> {
     let server = &repo.with_lasting_settings();
     path_setting(&options.program)?;
-    let installed = install::install_gate(server, options, form)?;
+    let installed = match install::install_gate(server, options, form) {
+        Err(InstallError::Partial) => return Err(partial_server(server)),
+        installed => installed?,
+    };
     let mut notes = Vec::new();
     if !installed.founded {
         notes.push(Note::NothingProtectedYet);
@@ -125,6 +128,15 @@ pub fn install_gate(
     Ok(Answer::yes(Installed::Server(installed))
         .notes(notes)
         .next(NextStep::Do(next)))
+}
+
+/// Explains a partial clone as other commands do, but with the code that `install` has for it.
+fn partial_server(server: &Repo) -> Error {
+    let Err(mut error) = check_whole(server) else {
+        return InstallError::Partial.into();
+    };
+    error.code = Code::Incomplete;
+    error
 }
 
 /// Says what the gate changes for the server's own hooks.
