@@ -249,7 +249,9 @@ fn a_finding_that_is_called_fixed_and_reported_again_stays_open_and_is_the_reaso
     solo.put("a", "holds", "false");
     solo.app.commit("code", "bug 2\n");
     let objected = solo.sh("git quorum propose --wait").out;
-    assert_has(&solo.app.run(&["next"]).out, "(a: blocking: code:1");
+    assert_has(&solo.app.run(&["next"]).out, "| a, blocking: code:1");
+    let json = solo.app.run(&["next", "--json"]).out;
+    assert_has(&json, r#""reason":"a: blocking: code:1"#);
     solo.put("b", "holds", "true");
     solo.works(command_in(&objected, "git quorum comment"));
     solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
