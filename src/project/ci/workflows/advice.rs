@@ -2,10 +2,22 @@
 
 use serde_json::Value;
 
-/// A command with one of these words only prepares the reviewers.
-const PREPARATIONS: [&str; 3] = ["curl", "install", "login"];
+/// How the commands begin that only prepare the reviewers. `mvn install`, for one, runs tests.
+const PREPARATIONS: [&str; 8] = [
+    "#",
+    "apt-get ",
+    "cargo install",
+    "codex login",
+    "curl ",
+    "npm i ",
+    "npm install ",
+    "pip install",
+];
 
-/// Returns whether each job reviews the request, and runs no command that could be a test.
+/// Parts of the names of the actions that only prepare.
+const PREPARING_ACTIONS: [&str; 4] = ["/cache", "/checkout@", "/rust-toolchain@", "/setup-"];
+
+/// Returns whether each job reviews the request, and runs nothing that could be a test.
 pub(super) fn is_advice(jobs: &Value) -> bool {
     jobs.as_object()
         .is_some_and(|jobs| !jobs.is_empty() && jobs.values().all(only_reviews))
@@ -20,7 +32,12 @@ fn only_reviews(job: &Value) -> bool {
         .flatten()
     {
         let field = |key: &str| step.get(key).and_then(Value::as_str).unwrap_or_default();
-        has_review |= field("uses").contains("/git-quorum@");
+        let action = field("uses");
+        if action.contains("/git-quorum@") {
+            has_review = true;
+        } else if !action.is_empty() && !PREPARING_ACTIONS.iter().any(|it| action.contains(it)) {
+            return false;
+        }
         for command in field("run").replace("\\\n", " ").split(['\n', ';', '&']) {
             if command.contains("quorum preview") {
                 has_review = true;
@@ -33,9 +50,6 @@ fn only_reviews(job: &Value) -> bool {
 }
 
 fn only_prepares(command: &str) -> bool {
-    command.is_empty()
-        || command.starts_with('#')
-        || command
-            .split_whitespace()
-            .any(|it| PREPARATIONS.contains(&it))
+    let bare = command.trim_start_matches("sudo ");
+    bare.is_empty() || PREPARATIONS.iter().any(|it| bare.starts_with(it))
 }

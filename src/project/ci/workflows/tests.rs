@@ -235,13 +235,15 @@ fn only_a_workflow_that_does_nothing_but_review_is_advice() {
         .unwrap();
     let with_steps = |steps| format!("{ALWAYS}\njobs: {{a: {{steps: [{steps}]}}}}");
     let by_command = with_steps("{run: git quorum preview --post}");
-    let with_tests = with_steps("{run: npm install && npm test}, {uses: a/git-quorum@1}");
+    let with_tests = with_steps("{run: npm install a && mvn install}, {uses: a/git-quorum@1}");
+    let with_action = with_steps("{uses: a/lint@1}, {uses: a/git-quorum@1}");
     let with_job = format!("{advice}  test: {{uses: ./tests.yml}}");
     for (texts, is_ci) in [
         ([advice; 3], false),
         (["", "", advice], false),
         ([by_command.as_str(); 3], false),
         ([with_tests.as_str(); 3], true),
+        ([with_action.as_str(); 3], true),
         ([with_job.as_str(); 3], true),
         ([ALWAYS, ALWAYS, advice], true),
     ] {

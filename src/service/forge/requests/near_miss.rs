@@ -3,9 +3,6 @@
 use super::marker;
 use super::verb::Verb;
 
-/// The owner's commands that a summary shows. They work only in a clone.
-const OF_CLONES: [&str; 2] = ["approve", "check"];
-
 /// Returns whether a post without commands was meant to give one.
 pub(super) fn is_near_miss(body: &str) -> bool {
     if body.contains(marker::START) {
@@ -57,7 +54,12 @@ fn begins_command(word: &str, after: &[&str]) -> bool {
         return has_slash || is_code(&next);
     }
     strsim::osa_distance(name.trim_start_matches("git-"), "quorum") <= 1
-        && (has_slash || is_verb(&next) || OF_CLONES.contains(&next.as_str()))
+        && (has_slash || is_verb(&next) || is_for_clone(after))
+}
+
+/// A summary also shows commands such as `approve '#1'`, which work only in a clone.
+fn is_for_clone(words: &[&str]) -> bool {
+    matches!(words, ["approve" | "check", request, ..] if request.contains('#'))
 }
 
 /// A quotation of the summary still has the placeholder.
@@ -109,7 +111,7 @@ mod tests {
     fn talk_about_commands_is_no_attempt() {
         for body in [
             "I will not /quorum dispute this.",
-            "Quorum reached. Accept my thanks.",
+            "Quorum check failed. Accept my thanks.",
             "bea can comment `/quorum accept 1234abcd WHY`.",
             "> /quorum accept 1234abcd Later.",
             "Try:\n```\n/quorum dispute No.\n```",

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::input::Input;
+use crate::client::session::machines::witnesses;
 use crate::project::ci::workflows::{Basis, Expectation};
 use crate::quote;
 
@@ -87,14 +88,19 @@ pub(super) fn way_to_ignore(input: &Input<'_>, name: &str) -> String {
         .iter()
         .map(String::as_str)
         .chain([name]);
-    let options = Vec::from_iter(names.map(|it| format!("--ignore-ci {}", quote::shell_word(it))));
+    let options = Vec::from_iter(names.map(|it| format!("--ignore-ci={}", quote::shell_word(it))));
+    if options.iter().any(|it| it.contains('`')) {
+        // The name would end the code span, and could show a command of its own.
+        return "If no request needs it, the owner can add it to `--ignore-ci`.".to_owned();
+    }
     let command = settings_command(input, &options.join(" "));
     format!("If no request needs it, the owner can run {command}.")
 }
 
 /// Returns the command with which an owner changes the settings, as a code span.
 pub(super) fn settings_command(input: &Input<'_>, options: &str) -> String {
-    let command = if input.has_peers() {
+    // The settings stay shared when a team goes back to one machine.
+    let command = if witnesses(input.charter).next().is_some() {
         "git quorum machines settings"
     } else {
         "git quorum start"

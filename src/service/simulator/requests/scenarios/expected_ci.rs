@@ -316,7 +316,7 @@ fn a_disabled_workflow_is_expected_until_the_owner_signs_that_and_can_still_fail
     world.run_for(minutes(7));
     world.assert_summary(
         number,
-        "`git quorum start --ignore-ci 'a bot' --ignore-ci old.yml`",
+        "`git quorum start --ignore-ci='a bot' --ignore-ci=old.yml`",
     );
     configure(&mut world, |it| it.disabled.push("old.yml".to_owned()));
     world.expect_green(number);

@@ -58,7 +58,7 @@ pub(super) fn text(page: &Page<'_>) -> String {
     steps.extend(on_local_check(page, version));
     if version.report.has_quorum() && live::awaits_owners_answer(page.input, version.report.id) {
         steps.push(format!(
-            "An owner has rejected an earlier version. To allow this one, {}.",
+            "An owner has rejected this request before. To allow this version, {}.",
             owners_way(page, OwnersAct::Approve)
         ));
     }
