@@ -4,7 +4,7 @@ use git_quorum::{Context, Session, Verify, Why, verify_with_records, why_with_re
 
 use crate::fixtures::bypass::{slip, team};
 use crate::fixtures::evidence::merges::scene::{Scene, report};
-use crate::world::Seat;
+use crate::world::{Seat, Team};
 
 const FORMATS: [&str; 3] = ["text", "md", "html"];
 
@@ -150,4 +150,35 @@ fn the_library_returns_the_records_that_the_commands_show() {
         found.record_of(&found.why.origins.shown[0]).unwrap().commit,
         merges[0]
     );
+}
+
+#[test]
+fn a_push_before_the_first_approved_change_is_named_by_its_date() {
+    let team = Team::new(&["alice"]);
+    let alice = &team.seats[0];
+    alice.git(&["checkout", "-q", "--detach", "origin/main"]);
+    let mut commit = team.world.command("git", &alice.dir);
+    commit.args(["commit", "-q", "--allow-empty", "-m", "Slipped in"]);
+    assert!(
+        commit
+            .env("GIT_COMMITTER_DATE", "2099-01-01T00:00:00Z")
+            .status()
+            .unwrap()
+            .success()
+    );
+    alice.git(&["push", "-q", "origin", "HEAD:main"]);
+    alice.sync();
+    let check = |verdict: &str| {
+        for command in ["verify", "audit"] {
+            let run = alice.run(&[command]);
+            assert!(run.code == 0 && run.out.starts_with(verdict), "{run:?}");
+            assert!(
+                run.out.contains("NO APPROVAL ON RECORD") && run.out.contains("Slipped in"),
+                "{run:?}"
+            );
+        }
+    };
+    check("Nothing verified:");
+    team.decide("first");
+    check("Verified, with exceptions:");
 }

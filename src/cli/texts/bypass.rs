@@ -56,9 +56,9 @@ pub fn outcome(moved: &UnexplainedMove) -> String {
     format!("{name} was {value}, and decision {id} {verb} that")
 }
 
-/// Returns a line for each commit, one for the files, and one for what could not be read.
-pub fn content_lines(content: &MoveContent) -> Vec<String> {
-    let MoveContent { commits, files, .. } = content;
+/// Returns a line for each commit.
+pub fn commit_lines(content: &MoveContent) -> Vec<String> {
+    let commits = &content.commits;
     let mut lines = Vec::new();
     for commit in commits.shown.iter().take(NAMED) {
         lines.push(format!(
@@ -77,6 +77,13 @@ pub fn content_lines(content: &MoveContent) -> Vec<String> {
     if more_commits > 0 {
         lines.push(format!("… and {}", counted(more_commits, "more commit")));
     }
+    lines
+}
+
+/// Returns a line for each commit, one for the files, and one for what could not be read.
+pub fn content_lines(content: &MoveContent) -> Vec<String> {
+    let files = &content.files;
+    let mut lines = commit_lines(content);
     if !files.shown.is_empty() {
         let more = and_more(files.shown.len().saturating_sub(NAMED) + files.more);
         let paths = quote::paths(files.shown.iter().take(NAMED));

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::claims;
 use crate::client::changes::forge::relayed::accepted_over;
 use crate::client::evidence::records::defects::{KnownDefect, LineNow, by_line};
 use crate::quote;
@@ -12,8 +13,9 @@ pub fn lines(defects: &[KnownDefect]) -> Vec<String> {
     let mut lines = Vec::new();
     for of_change in defects.chunk_by(|a, b| a.change_id == b.change_id) {
         for findings in by_line(of_change) {
-            for (index, (first, members)) in grouped(findings, |it| &it.finding.what).enumerate() {
+            for (index, (first, same)) in grouped(findings, |it| &it.finding.what).enumerate() {
                 let what = &first.finding.what;
+                let members = reviewers(&same);
                 lines.push(match index {
                     0 => format!(
                         "Known defect at {}, found by {members}: {what}",
@@ -25,32 +27,32 @@ pub fn lines(defects: &[KnownDefect]) -> Vec<String> {
         }
         let standings = grouped(of_change, |it| {
             (
-                &it.accepted_by,
+                claims::people(&it.accepted_by),
                 &it.reason,
                 it.is_from_earlier_version,
                 it.is_late,
             )
         });
-        lines.extend(standings.map(|(first, members)| standing_of(first, &members)));
+        lines.extend(standings.map(|(first, same)| standing_of(first, &same)));
     }
     lines
 }
 
-/// Returns the first finding with each key, and the names of all reviewers that share it.
+/// Returns the first finding with each key, and all that have this key.
 fn grouped<'a, K: Ord>(
     findings: impl IntoIterator<Item = &'a KnownDefect>,
     key: impl Fn(&'a KnownDefect) -> K,
-) -> impl Iterator<Item = (&'a KnownDefect, String)> {
+) -> impl Iterator<Item = (&'a KnownDefect, Vec<&'a KnownDefect>)> {
     let mut groups = BTreeMap::new();
     for finding in findings {
-        let (_, members) = groups
-            .entry(key(finding))
-            .or_insert((finding, BTreeSet::new()));
-        members.insert(&finding.member);
+        let (_, same) = groups.entry(key(finding)).or_insert((finding, Vec::new()));
+        same.push(finding);
     }
-    groups
-        .into_values()
-        .map(|(first, members)| (first, with_and(members)))
+    groups.into_values()
+}
+
+fn reviewers(findings: &[&KnownDefect]) -> String {
+    with_and(BTreeSet::from_iter(findings.iter().map(|it| &it.member)))
 }
 
 /// Returns the file and the line of a defect, and says where that line is now.
@@ -68,14 +70,18 @@ pub fn place(defect: &KnownDefect) -> String {
 
 /// Says who let a defect in, and why.
 pub fn standing(defect: &KnownDefect) -> String {
-    standing_of(defect, defect.member.as_str())
+    standing_of(defect, &[defect])
 }
 
-fn standing_of(defect: &KnownDefect, objectors: &str) -> String {
+fn standing_of(defect: &KnownDefect, same: &[&KnownDefect]) -> String {
+    let objectors = reviewers(same);
     let mut text = match defect.accepted_by.as_slice() {
         [] if defect.is_late => format!("no deciding vote knew the objection of {objectors}"),
         [] => format!("nobody has answered the objection of {objectors}"),
-        people => accepted_over(&with_and(people), objectors),
+        _ => accepted_over(
+            &claims::joined(same.iter().flat_map(|it| &it.accepted_by)),
+            objectors,
+        ),
     };
     if defect.is_from_earlier_version {
         text.push_str(" to an earlier version");

@@ -1,6 +1,7 @@
 //! Views that several commands show, as text for people.
 
 pub mod bypass;
+pub mod claims;
 pub mod decision_record;
 pub mod defects;
 pub mod design;

@@ -1,10 +1,10 @@
 //! The record of a change, in the words that `why`, `verify` and `audit` share. The results contain
 //! untrusted text, which the caller quotes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::defects::with_reason;
-use super::merges;
+use super::{claims, merges};
 use crate::client::evidence::records::{
     ApprovalBasis, ChangeException, ChangeRecord, CheckOutcome, ExceptionKind, Finding,
     KnownDefect, ModelApproval, PersonApproval, Weight,
@@ -43,7 +43,7 @@ fn number(record: &ChangeRecord) -> String {
 pub fn author(record: &ChangeRecord) -> String {
     let mut claims = Vec::from_iter(record.branch.iter().map(|name| format!("branch {name}")));
     if !record.co_authors.is_empty() {
-        claims.push(format!("credits {}", with_and(&record.co_authors)));
+        claims.push(format!("co-authored by {}", with_and(&record.co_authors)));
     }
     if claims.is_empty() {
         return record.author.clone();
@@ -62,7 +62,42 @@ pub fn approvers(record: &ChangeRecord) -> Vec<String> {
         ApprovalBasis::Signed => it.name.clone() + late(it.is_late),
         _ => person(it) + late(it.is_late),
     });
-    models.chain(people).collect()
+    let mut names = Vec::from_iter(models.chain(people));
+    // An override is a signed approval, so its owner is named already.
+    let rulings = stand_ins(record)
+        .into_iter()
+        .filter(|it| it.kind != ExceptionKind::Override);
+    let maintainers = claims::joined(rulings.flat_map(|it| &it.responsible));
+    if !maintainers.is_empty() {
+        names.push(format!("{maintainers} in place of reviewers"));
+    }
+    names
+}
+
+/// Returns the acts of owners and maintainers without which a change would have lacked approvals.
+pub fn stand_ins(record: &ChangeRecord) -> Vec<&ChangeException> {
+    let (Some(quorum), None) = (record.quorum, record.gap()) else {
+        return Vec::new();
+    };
+    let approvers = &record.approvers;
+    let models = approvers.models.iter().filter(|it| !it.is_late);
+    let people = approvers
+        .people
+        .iter()
+        .filter(|it| it.basis == ApprovalBasis::Signed && !it.is_late);
+    let is_short = models.count() + people.count() + approvers.retracted.len() < quorum.needed;
+    let mut acts = Vec::from_iter(&record.exceptions);
+    acts.retain(|it| match it.kind {
+        ExceptionKind::Override => true,
+        ExceptionKind::Accepted | ExceptionKind::Dismissed => is_short,
+        _ => false,
+    });
+    // As many members as a quorum can do without may be lying.
+    let claimants = BTreeSet::from_iter(acts.iter().flat_map(|it| &it.claimed_by));
+    if claimants.len() + quorum.needed <= quorum.voters {
+        acts.retain(|it| it.claimed_by.is_empty());
+    }
+    acts
 }
 
 fn late(is_late: bool) -> &'static str {
@@ -153,8 +188,13 @@ fn reasons_in(review: &str) -> Vec<String> {
 }
 
 /// Returns the exceptions that need attention and the rejections, unless the `shown` defects say
-/// the same. Several machines can record one act, which gets one line.
-pub fn irregularities(record: &ChangeRecord, shown: &[KnownDefect]) -> Vec<String> {
+/// the same. Several machines can record one act, which gets one line. No line repeats the
+/// `heading` above it.
+pub fn irregularities(
+    record: &ChangeRecord,
+    shown: &[KnownDefect],
+    heading: Option<&str>,
+) -> Vec<String> {
     let mut acts: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for exception in &record.exceptions {
         let is_shown = exception.kind == ExceptionKind::Accepted
@@ -164,22 +204,12 @@ pub fn irregularities(record: &ChangeRecord, shown: &[KnownDefect]) -> Vec<Strin
             let key = (
                 exception.kind,
                 &exception.reason,
-                responsible(record, exception),
+                claims::people(&exception.responsible),
             );
-            acts.entry(key).or_default().push(match exception.kind {
-                ExceptionKind::Gap => "no decision of a quorum let it in",
-                _ => exception.text.trim_end_matches('.'),
-            });
+            acts.entry(key).or_default().push(exception);
         }
     }
-    let mut lines = Vec::new();
-    for ((kind, reason, who), texts) in acts {
-        lines.push(format!(
-            "{}: {} Responsible: {who}",
-            kind.label(),
-            with_reason(&texts.join("; "), reason)
-        ));
-    }
+    let mut lines = Vec::from_iter(acts.values().filter_map(|it| act(record, it, heading)));
     if let Some(gap) = record.gap() {
         // Without a receipt, the walk cannot tell a merge from a push. The observation can.
         if gap.receipt.is_some() || record.request.is_none() {
@@ -189,6 +219,34 @@ pub fn irregularities(record: &ChangeRecord, shown: &[KnownDefect]) -> Vec<Strin
     }
     lines.extend(rejections(record, shown));
     lines
+}
+
+fn act(
+    record: &ChangeRecord,
+    exceptions: &[&ChangeException],
+    heading: Option<&str>,
+) -> Option<String> {
+    let first = exceptions.first()?;
+    let text = match first.kind {
+        ExceptionKind::Gap => "no decision of a quorum let it in".to_owned(),
+        // The rejections name the reviewers and their findings.
+        ExceptionKind::Dismissed if exceptions.len() > 1 && !record.rejections.is_empty() => {
+            format!("{} objections were dismissed", exceptions.len())
+        }
+        _ => Vec::from_iter(exceptions.iter().map(|it| it.text.trim_end_matches('.'))).join("; "),
+    };
+    let who = if first.responsible.is_empty() {
+        responsible(record, first)
+    } else {
+        claims::joined(exceptions.iter().flat_map(|it| &it.responsible))
+    };
+    let line = format!("{} Responsible: {who}", with_reason(&text, &first.reason));
+    let label = first.kind.label();
+    Some(if heading == Some(label) {
+        line
+    } else {
+        format!("{label}: {line}")
+    })
 }
 
 /// Returns what is worth knowing about a change, and blames nobody.

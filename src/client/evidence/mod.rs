@@ -11,6 +11,7 @@ pub mod compare;
 pub(crate) mod consent;
 pub mod decision_record;
 pub(crate) mod earlier;
+pub(crate) mod early_commits;
 pub mod export;
 pub mod fault;
 pub mod faults;

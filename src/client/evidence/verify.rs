@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::earlier::{EarlierLedger, earlier_ledgers};
+use super::early_commits::{EarlyCommits, early_commits};
 use super::fault::{FaultView, evidence_of, first_faults};
 use super::freshness::Freshness;
 use super::merges::branch::{BranchView, walk_afresh};
@@ -107,6 +108,8 @@ pub struct VerifiedWithRecords {
     pub records: Vec<ChangeRecord>,
     #[serde(skip)]
     pub(crate) freshness: Freshness,
+    #[serde(skip)]
+    pub(crate) early_commits: EarlyCommits,
 }
 
 /// A decision, compared with the commits that it is about.
@@ -253,7 +256,7 @@ pub fn verify_with_records(
     let loaded = &session.loaded;
     let found = verify_with_progress(&session, refs, policy);
     let mut forge_branches = verify_forge_branches(&session, request)?;
-    let records = verified_records(&session, &found.refs, &forge_branches)?;
+    let records = verified_records(&session, &found.refs, &forge_branches, policy)?;
     let freshness = Freshness::of(&session, &found.refs, &forge_branches, &records)?;
     for branch in &mut forge_branches {
         shorten(branch, request.limit);
@@ -280,6 +283,7 @@ pub fn verify_with_records(
     let not_compared = (lacking > 0).then_some(Note::FirstVersionsMissing(lacking));
     let pinned = session.pinned;
     let view = VerifiedWithRecords {
+        early_commits: early_commits(&session, &found.refs)?,
         verified: view(&session, found, &forge_branches, pinned, request)?,
         forge_branches,
         earlier_ledgers: earlier_ledgers(&session)?,
@@ -321,6 +325,7 @@ fn verified_records(
     session: &Session,
     values: &[RefAudit],
     branches: &[BranchView],
+    policy: Strictness,
 ) -> Result<Vec<ChangeRecord>> {
     let mut names = BTreeSet::from_iter(values.iter().map(|it| &it.name));
     let mut walked = BTreeSet::new();
@@ -337,7 +342,10 @@ fn verified_records(
     let mut records = read_records(session, values, branches)?.records;
     records.retain(|record| match record.forge {
         Some(_) => record.commit.is_some_and(|it| walked.contains(&it)),
-        None => record.state == ChangeState::Landed && names.contains(&record.name),
+        None => {
+            record.state == ChangeState::Landed
+                && (!policy.refs_named || names.contains(&record.name))
+        }
     });
     Ok(records)
 }

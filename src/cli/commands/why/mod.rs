@@ -96,8 +96,13 @@ pub fn run(args: WhyArgs) -> CommandResult {
     if may_be_new(&answer.view) && !matches!(answer.next, Some(NextStep::WhyOnRef { .. })) {
         answer.next = Some(NextStep::Sync);
     }
+    let continues = session.succession()?.is_some();
+    let is_only_old = !continues && is_only_old(&answer.view);
+    if is_only_old {
+        answer.next = Some(NextStep::Verify);
+    }
     let found = &answer.view;
-    let refusal = refusal(found, session.succession()?.is_some());
+    let refusal = refusal(found, continues);
     let mut lines = vec![
         Explanation {
             session: &session,
@@ -106,6 +111,11 @@ pub fn run(args: WhyArgs) -> CommandResult {
         }
         .text(),
     ];
+    if is_only_old {
+        lines.push(Text::from(
+            "It is normal that code from before the ledger has no approval.",
+        ));
+    }
     let first = found.why.decisions.shown.first().map(|it| it.proposal);
     let design = first.and_then(|id| session.design_before(id));
     if let (Some(design), Some(first)) = (&design, first) {
@@ -123,6 +133,21 @@ pub fn run(args: WhyArgs) -> CommandResult {
         |_| Text::lines(lines),
         |_| refusal,
     )
+    .map_err(|failure| {
+        if is_only_old {
+            failure.shown_as_result()
+        } else {
+            failure
+        }
+    })
+}
+
+/// Returns whether old commits are the only reason for a negative result.
+fn is_only_old(found: &WhyWithRecords) -> bool {
+    let mut states = Vec::from_iter(found.why.origins.shown.iter().map(|it| it.state));
+    states.retain(|it| *it != OriginState::Decided);
+    states.dedup();
+    states == [OriginState::OlderThanDecisions]
 }
 
 /// Returns whether a sync could turn a negative result into a positive one.

@@ -105,7 +105,7 @@ impl<'a> Explanation<'a> {
             let source = match group.state {
                 _ if self.may_be_new(group) => "that this copy of the ledger does not cover",
                 OriginState::Decided => "from approved changes",
-                OriginState::OlderThanDecisions => "from before the ledger",
+                OriginState::OlderThanDecisions => "from before any approved change",
                 OriginState::Unexplained | OriginState::NotDecided => "WITHOUT APPROVAL",
                 OriginState::NotInRef => "not landed",
             };
@@ -191,7 +191,7 @@ impl<'a> Explanation<'a> {
                 let commits = counted(group.origins.len(), "commit");
                 (
                     Role::Plain,
-                    format!("is older than this ledger's first change of {name} ({commits})"),
+                    format!("was in {name} before this ledger approved any change ({commits})"),
                 )
             }
             OriginState::Unexplained | OriginState::NotDecided => (
@@ -246,7 +246,11 @@ impl<'a> Explanation<'a> {
                     .map(|runs| format!("runs that were skipped: {runs}")),
             );
         }
-        lines.extend(records::irregularities(record, &self.found.known_defects));
+        lines.extend(records::irregularities(
+            record,
+            &self.found.known_defects,
+            None,
+        ));
         lines.extend(records::plain_facts(record));
         let mut forge = Vec::from_iter(
             record

@@ -11,7 +11,7 @@ use crate::client::evidence::audit::report::{DecisionRow, Question};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::records::{ChangeRecord, ChangeState, Weight};
 use crate::client::evidence::verify::{ViolationKind, ViolationView};
-use crate::wording::{fault_kind, fault_rule, with_and};
+use crate::wording::{counted, fault_kind, fault_rule, with_and};
 
 impl Item {
     fn new(severity: Severity, label: &'static str, subject: impl Into<Cell>) -> Self {
@@ -142,6 +142,17 @@ fn of_ledger(facts: &Facts<'_>) -> Vec<Item> {
         );
         items.push(item.with_details(bypass::content_lines(&moved.content)));
     }
+    for (name, content) in facts.early_commits {
+        let commits = counted(content.commits.shown.len() + content.commits.more, "commit");
+        let text = format!(
+            "{} has {commits} dated after the ledger was created, and before any approved change",
+            name.short()
+        );
+        items.push(
+            Item::new(Severity::Unknown, "NO APPROVAL ON RECORD", text)
+                .with_details(bypass::commit_lines(content)),
+        );
+    }
     for view in facts.faults {
         let fault = &view.fault;
         let proof = format!(
@@ -258,7 +269,11 @@ fn of_change(facts: &Facts<'_>, record: &ChangeRecord) -> Option<Item> {
         link: record.proposal.map(Link::Decision),
     };
     let item = Item::new(severity, label, subject)
-        .with_details(records::irregularities(record, &record.known_defects))
+        .with_details(records::irregularities(
+            record,
+            &record.known_defects,
+            Some(label),
+        ))
         .with_details(defects::lines(&record.known_defects));
     Some(item)
 }

@@ -101,7 +101,7 @@ fn members(period: &CharterPeriod, has_vote: bool) -> String {
     Vec::from_iter(
         by_kind
             .iter()
-            .map(|(kind, names)| format!("{} ({kind})", with_commas(names))),
+            .map(|(kind, names)| format!("{kind}: {}", with_commas(names))),
     )
     .join("; ")
 }

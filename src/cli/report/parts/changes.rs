@@ -9,7 +9,7 @@ use crate::cli::texts::records;
 use crate::client::Bounded;
 use crate::client::evidence::audit::report::{Exception, Question};
 use crate::client::evidence::records::ChangeRecord;
-use crate::wording::with_commas;
+use crate::wording::{counted, with_commas};
 
 const COLUMNS: [&str; 8] = [
     "Date",
@@ -37,12 +37,11 @@ pub fn on_each_ref(facts: &Facts<'_>, exceptions: &[Exception], limit: usize) ->
     for record in facts.records {
         by_ref.entry(&record.name).or_default().push(record);
     }
-    let counted = exceptions
+    let asked = exceptions
         .iter()
         .filter(|it| COUNTED.contains(&it.question));
-    let answers = Vec::from_iter(
-        counted.map(|it| (it.question, it.decisions.iter().collect::<HashSet<_>>())),
-    );
+    let answers =
+        Vec::from_iter(asked.map(|it| (it.question, it.decisions.iter().collect::<HashSet<_>>())));
     let mut sections = Vec::new();
     for (name, all) in by_ref {
         let mut counts = Vec::new();
@@ -53,11 +52,14 @@ pub fn on_each_ref(facts: &Facts<'_>, exceptions: &[Exception], limit: usize) ->
             found.retain(|it| *question != Question::AgentsOnly || it.approvers.people.is_empty());
             let count = found.len();
             if count > 0 {
-                counts.push(format!("{count} {}", question.meaning()));
+                counts.push(format!(
+                    "{} {}",
+                    counted(count, "change"),
+                    question.meaning()
+                ));
             }
         }
-        let summary =
-            (!counts.is_empty()).then(|| format!("Of {}: {}.", all.len(), counts.join("; ")));
+        let summary = (!counts.is_empty()).then(|| format!("In all, {}.", counts.join("; ")));
         let Bounded { shown, more } =
             cut(all, limit, |it| it.is_outvoted() || concern(it).is_some());
         let table = Table::new(&COLUMNS, shown.iter().map(|it| row(facts, it)).collect());
@@ -119,7 +121,7 @@ fn row(facts: &Facts<'_>, record: &ChangeRecord) -> Row {
 fn approved_by(record: &ChangeRecord) -> String {
     match records::approvers(record).as_slice() {
         [] if record.proposal.is_none() => records::NOT_RECORDED.to_owned(),
-        [] => "no reviewer".to_owned(),
+        [] => "nobody".to_owned(),
         names => with_commas(names),
     }
 }
@@ -149,7 +151,7 @@ pub fn outside(heading: &str, changes: &[ChangeRecord], limit: usize) -> Option<
             record.name.short().to_owned().into(),
             with_commas(records::approvers(record)).into(),
         ];
-        Row::new(cells).with_notes(records::irregularities(record, &[]))
+        Row::new(cells).with_notes(records::irregularities(record, &[], None))
     });
     let table = Table::new(
         &["Date", "Id", "Change", "Author", "For", "Approved by"],

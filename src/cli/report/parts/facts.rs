@@ -4,6 +4,7 @@ use crate::audit::RefAudit;
 use crate::cli::report::document::Severity;
 use crate::client::evidence::audit::ReportWithMerges;
 use crate::client::evidence::earlier::EarlierLedger;
+use crate::client::evidence::early_commits::EarlyCommits;
 use crate::client::evidence::fault::FaultView;
 use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::merges::branch::BranchView;
@@ -21,6 +22,7 @@ pub struct Facts<'a> {
     pub extent: Extent,
     pub violations: &'a [ViolationView],
     pub moves: &'a [UnexplainedMove],
+    pub early_commits: &'a EarlyCommits,
     pub faults: &'a [FaultView],
     pub earlier: &'a [EarlierLedger],
 }
@@ -41,6 +43,7 @@ impl<'a> Facts<'a> {
             is_pinned: found.pinned,
             entries: found.entries,
             freshness: &view.freshness,
+            early_commits: &view.early_commits,
             values: &found.refs.shown,
             branches: &view.forge_branches,
             records: &view.records,
@@ -58,6 +61,7 @@ impl<'a> Facts<'a> {
             is_pinned: report.pinned,
             entries: report.population.entries,
             freshness: &view.freshness,
+            early_commits: &view.early_commits,
             values: &report.population.values,
             branches: &view.forge.forge_branches,
             records: &view.table.records,

@@ -23,7 +23,7 @@ pub fn audit(view: &ReportWithMerges, limit: usize) -> Document {
     let facts = Facts::of_audit(view);
     let items = attention::of_audit(&facts, view);
     let mut verdict = verdict::of(&facts, &items);
-    if items.is_empty() {
+    if items.is_empty() && !facts.records.is_empty() {
         verdict
             .details
             .insert(0, "Nothing needs attention.".to_owned());
@@ -32,7 +32,7 @@ pub fn audit(view: &ReportWithMerges, limit: usize) -> Document {
         let rejected = counted(table.rejected.len(), "other change");
         verdict
             .details
-            .push(format!("Rejected and kept out: {rejected}."));
+            .push(format!("Rejected, and not landed: {rejected}."));
     }
     verdict.details.extend(verdict::not_checked(&facts));
 

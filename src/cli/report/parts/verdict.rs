@@ -7,8 +7,9 @@ use crate::audit::{Backing, Location};
 use crate::charter::RefName;
 use crate::cli::report::document::{Item, Severity, Verdict};
 use crate::cli::style::Role;
+use crate::cli::texts::records::stand_ins;
 use crate::client::evidence::freshness::Freshness;
-use crate::client::evidence::records::{ApprovalBasis, ChangeRecord, ChangeState, ExceptionKind};
+use crate::client::evidence::records::ChangeState;
 use crate::client::evidence::verify::{ViolationKind, ViolationView};
 use crate::quote;
 use crate::wording::{counted, with_and, with_commas};
@@ -33,16 +34,20 @@ pub fn of(facts: &Facts<'_>, items: &[Item]) -> Verdict {
         Some(Severity::Breach) => (Role::Bad, "FAILED"),
         Some(_) => (Role::Pending, "Not verified"),
         None if !facts.is_pinned => (Role::Pending, "Unconfirmed"),
-        None if !items.is_empty() => (Role::Pending, "Verified, with exceptions"),
         None if facts.records.is_empty() && facts.extent != Extent::None => {
-            (Role::Plain, "Nothing to verify")
+            (Role::Pending, "Nothing verified")
         }
+        None if !items.is_empty() => (Role::Pending, "Verified, with exceptions"),
         None => (Role::Good, "Verified"),
     };
+    if facts.records.is_empty() && facts.extent == Extent::All && !facts.values.is_empty() {
+        details
+            .push("The ledger vouches for no commit before the first approved change.".to_owned());
+    }
     let overridden = facts
         .records
         .iter()
-        .filter(|it| rests_on_one_person(it))
+        .filter(|it| !stand_ins(it).is_empty())
         .count();
     if overridden > 0 {
         let changes = counted(overridden, "other change");
@@ -76,10 +81,11 @@ fn approvals(facts: &Facts<'_>) -> String {
     let total = changes.len();
     let approved = changes
         .iter()
-        .filter(|it| it.state != ChangeState::Gap && !rests_on_one_person(it))
+        .filter(|it| it.state != ChangeState::Gap && stand_ins(it).is_empty())
         .count();
     // What came in past the gate has no record, so these would not be all changes.
-    let is_complete = facts.violations.is_empty() && facts.moves.is_empty();
+    let is_complete =
+        facts.violations.is_empty() && facts.moves.is_empty() && facts.early_commits.is_empty();
     let share = match total {
         0 => return format!("no approved change has landed on {place}"),
         _ if approved < total => format!("{approved} of {}", counted(total, "change")),
@@ -88,22 +94,6 @@ fn approvals(facts: &Facts<'_>) -> String {
         _ => format!("all {total} changes"),
     };
     format!("a quorum approved {share} on {place}")
-}
-
-/// Returns whether a change passed only because an owner or a maintainer set reviews aside.
-fn rests_on_one_person(record: &ChangeRecord) -> bool {
-    let people = record.approvers.people.iter();
-    let signed = record.approvers.models.len()
-        + people
-            .filter(|it| it.basis == ApprovalBasis::Signed)
-            .count();
-    let is_short = record.quorum.is_some_and(|it| signed < it.needed);
-    record.state != ChangeState::Gap
-        && record.exceptions.iter().any(|it| match it.kind {
-            ExceptionKind::Override => true,
-            ExceptionKind::Accepted | ExceptionKind::Dismissed => is_short,
-            _ => false,
-        })
 }
 
 /// Names the refs, each with the value that was checked. A remote's value counts before a local one.
@@ -186,20 +176,25 @@ fn concerns(facts: &Facts<'_>, items: &[Item]) -> Option<String> {
     if counts.is_empty() {
         return None;
     }
+    // Each commit of a rebased request can be a gap with the same defects.
+    let defects = BTreeMap::from_iter(
+        facts
+            .records
+            .iter()
+            .map(|it| (it.change_id, it.defects().len())),
+    );
     let kinds = with_commas(
         counts
             .iter()
             .map(|((_, label), count)| format!("{label} ({count})")),
     );
-    Some(
-        match facts.records.iter().map(|it| it.defects().len()).sum() {
-            0 => format!("Needs attention: {kinds}."),
-            defects => format!(
-                "Needs attention: {kinds}. {} came in.",
-                counted(defects, "known defect")
-            ),
-        },
-    )
+    Some(match defects.values().sum::<usize>() {
+        0 => format!("Needs attention: {kinds}."),
+        defects => format!(
+            "Needs attention: {kinds}. {} came in.",
+            counted(defects, "known defect")
+        ),
+    })
 }
 
 /// Says what the verdict has not looked at.

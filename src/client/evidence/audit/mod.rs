@@ -16,6 +16,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::earlier::{EarlierLedger, Predecessor, earlier_ledgers};
+use super::early_commits::{EarlyCommits, early_commits};
 use super::fault::FaultView;
 use super::freshness::Freshness;
 use super::merges::branch::BranchView;
@@ -71,7 +72,7 @@ pub struct Audit {
 /// What the report cannot show, whatever it lists.
 const NOT_SHOWN: [&str; 4] = [
     "An approval shows that a key signed. It does not show who held the key, or read the change.",
-    "Times, branch names, credits, test logs and the kinds of members are their signers' claims.",
+    "Times, branches, co-authors, test logs and the kinds of members are their signers' claims.",
     "A server can hide entries from a clone. Only a comparison with another copy shows that.",
     "It covers no unprotected branch, no history before the ledger, and no push undone unseen.",
 ];
@@ -82,7 +83,7 @@ const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its crea
 /// The caveat that the report adds if the charter lists no person. Members are agents unless
 /// somebody names their kind.
 const NO_PERSON: &str =
-    "The charter calls no member a person. If some are: git quorum charter edit --title TEXT";
+    "All members are listed as programs. To mark people: git quorum charter edit --title TEXT";
 
 /// The caveat of the measures of reviewers.
 pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look closer, not proof. \
@@ -111,6 +112,8 @@ pub(crate) struct ReportWithMerges {
     pub repository: Option<String>,
     #[serde(skip)]
     pub freshness: Freshness,
+    #[serde(skip)]
+    pub early_commits: EarlyCommits,
     /// What each charter means for authority.
     #[serde(skip)]
     pub powers: HashMap<EntryId, Powers>,
@@ -133,6 +136,7 @@ impl ReportWithMerges {
             repository: None,
             freshness: Freshness::default(),
             powers: HashMap::new(),
+            early_commits: EarlyCommits::new(),
             has_records: false,
         }
     }
@@ -345,6 +349,7 @@ fn report_on(
         )?,
     };
     Ok(ReportWithMerges {
+        early_commits: early_commits(session, &report.population.values)?,
         report,
         forge,
         table,
