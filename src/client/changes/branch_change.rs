@@ -230,7 +230,7 @@ impl<'a> Search<'a> {
         if let Some(view) = &found
             && view.status.needs_turn()
         {
-            ask_for_line(&self.session.repo, Some(view.change_id));
+            ask_for_line(&self.session.repo, Some(view.change_id))?;
             return self.session.change_view(view.change_id).map(Some);
         }
         Ok(found)

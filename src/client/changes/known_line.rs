@@ -6,9 +6,9 @@ use std::path::PathBuf;
 
 use super::line::{ConflictLine, LINE_HEADER};
 use super::stack_files::StackFiles;
-use crate::client::Result;
 use crate::client::session::service::{has_service, with_limits_for};
 use crate::client::session::{REMOTE_KEY, Session};
+use crate::client::{Error, Result};
 use crate::id::EntryId;
 use crate::repo::Repo;
 
@@ -28,29 +28,26 @@ pub(super) fn known_line(repo: &Repo) -> Option<ConflictLine> {
 
 /// Asks for the line, and tells the service that the author of `change` is present.
 ///
-/// Returns `None` without a service that announces turns, and after a failure. That leaves the old
-/// answer. Callers also sync, which reports a service that is away.
-pub(super) fn ask_for_line(repo: &Repo, change: Option<EntryId>) -> Option<ConflictLine> {
-    fetch_line(repo, change).unwrap_or_else(|error| {
-        tracing::info!(%error, "the line is not known");
-        None
-    })
-}
-
-fn fetch_line(
-    repo: &Repo,
-    change: Option<EntryId>,
-) -> std::result::Result<Option<ConflictLine>, Box<dyn std::error::Error>> {
+/// Returns `None` unless a service announces turns.
+///
+/// # Errors
+/// If the answer cannot be saved, because the author would then never hear of her turn.
+pub(super) fn ask_for_line(repo: &Repo, change: Option<EntryId>) -> Result<Option<ConflictLine>> {
     let (true, Some(remote)) = (has_service(repo), repo.config(REMOTE_KEY)?) else {
         return Ok(None);
     };
     let value = change.map_or("none".to_owned(), |id| id.to_string());
     let header = format!("{LINE_HEADER}: {value}");
-    let refs = with_limits_for(repo, &remote).ask_service(&remote, &header)?;
+    let Ok(refs) = with_limits_for(repo, &remote).ask_service(&remote, &header) else {
+        // The old answer stays. Callers also sync, which reports a service that is away.
+        return Ok(None);
+    };
     let line = ConflictLine::from_names(refs.keys().map(String::as_str));
     let names = line.as_ref().map_or_else(Vec::new, ConflictLine::to_names);
+    let path = path_in(repo);
     repo.sharing()?
-        .write(&path_in(repo), names.join("\n").as_bytes())?;
+        .write(&path, names.join("\n").as_bytes())
+        .map_err(|error| Error::file(&path, error))?;
     Ok(line)
 }
 
@@ -65,7 +62,10 @@ impl Session {
             Some(branch) => StackFiles::of(self).branch(&branch)?,
             None => None,
         };
-        ask_for_line(&self.repo, record.map(|it| it.change));
+        if let Err(error) = ask_for_line(&self.repo, record.map(|it| it.change)) {
+            // A list must also work in a clone that cannot be written.
+            tracing::info!(%error, "the line is not known");
+        }
         Ok(())
     }
 
@@ -78,7 +78,7 @@ impl Session {
         let lowest = self.changes_below(id)?.pop().unwrap_or(id);
         let view = self.change_view(lowest)?;
         if view.status.needs_turn() || (is_over && view.status.can_be_in_line()) {
-            ask_for_line(repo, Some(view.change_id));
+            ask_for_line(repo, Some(view.change_id))?;
         }
         Ok(())
     }

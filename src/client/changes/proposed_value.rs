@@ -87,7 +87,7 @@ impl Order<'_> {
         if !outlives_slot || tally.period(name).is_some() {
             return Ok(None);
         }
-        if let Some(line) = ask_for_line(&session.repo, self.replaces.first().copied())
+        if let Some(line) = ask_for_line(&session.repo, self.replaces.first().copied())?
             && !self.replaces.iter().any(|old| line.holders().contains(old))
             && let Some(tip) = self.commit(session, latest.from)?
             && let Some(slot) = old_base(session, name, latest, tip)?

@@ -13,7 +13,7 @@ use crate::client::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADE
 use crate::gate::clone::POLL_HEADER;
 use crate::gate::pkt_line;
 use crate::http::{Request, Response};
-use crate::id::{ObjectFormat, Oid};
+use crate::id::{EntryId, ObjectFormat, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{Environment, GitService, HttpCall};
 use crate::service::panel::{Wake, Waker, Wakers};
@@ -130,13 +130,24 @@ fn await_news(panel: &Waker, header: &str, request: &Request) -> Result<String, 
 
 /// Answers with the panel's line, and records that the author of the named change is present.
 fn announce_line(panel: &PanelHome, wakers: &Wakers, change: &str) -> Result<Response, Response> {
-    if let (Ok(change), Some(waker)) = (change.parse(), wakers.get(&panel.settings())) {
-        waker.waiters.saw(change);
-        // The time of a turn begins with this request.
-        waker.send(Wake::Awaited);
+    let asker = change
+        .parse::<EntryId>()
+        .ok()
+        .zip(wakers.get(&panel.settings()));
+    // This comes first, so that a turn which the answer misses ends her next wait.
+    if let Some((change, waker)) = &asker {
+        waker.record_wait(*change);
     }
     let recorded: Option<Recorded> = StateFile::HEALTH.read(&panel.0).map_err(failed)?;
-    let names = recorded.unwrap_or_default().health.line.to_names();
+    let line = recorded.unwrap_or_default().health.line;
+    if let Some((change, waker)) = &asker
+        && line.holders().contains(change)
+    {
+        // The time of a turn begins with this answer.
+        waker.waiters.saw(*change);
+        waker.send(Wake::Awaited);
+    }
+    let names = line.to_names();
     let unused = ObjectFormat::Sha1.empty_tree();
     listing(&Vec::from_iter(
         names.into_iter().map(|name| (unused, name)),

@@ -32,7 +32,9 @@ impl Overlaps {
             return *known;
         }
         // The survey reports a change that cannot be read. Nobody waits for it.
-        let found = self.compare(session, one, other).unwrap_or(false);
+        let Ok(found) = self.compare(session, one, other) else {
+            return false;
+        };
         self.answers.insert((one, other), found);
         found
     }
@@ -57,13 +59,9 @@ impl Overlaps {
             && let Some(onto) = tally.ref_change(slot.base).map_or(change.from, |it| it.to)
         {
             let (_, charter) = session.charter()?;
-            return Ok(overlap(
-                objects,
-                |path| charter.merging_of(path),
-                onto,
-                ours,
-                theirs,
-            )?);
+            let by_lines = overlap(objects, |path| charter.merging_of(path), onto, ours, theirs);
+            // If the lines cannot be compared, the shared path counts.
+            return Ok(by_lines.unwrap_or(true));
         }
         Ok(false)
     }
