@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::fixtures::dashboard::dashboard;
 use crate::fixtures::evidence::merges::scene::{Scene, report};
-use crate::forge_lab::{ForgeLab, HONEST, OWNER, PROPOSER, Request, VOTERS, team};
+use crate::forge_lab::{ForgeLab, HONEST, OWNER, PROPOSER, Request, VOTERS, pull_request, team};
 use crate::lab;
 use crate::lab::name;
 use crate::world::Seat;
@@ -328,4 +328,21 @@ fn only_an_owner_puts_maintainers_on_record() {
         column(&scene.auditor().ok(&["audit"])["maintainers"], "accounts"),
         json!([[{"id": "7", "login": "bea"}], [{"id": "8", "login": "bea"}], []])
     );
+}
+
+#[test]
+fn a_member_hides_no_rejection_by_binding_a_merged_change_to_its_request() {
+    let mut scene = scene();
+    let forge = &mut scene.forge;
+    let rejected = forge.open(&[("new", "bug\n")]);
+    forge.sign(&["dave"], rejection(rejected.id, "It is wrong."));
+    let mut local = forge.open(&[("other", "text\n")]);
+    let change = forge.lab.tally.ref_change(local.id).unwrap().clone();
+    local.id = forge.say("alice", vec![Statement::Propose(change)]);
+    let mut binding = pull_request(rejected.number);
+    binding.proposal = Some(local.id);
+    forge.sign(&["alice"], binding);
+    merge(forge, &local);
+    let audit = scene.auditor().ok(&["audit"]);
+    assert_eq!(column(&audit["rejected"], "proposal"), json!([rejected.id]));
 }

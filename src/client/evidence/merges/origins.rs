@@ -59,12 +59,18 @@ impl<'a> Periods<'a> {
             walks.push((walk.clone(), usize::MAX));
         }
         walks.reverse();
-        // A renamed branch has merges under its former name. After the last of them, a commit may
-        // belong to the new name, so it is no gap of the old one.
+        // A renamed branch has merges under its former name. That name answers only as far as its
+        // voters have seen the branch.
         for former in forge_branch_names(tally) {
             if former != name && value.is_some() && !session.covers(former.as_str())? {
                 for earlier in earlier_walks(tally, objects, former, value).map_err(failed)? {
-                    let last = earlier.walk.merges().last().map_or(0, |it| it.after);
+                    let last = earlier
+                        .walk
+                        .commits()
+                        .rfind(|it| {
+                            it.merge.is_some() || tally.is_seen(earlier.walk.period(), it.commit)
+                        })
+                        .map_or(0, |it| it.position);
                     walks.push((earlier.walk, last));
                 }
             }

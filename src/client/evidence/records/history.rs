@@ -184,7 +184,9 @@ fn is_accepted(tally: &Tally, proposal: &Proposal) -> bool {
 /// Returns a change, the ones that it replaces, and the other proposals for its request.
 fn versions(tally: &Tally, id: EntryId) -> impl Iterator<Item = EntryId> {
     let replaced = replaced_changes(tally, id).take_while(|it| tally.is_withdrawn(*it));
-    replaced
-        .chain(tally.proposals_of_same_request(id))
-        .chain([id])
+    // Any member can bind a local change to a request, so a binding makes no version.
+    let number = |id| tally.named_request(id).map(|it| it.number);
+    let mut of_request = tally.proposals_of_same_request(id);
+    of_request.retain(|it| number(*it).is_some() && number(*it) == number(id));
+    replaced.chain(of_request).chain([id])
 }
