@@ -37,7 +37,7 @@ use crate::client::changes::proposal::ProposalState;
 use crate::client::error::Result;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, pinned_ledger};
-use crate::client::{Context, NextStep};
+use crate::client::{Context, NextStep, Note};
 use crate::consensus::{Subject, Tally};
 use crate::id::EntryId;
 use crate::repo::Repo;
@@ -189,6 +189,10 @@ pub(crate) fn audit_with_merges(
     let violations = &view.report.violations;
     let mut notes = Vec::from_iter(session.note_on_earlier_ledger()?);
     notes.extend(latest.notes_on_forge()?);
+if let (Some(from), Some(to)) = (request.from.as_deref(), request.to.as_deref())
+&& Period::read(&Moments::new(&session.loaded.tally), Some(from), Some(to))?.is_reversed() {
+notes.push(Note::ToDo("The period is empty, because --from is after --to. Swap them.".to_owned()));
+}
     let mut verify = NextStep::Verify;
     if scope.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
         notes.extend(note_on_published_copy(
