@@ -1,5 +1,6 @@
 //! Moves of protected refs that nobody decided: what they brought, and the ways out.
 
+use super::records::day;
 use crate::client::Bypass;
 use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
 use crate::quote::{self, shell_word};
@@ -50,10 +51,15 @@ pub fn ways_out(bypass: &Bypass) -> String {
 
 /// Says which decision followed a move, and what it did about it.
 pub fn outcome(moved: &UnexplainedMove) -> String {
-    let verb = if moved.is_undone { "undid" } else { "ratified" };
-    let value = moved.found.map_or("absent".to_owned(), |oid| oid.short());
-    let (name, id) = (&moved.name, moved.before.short());
-    format!("{name} was {value}, and decision {id} {verb} that")
+    let verb = if moved.is_undone { "undid" } else { "accepted" };
+    let event = moved.found.map_or("deleted".to_owned(), |oid| {
+        format!("moved to {}", oid.short())
+    });
+    format!(
+        "{} was {event} without approval; the members {verb} that later (decision {})",
+        moved.name.short(),
+        moved.before.short()
+    )
 }
 
 /// Returns a line for each commit.
@@ -65,11 +71,7 @@ pub fn commit_lines(content: &MoveContent) -> Vec<String> {
             "commit {} by {}, {}: {}",
             commit.commit.short(),
             quote::line(&commit.author),
-            if commit.time.is_empty() {
-                "time unknown"
-            } else {
-                &commit.time
-            },
+            day(&commit.time),
             quote::line(&commit.title)
         ));
     }
@@ -87,7 +89,7 @@ pub fn content_lines(content: &MoveContent) -> Vec<String> {
     if !files.shown.is_empty() {
         let more = and_more(files.shown.len().saturating_sub(NAMED) + files.more);
         let paths = quote::paths(files.shown.iter().take(NAMED));
-        lines.push(format!("differs from the decided value in {paths}{more}"));
+        lines.push(format!("changed files: {paths}{more}"));
     }
     if let Some(why) = &content.unreadable {
         lines.push(format!("not all of it could be read: {}", quote::line(why)));

@@ -151,10 +151,10 @@ fn a_ratified_move_is_named_with_its_content_and_only_in_its_period() {
             .lines()
             .find(|line| line.contains(&format!("commit {commit:.12} by")));
         assert!(
-            line.is_some_and(|it| it.contains(&author) && it.contains(time)),
+            line.is_some_and(|it| it.contains(&author) && it.contains(&time[..10])),
             "{printed}"
         );
-        assert!(printed.contains("decided value in slip"), "{printed}");
+        assert!(printed.contains("changed files: slip"), "{printed}");
     }
     let moves = |period: &[&str]| -> Value {
         alice.ok(&[&["audit"], period].concat())["population"]["unexplained"].clone()

@@ -188,10 +188,13 @@ impl<'a> Explanation<'a> {
             ),
             OriginState::Decided => (Role::Plain, format!("came in{change}")),
             OriginState::OlderThanDecisions => {
-                let commits = counted(group.origins.len(), "commit");
+                let commits = match group.origins.len() {
+                    1 => String::new(),
+                    count => format!(" ({count} commits)"),
+                };
                 (
                     Role::Plain,
-                    format!("was in {name} before this ledger approved any change ({commits})"),
+                    format!("was in {name} before this ledger approved any change{commits}"),
                 )
             }
             OriginState::Unexplained | OriginState::NotDecided => (

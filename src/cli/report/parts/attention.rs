@@ -96,8 +96,13 @@ fn of_decision(view: &ReportWithMerges, row: &DecisionRow, extent: Extent) -> Op
         .filter(|it| label_of(**it, extent).is_some());
     let meanings = questions.map(|question| match view.powers.get(&dossier.proposal) {
         Some(powers) if *question == Question::WeakensRule => format!(
-            "these rules are gone, narrower, or open to more members: {}",
-            with_and(&powers.weakened)
+            "easier to meet than before, or dropped: {}",
+            with_and(
+                powers
+                    .weakened
+                    .iter()
+                    .map(|name| format!("the rule \"{name}\""))
+            )
         ),
         _ => question.meaning().to_owned(),
     });

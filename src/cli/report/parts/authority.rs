@@ -23,13 +23,7 @@ pub fn section(view: &ReportWithMerges) -> Option<Section> {
         .iter()
         .map(|it| charter(view, it, decisions.get(&it.charter).copied()));
     let charters = Table::new(
-        &[
-            "Since",
-            "Quorum",
-            "Voters",
-            "Can override",
-            "Without a vote",
-        ],
+        &["Since", "Quorum", "Voters", "Can override", "Other members"],
         rows.collect(),
     );
 

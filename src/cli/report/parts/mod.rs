@@ -51,7 +51,7 @@ pub fn audit(view: &ReportWithMerges, limit: usize) -> Document {
     sections.extend(Section::of("What this report cannot prove", vec![limits]));
     Document {
         title: match &view.repository {
-            Some(name) => format!("Audit report for {name}"),
+            Some(name) => format!("Audit report for the repository {name}"),
             None => "Audit report".to_owned(),
         },
         scope: scope(report, &facts),

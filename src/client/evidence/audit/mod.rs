@@ -74,7 +74,7 @@ const NOT_SHOWN: [&str; 4] = [
     "An approval shows that a key signed. It does not show who held the key, or read the change.",
     "Times, branches, co-authors, test logs and the kinds of members are their signers' claims.",
     "A server can hide entries from a clone. Only a comparison with another copy shows that.",
-    "It covers no unprotected branch, no history before the ledger, and no push undone unseen.",
+    "It misses unprotected branches, older history, and a push that was undone before any sync.",
 ];
 
 /// The caveat that the report adds if nobody vouched for the ledger id.
@@ -83,7 +83,7 @@ const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its crea
 /// The caveat that the report adds if the charter lists no person. Members are agents unless
 /// somebody names their kind.
 const NO_PERSON: &str =
-    "All members are listed as programs. To mark people: git quorum charter edit --title TEXT";
+    "All members are listed as programs, so it cannot show that a person approved anything.";
 
 /// The caveat of the measures of reviewers.
 pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look closer, not proof. \
@@ -189,10 +189,13 @@ pub(crate) fn audit_with_merges(
     let violations = &view.report.violations;
     let mut notes = Vec::from_iter(session.note_on_earlier_ledger()?);
     notes.extend(latest.notes_on_forge()?);
-if let (Some(from), Some(to)) = (request.from.as_deref(), request.to.as_deref())
-&& Period::read(&Moments::new(&session.loaded.tally), Some(from), Some(to))?.is_reversed() {
-notes.push(Note::ToDo("The period is empty, because --from is after --to. Swap them.".to_owned()));
-}
+    if let (Some(from), Some(to)) = (request.from.as_deref(), request.to.as_deref())
+        && Period::read(&Moments::new(&session.loaded.tally), Some(from), Some(to))?.is_reversed()
+    {
+        notes.push(Note::ToDo(
+            "The period is empty, because --from is after --to. Swap them.".to_owned(),
+        ));
+    }
     let mut verify = NextStep::Verify;
     if scope.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
         notes.extend(note_on_published_copy(

@@ -86,13 +86,14 @@ impl Period {
         })
     }
 
-/// Whether the period ends before it begins.
-pub fn is_reversed(&self) -> bool {
-match (self.from, self.to) {
-(Some(Bound::Time(from)), Some(Bound::Time(to))) => to < from,
-(Some(Bound::Place(from)), Some(Bound::Place(to))) => to < from,
-_ => false,
-}}
+    /// Whether the period ends before it begins.
+    pub fn is_reversed(&self) -> bool {
+        match (self.from, self.to) {
+            (Some(Bound::Time(from)), Some(Bound::Time(to))) => to < from,
+            (Some(Bound::Place(from)), Some(Bound::Place(to))) => to < from,
+            _ => false,
+        }
+    }
 
     /// Whether a moment belongs to the period.
     pub fn contains(&self, moment: Moment) -> bool {
@@ -149,8 +150,14 @@ mod tests {
         };
         let inside: Vec<_> = (0..6).filter(|p| period.contains(moment(*p))).collect();
         assert_eq!(inside, [2, 3]);
-assert!(!period.is_reversed());
-assert!(Period { from: period.to, to: period.from }.is_reversed());
+        assert!(!period.is_reversed());
+        assert!(
+            Period {
+                from: period.to,
+                to: period.from
+            }
+            .is_reversed()
+        );
         assert!(Period::default().contains(moment(9)));
     }
 }
