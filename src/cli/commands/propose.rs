@@ -250,8 +250,8 @@ fn run_and_wait(
         if must_explain && so_far.stage == Stage::Pending && started.elapsed() >= EXPLAIN_AFTER {
             must_explain = false;
             note_if_possible(format!(
-                "{summary}\nStill waiting. The reviewers must be running, and in a team also \
-                 `git quorum team watch`."
+                "{summary}\nStill waiting. If nothing happens, check that the reviewers are \
+                 running, and in a team also `git quorum team watch`."
             ));
         }
         progress::say(&summary);
