@@ -82,8 +82,19 @@ impl Script {
             self.name_branch(revision);
             return self.note_landing(&title, &REVIEWERS, "passed");
         }
-        // The first rejection ends the reviews that still run.
-        let critics = Vec::from_iter(critics.iter().copied().filter(|it| self.has_read(it, id)));
+        // After a crash, a rejected change gets no further review.
+        let mut critics = critics.to_vec();
+        critics.retain(|it| self.end_of_review(it, id).is_some());
+        critics.sort_by_key(|it| self.end_of_review(it, id));
+        // Two rejections close the change, so a third one may stay unsigned.
+        for slow in critics.split_off(critics.len().min(2)) {
+            self.log
+                .optional
+                .push(format!("{title}: rejection by {slow}"));
+            self.log
+                .optional
+                .push(format!("{title}: finding of {slow} accepted by owner"));
+        }
         assert!(!critics.is_empty());
         self.log.note_each(&title, "rejection by", &critics);
         self.log
@@ -115,16 +126,19 @@ impl Script {
         (id, title)
     }
 
-    fn has_read(&self, reviewer: &str, wanted: EntryId) -> bool {
+    /// Returns when a reviewer's program gave its result on a change. `None` if it gave none.
+    fn end_of_review(&self, reviewer: &str, wanted: EntryId) -> Option<i64> {
         self.world
             .machine
             .runs
             .iter()
-            .any(|run| match (&run.work, run.end) {
-                (Work::Review { id, change, .. }, Some((_, Ending::Result))) => {
-                    id.reviewer.as_str() == reviewer && *change == wanted
+            .find_map(|run| match (&run.work, run.end) {
+                (Work::Review { id, change, .. }, Some((time, Ending::Result)))
+                    if id.reviewer.as_str() == reviewer && *change == wanted =>
+                {
+                    Some(time)
                 }
-                _ => false,
+                _ => None,
             })
     }
 
