@@ -594,7 +594,7 @@ fn changes_of_one_second_wait_for_the_first_and_status_names_it() {
         app.commit("code", name);
         id(&app.ok(&["propose", "-m", name]))
     });
-    let words = format!("at most for {}", &ids[0][..12]);
+    let words = format!("waits in line for {}", &ids[0][..12]);
     solo.wait(|| solo.works("git quorum status").matches(&words).count() == 3);
 }
 
