@@ -33,7 +33,7 @@ enum Story {
     Abandoned,
     /// An administrator merges it although it is rejected.
     Forced,
-    /// The same after a second version, which another reviewer rejected, and a push back.
+    /// The same after a push back from a version whose other finding a maintainer had accepted.
     PushedBack,
     /// Two stacked requests are merged between two polls.
     Stacked,
@@ -142,6 +142,7 @@ impl Script {
             let first = self.world.site.head(number);
             self.set_second_habit(Habit::RejectsAll);
             self.world.site.push(number, &line_of(number), "another");
+            self.command(number, "accept");
             self.world.wait();
             self.set_second_habit(Habit::ApprovesAll);
             self.world.site.force_push(number, first);
