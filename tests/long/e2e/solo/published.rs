@@ -191,7 +191,10 @@ fn a_new_clone_continues_from_the_forge_and_an_audit_covers_all_ledgers() {
         assert_eq!(report["violations"], serde_json::json!([]));
     }
     let page = auditor.run(&["audit", "--genesis", &latest, "--format=html"]);
-    assert!(page.out.contains("Nothing needs attention."), "{page:?}");
+    // Each `start --again` has named its ledger in a commit that only the owner approved.
+    for words in ["5 of 7 changes", "Needs attention: Override (2)."] {
+        assert!(page.out.contains(words), "{page:?}");
+    }
     let outdated = auditor.run(&["verify", "--genesis", &ledgers[0]]);
     assert!(outdated.err.contains(&latest), "{outdated:?}");
 }
