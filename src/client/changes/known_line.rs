@@ -33,9 +33,12 @@ pub(super) fn known_line(repo: &Repo) -> Option<ConflictLine> {
 /// # Errors
 /// If the answer cannot be saved, because the author would then never hear of her turn.
 pub(super) fn ask_for_line(repo: &Repo, change: Option<EntryId>) -> Result<Option<ConflictLine>> {
-    let (true, Some(remote)) = (has_service(repo), repo.config(REMOTE_KEY)?) else {
+    let Some(remote) = repo.config(REMOTE_KEY)? else {
         return Ok(None);
     };
+    if !has_service(repo) {
+        return Ok(None);
+    }
     let value = change.map_or("none".to_owned(), |id| id.to_string());
     let header = format!("{LINE_HEADER}: {value}");
     let Ok(refs) = with_limits_for(repo, &remote).ask_service(&remote, &header) else {

@@ -24,11 +24,13 @@ pub(super) fn early_commits(session: &Session, values: &[RefAudit]) -> Result<Ea
     let objects = session.loaded.objects();
     let ledger = session.ledger();
     let mut found = EarlyCommits::new();
-    let (Some(genesis), Some(first), None) = (
-        tally.dag().find(ledger),
-        tally.dag().charter(ledger),
-        session.succession()?,
-    ) else {
+    if session.succession()?.is_some() {
+        return Ok(found);
+    }
+    let Some(genesis) = tally.dag().find(ledger) else {
+        return Ok(found);
+    };
+    let Some(first) = tally.dag().charter(ledger) else {
         return Ok(found);
     };
     let created = tally.dag().entry(genesis).time;

@@ -94,21 +94,28 @@ pub fn run(args: TeamWatchArgs) -> CommandResult {
         ));
     }
     let (sender, reports) = channel();
-    let watch = |directory: &MemberDirectory, sender: Sender<Report>| {
-        if let Err(error) = lazily_despite_damage(|| watch_for(directory, &repo, &args, &sender)) {
-            // This fails only if the command is ending anyway.
-            let _ = sender.send(Report::Stopped(directory.member.clone(), Box::new(error)));
-        }
-    };
     let watched = thread::scope(|scope| {
         for directory in &directories {
             let sender = sender.clone();
-            scope.spawn(move || watch(directory, sender));
+            scope.spawn(|| run_member(directory, &repo, &args, sender));
         }
         drop(sender);
         print_reports(reports, members, args.each.once)
     })?;
     Reply::new(&watched, summary(&watched))
+}
+
+/// Watches for one member, and reports a failure that stops it.
+fn run_member(
+    directory: &MemberDirectory,
+    repo: &Repo,
+    args: &TeamWatchArgs,
+    sender: Sender<Report>,
+) {
+    if let Err(error) = lazily_despite_damage(|| watch_for(directory, repo, args, &sender)) {
+        // This fails only if the command is ending anyway.
+        let _ = sender.send(Report::Stopped(directory.member.clone(), Box::new(error)));
+    }
 }
 
 fn watch_for(

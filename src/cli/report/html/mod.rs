@@ -111,7 +111,8 @@ mod tests {
             let [red, green, blue] = colour.map(linear);
             0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05
         };
-        let (a, b) = (brightness(a), brightness(b));
+        let a = brightness(a);
+        let b = brightness(b);
         a.max(b) / a.min(b)
     }
 
@@ -130,7 +131,8 @@ mod tests {
             }
             assert!(contrast(colours["mark"], colours["paper"]) >= 3.0);
             // The darkest cell of the matrix of approvals.
-            let (look, paper) = (colours["look"], colours["paper"]);
+            let look = colours["look"];
+            let paper = colours["paper"];
             let cell = [0, 1, 2].map(|part| 0.38 * look[part] + 0.62 * paper[part]);
             assert!(contrast(colours["ink"], cell) >= 4.5);
         }

@@ -189,7 +189,8 @@ fn programs(row: &DecisionRow) -> Vec<String> {
         let Some(made_by) = Provenance::of(&review.evidence) else {
             continue;
         };
-        let (member, program) = (&review.member.name, &made_by.program);
+        let member = &review.member.name;
+        let program = &made_by.program;
         let run = match &made_by.model {
             Some(model) => format!("{member} ran {program} with the model {model}"),
             None => format!("{member} ran {program}"),
@@ -271,7 +272,8 @@ pub fn duration(seconds: i64) -> String {
 /// Counts all questions together, because a ledger can have hundreds.
 fn counts_by_subject(subjects: &[SubjectCount]) -> Vec<(String, usize, usize)> {
     let mut counts = Vec::new();
-    let (mut decided, mut listed) = (0, 0);
+    let mut decided = 0;
+    let mut listed = 0;
     for count in subjects {
         if matches!(count.subject, Subject::Question(_)) {
             decided += count.decided;
