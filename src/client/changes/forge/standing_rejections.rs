@@ -40,9 +40,8 @@ pub(crate) fn standing_rejections(
         }
     }
     for (place, rejection) in inherited::rejections(tally) {
-        let request = [Link::Named, Link::Bound]
-            .into_iter()
-            .find_map(|link| requests.get(&(rejection.request, link)));
+        // The request is older than this ledger, so it belongs to none of its local changes.
+        let request = requests.get(&(rejection.request, Link::Named));
         let stands = if rejection.by_owner {
             request.is_none_or(|it| tally.owners_answers(it.last, place).is_empty())
         } else {

@@ -12,8 +12,8 @@ use crate::client::changes::forge::inherited::last_without_history;
 use crate::client::changes::forge::inherited_findings::open_findings;
 use crate::client::changes::forge::standing_rejections::standing_rejections;
 use crate::client::changes::notice_format::{InheritedRejection, Notice};
-use crate::ledger::Verdict;
-use crate::service::simulator::panel::{Habit, OWNER, Power, name};
+use crate::ledger::{PullRequest, Verdict};
+use crate::service::simulator::panel::{Habit, OWNER, Power, name, review};
 
 impl World {
     fn standing_rejections(&self) -> BTreeSet<InheritedRejection> {
@@ -106,6 +106,33 @@ fn a_finding_stays_until_it_is_judged_fixed_in_a_changed_version() {
     world.site.push(number, "a:1", "good");
     world.expect(number, Failure, "objections of r1, r2 and r3");
     assert_eq!(world.findings_despite_judgement(number), 0);
+}
+
+#[test]
+fn a_local_change_that_somebody_binds_to_a_request_ends_none_of_its_rejections() {
+    for is_inherited in [false, true] {
+        let mut world = team();
+        let number = world.with_bug("a:1");
+        world.owner_reviews(number, Verdict::Reject);
+        world.wait();
+        let before = world.standing_rejections();
+        assert_eq!(before.len(), 2);
+        if is_inherited {
+            // The second ledger never proposes a draft.
+            world.site.edit(number).request.is_draft = true;
+            world.start_again();
+        }
+        let local = world.propose_locally("b:1", "good");
+        world.time_until(|it| it.tally().is_decided(local));
+        let binding = PullRequest {
+            number,
+            ..world.tally().request_of(local).unwrap().clone()
+        };
+        world.say(AUTHOR, vec![binding.into()]).unwrap();
+        world.say(OWNER, vec![review(local, Verdict::Approve)]).unwrap();
+        assert_eq!(world.tally().request_of(local).unwrap().number, number);
+        assert_eq!(world.standing_rejections(), before);
+    }
 }
 
 #[test]
