@@ -40,6 +40,19 @@ impl Repo {
         Ok(parse_oids("rev-list", &output.stdout)?)
     }
 
+    /// Returns whether the repository has these objects and all that they reach. `git fetch` makes
+    /// the same check, but only after it has contacted the remote.
+    pub(crate) fn is_connected(&self, tips: &[Oid]) -> Result<bool, RepoError> {
+        let listed: String = tips.iter().map(|oid| format!("{oid}\n")).collect();
+        let output = self
+            .git("rev-list")
+            .config("core.commitGraph", "false")
+            .args(["--objects", "--quiet", "--stdin", "--not", "--all"])
+            .input(listed.into_bytes())
+            .output()?;
+        Ok(output.status.success())
+    }
+
     /// Counts the directories and files of these commits that the repository lacks. Fetches none.
     pub(crate) fn count_missing_files(
         &self,

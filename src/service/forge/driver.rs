@@ -84,8 +84,8 @@ pub(crate) struct Driver {
 }
 
 impl Driver {
-    /// `prefix` is what the refs of the ledger begin with. `None` if no gate would take lanes.
-    pub fn new(settings: DriverSettings, prefix: Option<&str>) -> Self {
+    /// Without a gate, nothing would take the lanes of others, so there is no relay.
+    pub fn new(settings: DriverSettings, has_gate: bool) -> Self {
         let mirror = &settings.mirror;
         let mut schedule = Schedule::new(mirror.poll_interval(), mirror.push_interval());
         if let Some(requests) = &settings.requests
@@ -93,16 +93,13 @@ impl Driver {
         {
             schedule.limit_writes();
         }
-        let relay = match prefix {
-            Some(prefix) if mirror.publish_ledger && !mirror.paused => Some(Relay::new(prefix)),
-            _ => None,
-        };
+        let has_relay = has_gate && mirror.publish_ledger && !mirror.paused;
         Self {
             settings,
             schedule,
             mode: Mode::Unknown,
             publishing: Publishing::default(),
-            relay,
+            relay: has_relay.then(Relay::default),
             writing: None,
         }
     }
@@ -173,6 +170,9 @@ impl Driver {
             Report::Requests(report) => {
                 if let Mode::Requests(requests) = &mut self.mode {
                     requests.record(report.observed, report.reception.as_ref(), now);
+                }
+                if let Some(relay) = &mut self.relay && let Some(listed) = report.listed {
+                    relay.end_visit(listed);
                 }
                 self.end_visit(report.contact, report.reception, now);
             }
@@ -345,6 +345,9 @@ impl Driver {
             Mode::Unknown => return None,
             Mode::Direct(mirror) => Task::Mirror(Box::new(mirror.begin_visit(&offer))),
             Mode::Requests(requests) => {
+                if let Some(relay) = &mut self.relay {
+                    relay.begin_visit();
+                }
                 let visit = requests.begin_visit(&self.schedule, &offer, is_poll, now);
                 Task::Requests(Box::new(visit))
             }

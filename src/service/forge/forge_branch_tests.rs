@@ -468,7 +468,7 @@ fn the_mirror_pushes_no_forge_branch_even_if_the_mode_changes_while_it_runs() {
         };
         driver.step(&mut clone, step)
     };
-    let mut running = Driver::new(settings.clone(), None);
+    let mut running = Driver::new(settings.clone(), false);
     assert!(step(&mut running, &panel.sync(), 0).task.is_some());
     running.finish(Report::Aborted, 0);
 
@@ -479,7 +479,7 @@ fn the_mirror_pushes_no_forge_branch_even_if_the_mode_changes_while_it_runs() {
     let stored = MirrorState::stored(&directory).unwrap().unwrap();
     assert!(stored.condition.words().unwrap().contains("forge merges"));
 
-    let fresh = step(&mut Driver::new(settings, None), &session, an_hour_later);
+    let fresh = step(&mut Driver::new(settings, false), &session, an_hour_later);
     assert!(fresh.task.is_none());
     assert_eq!(fresh.errors[0].code, Code::BadConfig);
 }

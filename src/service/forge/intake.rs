@@ -264,7 +264,7 @@ impl<'a> Intake<'a> {
 
     fn fetch(&mut self, names: &[String]) {
         self.unfetched
-            .extend(self.forge.fetch_each(names).into_keys());
+            .extend(self.forge.fetch_listed(names, self.listed).into_keys());
         self.findings.must_repeat |= !self.unfetched.is_empty();
     }
 

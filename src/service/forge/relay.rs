@@ -2,12 +2,13 @@
 //! ([ADR 0025](../../../docs/internals/adr/0025-members-on-the-forge.md)).
 //!
 //! A poll runs beside the visits, and never calls the API. If it finds no news, it reads nothing but
-//! one listing.
+//! one listing. If a visit has just listed the refs, the poll uses that listing in place of its own.
 
 use std::time::Duration;
 
 use super::connection::{Connection, Listing};
 use super::intake::Findings;
+use super::remote::LEDGERS;
 use super::schedule::{Pace, Schedule};
 use crate::backoff::time_left;
 use crate::charter::RefName;
@@ -20,19 +21,32 @@ use crate::store::charter_in_force;
 const CURRENT: Duration = Duration::from_secs(180);
 
 /// What the driver remembers of the relay's polls.
+#[derive(Default)]
 pub(super) struct Relay {
     /// The next poll.
     poll: RelayPoll,
-    is_polling: bool,
+    activity: Activity,
+    /// Whether a poll has listed the refs while the last visit ran.
+    has_overtaken_visit: bool,
     /// When the last two polls ended, the older first. `None` for one that has failed.
     read_at: [Option<i64>; 2],
     pub findings: Findings,
 }
 
-#[derive(Clone)]
+#[derive(Default, PartialEq, Eq)]
+enum Activity {
+    #[default]
+    Idle,
+    /// A poll runs, and lists the refs itself.
+    Listing,
+    /// A poll runs with the listing of a visit.
+    Reusing,
+}
+
+#[derive(Clone, Default)]
 pub(crate) struct RelayPoll {
-    /// Matches the refs of the ledger.
-    pattern: String,
+    /// What a visit has listed since the last poll began.
+    listed: Option<Listing>,
     /// The branches that the gate gets together with the lanes.
     branches: Vec<RefName>,
     /// The last listing that has left nothing to do.
@@ -46,25 +60,22 @@ pub(crate) struct RelayNews {
 }
 
 impl RelayPoll {
-    /// `prefix` is what the names of the ledger's refs begin with.
-    pub(super) fn new(prefix: &str) -> Self {
-        Self {
-            pattern: format!("{prefix}*"),
-            branches: Vec::new(),
-            settled: None,
-        }
-    }
-
     /// Has the polls bring the forge branches of a ledger too.
     pub(super) fn follow_branches(&mut self, tally: &Tally) {
         self.branches = tally.periods().into_iter().map(|it| it.name).collect();
     }
 
-    pub(super) fn run(&self, connection: &dyn Connection) -> Result<Option<RelayNews>> {
+    fn list(&self, connection: &dyn Connection) -> Result<Listing> {
+        if let Some(listed) = &self.listed {
+            return Ok(listed.clone());
+        }
         let mut patterns = Vec::from_iter(self.branches.iter().map(RefName::as_str));
-        patterns.push(&self.pattern);
-        let listed = connection.list(&patterns);
-        let listed = listed.map_err(|condition| condition.error("list the ledger on the forge"))?;
+        patterns.push(LEDGERS);
+        connection.list(&patterns).map_err(|condition| condition.error("list the ledger on the forge"))
+    }
+
+    pub(super) fn run(&self, connection: &dyn Connection) -> Result<Option<RelayNews>> {
+        let listed = self.list(connection)?;
         if self.settled.as_ref() == Some(&listed) {
             return Ok(None);
         }
@@ -81,16 +92,6 @@ impl RelayPoll {
 }
 
 impl Relay {
-    /// `prefix` is what the names of the ledger's refs begin with.
-    pub fn new(prefix: &str) -> Self {
-        Self {
-            poll: RelayPoll::new(prefix),
-            is_polling: false,
-            read_at: [None; 2],
-            findings: Findings::default(),
-        }
-    }
-
     /// Takes charge of the gate's branches while other machines can sign newer values of them.
     pub fn choose_branches(&mut self, tally: &Tally) {
         if charter_in_force(tally).is_some_and(|it| !Machine::all_in(it).is_empty()) {
@@ -102,8 +103,11 @@ impl Relay {
 
     /// Returns the time until the next poll. `None` while one runs, and after a rival was found.
     pub fn pause(&self, schedule: &Schedule, mut pace: Pace, now: i64) -> Option<Duration> {
-        if self.is_polling || self.findings.rival.is_some() {
+        if self.activity != Activity::Idle || self.findings.rival.is_some() {
             return None;
+        }
+        if self.poll.listed.is_some() {
+            return Some(Duration::ZERO);
         }
         if self.findings.has_open_change || self.findings.has_relayed {
             pace = pace.max(Pace::Busy);
@@ -119,13 +123,37 @@ impl Relay {
             .all(|it| !time_left(*it, CURRENT, now).is_zero())
     }
 
+    pub fn begin_visit(&mut self) {
+        self.has_overtaken_visit = self.activity == Activity::Listing;
+    }
+
+    /// Gives the next poll the listing of the visit that has just ended. Drops one that may be
+    /// older than the relay's own, or lacks a branch: the gate's branch would look rewritten.
+    pub fn end_visit(&mut self, mut listed: Listing) {
+        let branches = Vec::from_iter(self.poll.branches.iter().map(RefName::as_str));
+        if self.has_overtaken_visit || !branches.iter().all(|it| listed.contains_key(*it)) {
+            return;
+        }
+        listed.retain(|name, _| !name.starts_with("refs/heads/") || branches.contains(&name.as_str()));
+        self.poll.listed = Some(listed);
+    }
+
     pub fn begin_poll(&mut self) -> RelayPoll {
-        self.is_polling = true;
-        self.poll.clone()
+        let listed = self.poll.listed.take();
+        if listed.is_some() {
+            self.activity = Activity::Reusing;
+        } else {
+            self.activity = Activity::Listing;
+            self.has_overtaken_visit = true;
+        }
+        RelayPoll {
+            listed,
+            ..self.poll.clone()
+        }
     }
 
     pub fn record(&mut self, polled: Result<Option<RelayNews>>, schedule: &mut Schedule, now: i64) {
-        self.is_polling = false;
+        self.activity = Activity::Idle;
         self.read_at = [self.read_at[1], polled.is_ok().then_some(now)];
         schedule.end_relay(polled.is_err(), now);
         match polled {
@@ -137,6 +165,53 @@ impl Relay {
         // They rest on this listing, so a later poll must find them again.
         if !schedule.is_deletion_near(now) {
             self.findings.deletions.clear();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::id::Oid;
+    use crate::service::forge::testing::MAIN;
+
+    const LANE: &str = "refs/quorum/1/lane/a";
+
+    fn listing(names: &[&str]) -> Listing {
+        names.iter().map(|it| ((*it).to_owned(), Oid::new([1; 20]))).collect()
+    }
+
+    fn end_poll(relay: &mut Relay) {
+        relay.record(Ok(None), &mut Schedule::new(CURRENT, CURRENT), 0);
+    }
+
+    #[test]
+    fn a_visits_listing_serves_one_poll_with_exactly_the_relays_branches() {
+        let mut relay = Relay::default();
+        relay.poll.branches.push(MAIN.parse().unwrap());
+        relay.begin_visit();
+        relay.end_visit(listing(&[MAIN, LANE, "refs/heads/other"]));
+        assert_eq!(relay.begin_poll().listed, Some(listing(&[MAIN, LANE])));
+        end_poll(&mut relay);
+        relay.begin_visit();
+        relay.end_visit(listing(&[LANE]));
+        assert_eq!(relay.begin_poll().listed, None);
+    }
+
+    #[test]
+    fn a_listing_that_may_be_older_than_the_relays_own_is_dropped() {
+        for is_poll_first in [false, true] {
+            let mut relay = Relay::default();
+            if is_poll_first {
+                relay.begin_poll();
+                relay.begin_visit();
+            } else {
+                relay.begin_visit();
+                relay.begin_poll();
+            }
+            end_poll(&mut relay);
+            relay.end_visit(listing(&[LANE]));
+            assert_eq!(relay.begin_poll().listed, None);
         }
     }
 }

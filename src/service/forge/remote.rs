@@ -66,6 +66,17 @@ impl ForgeRemote {
         fetch_each(names, |some| self.fetch_refs(some))
     }
 
+    /// The same for refs in a listing, but without a transfer if their values are here already.
+    /// Visits and the relay need the same lanes, and a fetch can bring more than was listed.
+    pub fn fetch_listed(&self, names: &[String], listed: &BTreeMap<String, Oid>) -> BTreeMap<String, MirrorCondition> {
+        let values = Vec::from_iter(names.iter().filter_map(|it| listed.get(it).copied()));
+        // If Git cannot run, the fetch reports that.
+        if names.is_empty() || matches!(self.repo.is_connected(&values), Ok(true)) {
+            return BTreeMap::new();
+        }
+        self.fetch_each(names)
+    }
+
     /// Uploads the files of Git LFS that a move of the branch needs.
     pub fn push_lfs_files(&self, branch: &RefName, old: Option<Oid>, new: Oid) -> ForgeResult<()> {
         self.run(|repo| repo.push_lfs_files(&self.url, branch.as_str(), (old, new)))

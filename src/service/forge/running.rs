@@ -48,10 +48,9 @@ impl<'a> RunningDriver<'a> {
         alarms: &Alarms,
     ) -> Result<Self> {
         let home = choose_remote(&session.repo, home)?;
-        let prefix = home.is_some().then(|| session.loaded.refs.prefix());
         let connect = || Network::new(&clone.settings, &session.repo, home.clone(), clone.context);
         let mut running = Self {
-            driver: Driver::new(clone.settings.clone(), prefix),
+            driver: Driver::new(clone.settings.clone(), home.is_some()),
             writer: Worker::start(connect()?, alarms.clone()),
             relay: Worker::start(connect()?, alarms.clone()),
             clone,

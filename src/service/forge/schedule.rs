@@ -171,7 +171,8 @@ impl Schedule {
         let usual = Duration::from_secs(match pace {
             Pace::Idle => 60,
             Pace::Busy => 15,
-            Pace::Hurried => 3,
+            // Once between two visits, whose listings serve the relay too.
+            Pace::Hurried => 6,
         });
         let poll = time_left(self.relay.last, usual.min(self.poll_interval), now);
         poll.max(self.relay.outage.unwrap_or_default().left(now))

@@ -28,7 +28,7 @@ impl Standby {
         Ok(Self {
             poll_interval: settings.mirror.poll_interval().min(POLL_INTERVAL),
             network: Network::new(settings, &session.repo, home, context)?,
-            poll: RelayPoll::new(session.loaded.refs.prefix()),
+            poll: RelayPoll::default(),
         })
     }
 

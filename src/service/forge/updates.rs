@@ -113,7 +113,7 @@ impl Comparison<'_> {
         let diverged = differences.iter().filter(|it| it.has_diverged);
         let mut names = BTreeSet::from_iter(diverged.map(|it| it.name.to_owned()));
         names.extend(unknown_lanes(&loaded, self.listed));
-        let unfetched = self.forge.fetch_each(&Vec::from_iter(names));
+        let unfetched = self.forge.fetch_listed(&Vec::from_iter(names), self.listed);
         // Any lane may hold a withdrawal, or the decision that a link of `kept/` names.
         load_lanes(&mut loaded, self.listed).map_err(failure)?;
         for found in differences {

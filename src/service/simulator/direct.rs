@@ -22,13 +22,13 @@ struct Mirrored {
     landed: Oid,
 }
 
-fn tasks_of(panel: &World) -> Tasks {
+fn new_tasks() -> Tasks {
     let settings = DriverSettings {
         mirror: mirror_settings("forge"),
         requests: None,
         members: Vec::new(),
     };
-    Tasks::new(settings, &panel.machine)
+    Tasks::new(settings)
 }
 
 impl Mirrored {
@@ -41,7 +41,7 @@ impl Mirrored {
         let panel = World::new(setup, 0);
         let site = Site::new();
         let mut world = Self {
-            tasks: tasks_of(&panel),
+            tasks: new_tasks(),
             panel,
             files: Files::default(),
             landed: site.main,
@@ -86,7 +86,7 @@ impl Mirrored {
     }
 
     fn restart(&mut self) {
-        self.tasks = tasks_of(&self.panel);
+        self.tasks = new_tasks();
     }
 
     fn state(&self) -> &MirrorState {

@@ -198,7 +198,7 @@ impl Machines {
         };
         let home = Some("origin".to_owned());
         let network = Network::new(&settings, &machine.clone, home, &machine.context).unwrap();
-        let mut driver = Driver::new(settings, Some(self.refs.prefix()));
+        let mut driver = Driver::new(settings, true);
         driver.prepare_relay(&machine.sync().loaded.tally);
         assert!(driver.begin_relay(0).unwrap().run(&network).has_relayed());
         machine.sync().forge_branches().unwrap()[0].rewritten

@@ -213,3 +213,21 @@ fn an_entry_with_a_members_name_and_another_key_does_not_block_its_lane() {
     team.first.publish();
     assert_eq!(team.forge.read(&lane).unwrap(), team.first.value(&lane));
 }
+
+#[test]
+fn a_listed_value_is_fetched_until_all_that_it_reaches_is_here() {
+    let team = Machines::new();
+    team.move_branch(team.start);
+    let listed = team.on_forge();
+    let remote = &team.second.forge;
+    let is_fetched = || remote.fetch_listed(&[MAIN.to_owned()], &listed).is_empty();
+    // An interrupted fetch leaves a commit without its tree.
+    let commit = team.forge.objects().unwrap().read(team.start).unwrap().unwrap();
+    remote.repo.objects().unwrap().write_commit(&commit.data).unwrap();
+    set(&team.forge, MAIN, None);
+    assert!(!is_fetched());
+    team.move_branch(team.start);
+    assert!(is_fetched());
+    set(&team.forge, MAIN, None);
+    assert!(is_fetched());
+}

@@ -114,7 +114,8 @@ impl RequestTracker {
     }
 
     pub fn poll_interval(&self, now: i64) -> Duration {
-        if self.plan.is_waiting || self.pace(now) == Pace::Hurried {
+        let follows_others = !self.machines.is_empty() && (!self.has_lanes || self.has_news(now));
+        if self.plan.is_waiting || follows_others {
             return self.settings.active_interval();
         }
         self.reader.interval(&self.settings, now)
@@ -124,11 +125,15 @@ impl RequestTracker {
     pub fn pace(&self, now: i64) -> Pace {
         if self.machines.is_empty() {
             Pace::Idle
-        } else if !self.has_lanes || !time_left(self.news_at, ANSWER_TIME, now).is_zero() {
+        } else if !self.has_lanes || (self.plan.is_waiting && self.has_news(now)) {
             Pace::Hurried
         } else {
             Pace::Busy
         }
+    }
+
+    fn has_news(&self, now: i64) -> bool {
+        !time_left(self.news_at, ANSWER_TIME, now).is_zero()
     }
 
     pub fn set_has_lanes(&mut self, has_lanes: bool) {

@@ -49,6 +49,8 @@ pub(crate) struct RequestReport {
     pub contact: Contact,
     /// `None` if the visit has made no offer.
     pub reception: Option<Reception>,
+    /// The refs on the forge before the ledger was pushed. `None` if the visit has failed earlier.
+    pub listed: Option<Listing>,
 }
 
 /// What a visit has learnt about the requests.
@@ -84,15 +86,17 @@ impl RequestVisit {
         observed.errors.extend(observed.outage.as_ref().map(outage));
         observed.reader.view.is_current = observed.outage.is_none();
         observed.reader.view.prepared = self.intents;
-        match (listed, &self.offer) {
-            (Err(error), _) => {
+        match listed {
+            Err(error) => {
                 observed.reader.view.values.clear();
                 observed.errors.push(error);
             }
-            (Ok(listed), Some(offer)) if !forge.is_stopped() => {
+            Ok(listed) => {
+if let Some(offer) = &self.offer && !forge.is_stopped() {
                 report.reception = Some(publish(forge, offer, &listed, &mut report.contact));
             }
-            (Ok(_), _) => {}
+report.listed = Some(listed);
+}
         }
         report
     }

@@ -54,6 +54,7 @@ impl Connection for ModelConnection<'_> {
         if let Some(condition) = &site.git_outage {
             return Err(condition.clone());
         }
+        site.listings += 1;
         if patterns.contains(&MAIN) {
             site.pass_call();
         }

@@ -123,6 +123,8 @@ pub struct Site {
     /// The times of the writes through the API, and of the pushes.
     pub writes: Vec<i64>,
     pub pushes: Vec<i64>,
+    /// How often the refs were listed.
+    pub listings: usize,
     pub refuses: PushRule,
     /// What every listing of refs fails with.
     pub git_outage: Option<MirrorCondition>,
@@ -174,6 +176,7 @@ impl Site {
             now: 0,
             writes: Vec::new(),
             pushes: Vec::new(),
+            listings: 0,
             refuses: Box::new(|_, _| false),
             git_outage: None,
             ledger_refs: BTreeMap::new(),

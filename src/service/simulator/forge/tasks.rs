@@ -13,7 +13,6 @@ use super::site::Site;
 use crate::charter::MemberName;
 use crate::client::Error;
 use crate::id::EntryId;
-use crate::ledger::LedgerRefs;
 use crate::service::forge::MirrorSettings;
 use crate::service::forge::driver::{Driver, DriverSettings, Step};
 use crate::service::forge::requests::SigningPlan;
@@ -45,11 +44,10 @@ pub struct Tasks {
 }
 
 impl Tasks {
-    pub fn new(settings: DriverSettings, machine: &Machine) -> Self {
-        let refs = LedgerRefs::of(machine.disk.ledger.tally.dag().ledger());
+    pub fn new(settings: DriverSettings) -> Self {
         Self {
             panel: settings.mirror.member.clone(),
-            driver: Driver::new(settings, Some(refs.prefix())),
+            driver: Driver::new(settings, true),
             started: Vec::new(),
             reports: Vec::new(),
             errors: Vec::new(),

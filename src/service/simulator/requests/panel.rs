@@ -85,7 +85,7 @@ impl Panel {
         let process = Process::new(self.roster.clone(), JOBS, self.machine.now);
         self.running = Some(Running {
             process: process.with_keys(&self.settings.members),
-            tasks: Tasks::new(self.settings.clone(), &self.machine),
+            tasks: Tasks::new(self.settings.clone()),
         });
     }
 

@@ -31,6 +31,16 @@ fn a_version_has_one_proposal_and_one_summary_and_takes_at_most_a_minute_longer(
 }
 
 #[test]
+fn a_machine_that_waits_for_nobody_lists_the_refs_only_when_it_polls_the_requests() {
+    let mut world = four_machines();
+    world.time_to_clear("a:1");
+    world.run_for(minutes(1) / 2);
+    world.site.listings = 0;
+    world.run_for(minutes(1));
+    assert!(world.site.listings <= 4 * 6, "{}", world.site.listings);
+}
+
+#[test]
 #[ignore = "takes long"]
 fn requests_that_are_open_at_the_admission_keep_their_results() {
     let mut world = one_machine();
