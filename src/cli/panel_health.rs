@@ -9,11 +9,12 @@ use super::{environment, shell};
 use crate::client::changes::attention::{Need, lost_settings};
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::session::machines::witnesses;
+use crate::client::session::published::Geneses;
 use crate::client::{Answer, Note, Participant, Result, Session, WriteOptions};
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::own_machine;
-use crate::service::takeover::rival_ledgers;
+use crate::service::takeover::rival_notices;
 use crate::setup;
 
 /// A view, and the health of the clone's panel.
@@ -93,23 +94,29 @@ pub fn catch_up_from_forge(session: &mut Session, panel: Option<&PanelHealth>) -
 }
 
 /// Returns what others have done without this owner: rival ledgers, and settings that displace hers.
-///
-/// The clone of a single panel does not ask the forge, because agents run `next` there all the time.
-pub fn conflicts_with_others(session: &Session) -> Result<Vec<Need>> {
-    let mut needs = Vec::new();
+pub fn conflicts_with_others(session: &Session, panel: Option<&PanelHealth>) -> Result<Vec<Need>> {
+    let mut needs = rival_ledgers(session, panel)?;
+    needs.extend(lost_settings(&session.loaded.tally, now()));
+    Ok(needs)
+}
+
+/// The clone of a single panel relies on what that has seen on the forge, because agents run `next`
+/// there all the time.
+fn rival_ledgers(session: &Session, panel: Option<&PanelHealth>) -> Result<Vec<Need>> {
+    let Some(remote) = setup::forge_remote(&session.repo)? else {
+        return Ok(Vec::new());
+    };
+    let mut rivals = panel.map_or_else(Vec::new, |it| it.work.rival_ledgers.clone());
     let has_machines = witnesses(session.charter()?.1).next().is_some();
-    if (has_machines || session.has_panel_elsewhere())
-        && let Some(remote) = setup::forge_remote(&session.repo)?
-    {
-        match rival_ledgers(session, &remote) {
-            Ok(rivals) => needs.extend(rivals),
+    if has_machines || session.has_panel_elsewhere() {
+        match Geneses::find(&session.repo, Some(&remote)) {
+            Ok(geneses) => rivals = geneses.successors(session.ledger()),
             Err(error) => note_if_possible(format!(
                 "The forge was not asked for rival ledgers. {error}"
             )),
         }
     }
-    needs.extend(lost_settings(&session.loaded.tally, now()));
-    Ok(needs)
+    Ok(rival_notices(&rivals, &remote))
 }
 
 /// Returns the time by the clock that times a panel's jobs, in seconds since 1970.

@@ -4,7 +4,7 @@
 
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::excerpt::start_of;
-use crate::client::session::published::{Geneses, LEDGERS_NAMED};
+use crate::client::session::published::LEDGERS_NAMED;
 use crate::client::{Context, NextStep, Result, Session, rfc3339};
 use crate::id::EntryId;
 use crate::ledger::limits;
@@ -80,12 +80,12 @@ pub(crate) fn notice_in_clone(
 }
 
 /// Returns a notice for each ledger on a remote that claims to continue this one.
-pub(crate) fn rival_ledgers(session: &Session, remote: &str) -> Result<Vec<Need>> {
-    let rivals = Geneses::find(&session.repo, Some(remote))?.successors(session.ledger());
+pub(crate) fn rival_notices(rivals: &[EntryId], remote: &str) -> Vec<Need> {
+    let remote = quote::shell_word(remote);
     let mut needs = Vec::new();
     for rival in rivals.iter().take(LEDGERS_NAMED).map(EntryId::short) {
         let step =
-            format!("see who has signed it, and whom it drops: git quorum switch-ledger {rival}");
+            format!("see who has signed it, and whom it drops: git quorum switch-ledger {rival} --remote {remote}");
         needs.push(Need::of(
             NeedKind::Takeover,
             "The forge has a rival ledger",
@@ -93,7 +93,7 @@ pub(crate) fn rival_ledgers(session: &Session, remote: &str) -> Result<Vec<Need>
             vec![NextStep::Do(step)],
         ));
     }
-    Ok(needs)
+    needs
 }
 
 /// Follows the ledgers that `start --again` has put in a panel's place.

@@ -158,7 +158,7 @@ impl Listed {
     ) -> Result<(), Failure> {
         let open = session.open_proposals(usize::MAX)?.shown;
         let mut needs = Vec::from_iter(needs::takeover(session)?);
-        needs.extend(panel_health::conflicts_with_others(session)?);
+        needs.extend(panel_health::conflicts_with_others(session, panel)?);
         needs.extend(attention(session, &open, panel)?);
         if self.member == *owner {
             self.tasks = Bounded::first(Vec::new(), 0);

@@ -36,7 +36,7 @@ impl Geneses {
     pub fn find(repo: &Repo, remote: Option<&str>) -> Result<Self> {
         let mut refs = repo.list(&[PROPOSED, "refs/quorum/"])?;
         refs.retain(|name, _| leads_to_genesis(name));
-        let mut commits = BTreeSet::from_iter(refs.into_values());
+        let local = BTreeSet::from_iter(refs.into_values());
         let mut on_remote = BTreeSet::new();
         if let Some(remote) = remote {
             let mut shown = repo.ls_remote(remote, &["refs/quorum*"])?;
@@ -44,10 +44,14 @@ impl Geneses {
             fetch_possible(repo, remote, &Vec::from_iter(shown.keys().cloned()))?;
             on_remote.extend(shown.into_values());
         }
-        commits.extend(&on_remote);
+        Self::read(repo, &local, &on_remote)
+    }
+
+    /// Reads the geneses among these objects, as far as the repository has them.
+    pub fn read(repo: &Repo, local: &BTreeSet<Oid>, on_remote: &BTreeSet<Oid>) -> Result<Self> {
         let objects = repo.objects()?;
         let mut found = BTreeMap::new();
-        for commit in commits {
+        for &commit in local.union(on_remote) {
             let Some(object) = objects.read(commit)? else {
                 continue;
             };

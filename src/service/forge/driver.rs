@@ -235,6 +235,11 @@ impl Driver {
         self.relay.as_ref()?.findings.rival.as_ref()
     }
 
+    /// Returns the ledgers on the forge that claim to continue this one.
+    pub fn rival_ledgers(&self) -> Vec<EntryId> {
+        self.relay.as_ref().map_or_else(Vec::new, |it| it.findings.rival_ledgers.clone())
+    }
+
     /// Says what keeps all changes from the forge. `None` if nothing is known to.
     pub fn outage(&self) -> Option<String> {
         match &self.mode {

@@ -13,13 +13,14 @@ use super::rival::{find_rival, unknown_lanes};
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::session::Session;
+use crate::client::session::published::{Geneses, LEDGERS_NAMED};
 use crate::consensus::{Tally, leads_to};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LaneRef};
 use crate::quote;
 use crate::repo::RefPush;
 use crate::service::state::Rival;
-use crate::store::{keeper_of, lane_of};
+use crate::store::{is_genesis_name, keeper_of, lane_of};
 
 /// The most refs that one push deletes.
 const MAX_DELETIONS: usize = 100;
@@ -33,7 +34,7 @@ pub(super) struct Intake<'a> {
     forge: &'a ForgeRemote,
     /// The panel's remote, which has the gate.
     home: &'a str,
-    /// The refs of the ledger on the forge.
+    /// The refs of all ledgers on the forge.
     listed: &'a BTreeMap<String, Oid>,
     /// The refs that the panel publishes.
     published: BTreeMap<String, Oid>,
@@ -56,6 +57,8 @@ pub(crate) struct Findings {
     pub deletions: Vec<RefPush>,
     /// An entry that one of the panel's keys has signed elsewhere. Nothing is relayed then.
     pub rival: Option<Rival>,
+    /// The first few ledgers on the forge that claim to continue this one.
+    pub rival_ledgers: Vec<EntryId>,
 }
 
 impl<'a> Intake<'a> {
@@ -111,7 +114,20 @@ impl<'a> Intake<'a> {
                 self.delete(name, *value);
             }
         }
+        self.findings.rival_ledgers = self.find_rival_ledgers()?;
         Ok(self.findings)
+    }
+
+    fn find_rival_ledgers(&mut self) -> Result<Vec<EntryId>> {
+        let own = self.session.loaded.refs.genesis();
+        let mut others = self.listed.clone();
+        others.retain(|name, _| is_genesis_name(name) && *name != own);
+        self.fetch(&Vec::from_iter(others.keys().cloned()));
+        let on_forge = BTreeSet::from_iter(others.into_values());
+        let geneses = Geneses::read(&self.session.repo, &BTreeSet::new(), &on_forge)?;
+        let mut rivals = geneses.successors(self.session.ledger());
+        rivals.truncate(LEDGERS_NAMED);
+        Ok(rivals)
     }
 
     fn gate(&self) -> GateView<'_> {

@@ -463,6 +463,7 @@ impl<'a> Panel<'a> {
             }),
             requests,
             unpublished: self.driver().and_then(Driver::unpublished),
+            rival_ledgers: self.driver().map_or_else(Vec::new, Driver::rival_ledgers),
         };
         // An author waits for all findings, so a review counts as running until it is signed.
         let mut unsigned = health.clone();

@@ -46,6 +46,9 @@ pub(crate) struct Health {
     /// Which reviewed commits the forge refuses, and its untrusted words. Absent if it takes all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unpublished: Option<String>,
+    /// The first few ledgers on the forge that claim to continue this one. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rival_ledgers: Vec<EntryId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]

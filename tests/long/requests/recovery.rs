@@ -36,6 +36,21 @@ fn a_new_clone_continues_from_the_forge_and_an_audit_covers_both_ledgers() {
     assert!(earlier["clearances"][0]["merged_as"].is_string());
 }
 
+#[test]
+fn a_panel_that_was_taken_for_lost_names_its_rival_with_a_command_that_works() {
+    let hosted = Hosted::new(&[]);
+    let solo = &hosted.solo;
+    hosted.cleared("before", "one");
+    let other = machine(&solo.world, "other", &hosted.project.clone_url(&hosted.ann));
+    other.ok(&["join", "--genesis", &hosted.ledger()]);
+    other.ok(&hosted.start_args(&["--again"]));
+    let rival = other.git(&["config", "quorum.ledger"]);
+    let hint = ["switch-ledger", &rival[..12], "--remote", "origin"];
+    solo.wait(|| solo.app.run(&["next"]).out.contains(&hint.join(" ")));
+    other.ok(&["stop"]);
+    assert_eq!(solo.app.ok(&hint)["ledger"], rival.as_str());
+}
+
 /// Makes a reviewer overlook every bug, and call each finding in its prompt fixed.
 const CREDULOUS: &str = r#"
 ids=$(printf '%s\n' "$prompt" | sed -n 's/.*(id \([0-9a-f]*\))$/{"id":"\1","holds":false}/p' | paste -sd, -)
