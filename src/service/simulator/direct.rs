@@ -12,6 +12,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::LedgerRefs;
 use crate::service::forge::driver::DriverSettings;
 use crate::service::forge::{MirrorCondition, MirrorState};
+use crate::service::panel::readiness::assess;
 
 struct Mirrored {
     panel: World,
@@ -263,4 +264,13 @@ fn play(seed: u64) {
         "seed {seed}: {:?}",
         world.state()
     );
+    // A refused login lasts until a person acts, so unlike an outage it counts against health.
+    let words = String::new();
+    for denial in [Some(MirrorCondition::Denied { words }), None] {
+        world.site.git_outage.clone_from(&denial);
+        world.run_for(minutes(6));
+        let panel = &world.panel;
+        let health = assess(panel.tally(), &panel.process.health, Some(&world.tasks.driver));
+        assert_eq!(health.is_failing(), denial.is_some(), "seed {seed}: {health}");
+    }
 }

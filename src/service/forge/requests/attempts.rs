@@ -47,17 +47,44 @@ impl Attempts {
         attempt.map_or(Duration::ZERO, |it| it.backoff.left(now))
     }
 
-    /// Returns the failure of a status that the token may not post.
+    /// Returns the failure of a status that the token may not post. GitHub can answer 404 in
+    /// place of 403.
     pub fn denied_status(&self) -> Option<&Error> {
         self.0
             .iter()
             .filter(|it| matches!(it.action, Action::SetStatus(..)))
             .filter_map(|it| it.failure.as_ref())
-            .find(|it| it.code == Code::AccessDenied)
+            .find(|it| matches!(it.code, Code::AccessDenied | Code::NoRemoteRepository))
     }
 
     /// Returns why planned actions have failed.
     pub fn failures(&self) -> impl Iterator<Item = &Error> {
         self.0.iter().filter_map(|it| it.failure.as_ref())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use git_quorum_forge::{CheckState, Error as ApiError, Status};
+
+    use super::super::failures::failed_call;
+    use super::*;
+    use crate::id::Oid;
+
+    #[test]
+    fn a_status_is_denied_by_a_404_but_not_by_a_server_error() {
+        let status = Status {
+            context: String::new(),
+            state: CheckState::Pending,
+            description: String::new(),
+            url: None,
+        };
+        let action = Action::SetStatus(Oid::new([1; 20]), status);
+        let bad_gateway = ApiError::Server { status: 502, message: String::new() };
+        for (error, is_denied) in [(ApiError::NotFound, true), (bad_gateway, false)] {
+            let mut attempts = Attempts::default();
+            attempts.record(action.clone(), Some(failed_call("post", &error)), 0, LONGEST);
+            assert_eq!(attempts.denied_status().is_some(), is_denied);
+        }
     }
 }

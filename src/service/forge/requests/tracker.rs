@@ -57,6 +57,8 @@ pub(crate) struct RequestTracker {
     attempts: Attempts,
     /// What failed in the last visit.
     errors: Vec<Error>,
+    /// Why no plan could be made at the last attempt.
+    planning_error: Option<Error>,
     /// Why the last push of the ledger failed.
     publishing_error: Option<Error>,
     /// Whether the branch of a request has had a push since the ledger had its turn.
@@ -88,6 +90,7 @@ impl RequestTracker {
             basis: None,
             attempts: Attempts::default(),
             errors: Vec::new(),
+            planning_error: None,
             publishing_error: None,
             is_ledger_next: false,
             machines: BTreeSet::new(),
@@ -157,6 +160,7 @@ impl RequestTracker {
             self.waits.advance(now);
             let reconciled = self.reconcile(clone, tally, &basis.1, now);
             self.run_waits(basis.0, now);
+            self.planning_error = reconciled.as_ref().err().map(|it| Error::new(it.code, &it.message));
             reconciled?;
             self.basis = Some(basis);
         }
@@ -185,6 +189,9 @@ impl RequestTracker {
         let view = &self.reader.view;
         if !view.is_current || view.values.is_empty() {
             return self.errors.last();
+        }
+        if self.planning_error.is_some() {
+            return self.planning_error.as_ref();
         }
         // Only other machines need the published ledger for a clearance.
         if !self.machines.is_empty() && self.publishing_error.is_some() {

@@ -27,6 +27,8 @@ pub struct Files {
     /// The commits that the clone has.
     pub fetched: BTreeSet<Oid>,
     pub mirror: Option<MirrorState>,
+    /// Whether the gate's branch cannot follow the forge, as after a crash that has left a lock.
+    pub is_branch_locked: bool,
     has_had_mirror: bool,
     /// The number of entries for which `publication` was made.
     entries: Option<usize>,
@@ -75,6 +77,9 @@ impl PanelClone for ModelClone<'_> {
 
 impl RequestClone for ModelClone<'_> {
     fn follow(&mut self, _: &RefName, _: Oid) -> Result<()> {
+        if self.files.is_branch_locked {
+            return Err(Error::new(Code::Git, "The branch is locked."));
+        }
         Ok(())
     }
 

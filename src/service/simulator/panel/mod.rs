@@ -4,6 +4,7 @@
 
 mod authors;
 mod edits;
+mod health;
 mod ledger;
 mod process;
 mod programs;

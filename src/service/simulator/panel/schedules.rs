@@ -111,6 +111,8 @@ impl Schedule {
                 "{id} awaits its retry"
             );
         }
+        let faults = [Habit::NoLogin, Habit::NoQuota, Habit::NotInstalled, Habit::Crashes];
+        world.check_health_through(self.dice.pick(&faults));
     }
 
     /// Lets one thing happen, and says what.

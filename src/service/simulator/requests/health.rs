@@ -19,11 +19,12 @@ pub enum Fault {
     ExpiredToken,
     ReadOnlyToken,
     GitDenied,
+    LockedBranch,
     /// All its reviewers behave like this.
     Reviewers(Habit),
 }
 
-pub const FAULTS: [Fault; 7] = [
+pub const FAULTS: [Fault; 8] = [
     Fault::ExpiredToken,
     Fault::Reviewers(Habit::NoLogin),
     Fault::ReadOnlyToken,
@@ -31,6 +32,7 @@ pub const FAULTS: [Fault; 7] = [
     Fault::GitDenied,
     Fault::Reviewers(Habit::NoQuota),
     Fault::Reviewers(Habit::NotInstalled),
+    Fault::LockedBranch,
 ];
 
 impl World {
@@ -94,6 +96,7 @@ impl World {
                 let words = "denied".to_owned();
                 site.git_outage = Some(MirrorCondition::Denied { words });
             }
+            Some(Fault::LockedBranch) => panel.files.is_branch_locked = true,
             Some(Fault::Reviewers(habit)) => {
                 habits.extend(panel.roster.reviewers.iter().map(|it| (it.clone(), habit)));
             }
@@ -101,6 +104,7 @@ impl World {
                 site.outage = None;
                 site.refuses_writes_of = None;
                 site.git_outage = None;
+                panel.files.is_branch_locked = false;
                 habits.clear();
             }
         }

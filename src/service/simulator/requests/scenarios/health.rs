@@ -1,6 +1,6 @@
 //! The health of a single panel.
 
-use git_quorum_forge::RequestState;
+use git_quorum_forge::{Error, RequestState};
 
 use super::super::health::FAULTS;
 use super::world;
@@ -12,6 +12,24 @@ fn health_fails_for_as_long_as_a_fault_holds_requests_up() {
     for fault in FAULTS {
         world().check_health_through(fault);
     }
+}
+
+#[test]
+fn health_fails_in_the_step_that_learns_of_a_refused_token_or_of_the_last_failed_login() {
+    let mut refused = world();
+    refused.site.outage = Some(Error::Unauthorized);
+    refused.time_until(|it| it.panel().tasks().has_visit_failed);
+    refused.assert_health(0, Failing);
+
+    let mut world = world();
+    world.set_habit("r1", Habit::NoLogin);
+    world.set_habit("r2", Habit::NoLogin);
+    world.open_good_request();
+    world.time_until(|it| {
+        let reviewers = &it.panel().running.as_ref().unwrap().process.health;
+        reviewers.values().filter(|it| it.cause.is_some()).count() == 2
+    });
+    world.assert_health(0, Failing);
 }
 
 #[test]
