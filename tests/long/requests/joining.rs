@@ -228,10 +228,10 @@ fn a_panel_grows_to_four_machines_outlives_the_first_and_goes_back_to_one() {
 }
 
 #[test]
-fn a_team_that_loses_two_machines_grows_to_four_again_and_keeps_its_rejections() {
-    let hosted = Hosted::new(&[]);
-    let solo = &hosted.solo;
-    let admit = |tickets: [&str; 3]| {
+fn a_team_that_loses_two_machines_and_the_owners_key_grows_to_four_again_with_its_rejections() {
+    let mut hosted = Hosted::new(&[]);
+    let admit = |hosted: &Hosted, tickets: [&str; 3]| {
+        let solo = &hosted.solo;
         let line = format!(
             "machines admit {} --reviewer=a --owner-key={}",
             tickets.join(" "),
@@ -240,15 +240,18 @@ fn a_team_that_loses_two_machines_grows_to_four_again_and_keeps_its_rejections()
         run(&solo.app, &line)["machines"].take()
     };
     let (number, head) = hosted.cleared("vetoed", "file");
-    solo.app.sync();
+    hosted.solo.app.sync();
     hosted.as_owner(&["reject", &format!("#{number}"), "-m", "Never."]);
     let [m2, m3, m4] = ["m2", "m3", "m4"].map(|name| Joiner::new(&hosted, name));
-    admit([&m2.ticket, &m3.ticket, &m4.ticket]);
+    admit(&hosted, [&m2.ticket, &m3.ticket, &m4.ticket]);
     for lost in [m3, m4] {
         run(&lost.server.clone, "stop");
     }
     m2.wait_for_event(&hosted, "\"started\"");
     run(&m2.server.clone, "stop");
+    std::fs::remove_file(&hosted.solo.owner_key).unwrap();
+    hosted.solo.owner_key = hosted.solo.world.key("new-owner").display().to_string();
+    let solo = &hosted.solo;
     solo.start(&["--again"]);
     hosted.wait_for_words(&head, "rejected it in the earlier ledger");
 
@@ -263,7 +266,7 @@ fn a_team_that_loses_two_machines_grows_to_four_again_and_keeps_its_rejections()
     );
     let ticket = run(&survivor, &join)["machine"]["ticket"].take();
     let [m5, m6] = ["m5", "m6"].map(|name| Joiner::new(&hosted, name));
-    let machines = admit([ticket.as_str().unwrap(), &m5.ticket, &m6.ticket]);
+    let machines = admit(&hosted, [ticket.as_str().unwrap(), &m5.ticket, &m6.ticket]);
     assert_eq!(machines, json!(["a", "m2", "m5", "m6"]));
     let pushed = hosted
         .project
