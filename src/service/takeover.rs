@@ -84,8 +84,9 @@ pub(crate) fn rival_notices(rivals: &[EntryId], remote: &str) -> Vec<Need> {
     let remote = quote::shell_word(remote);
     let mut needs = Vec::new();
     for rival in rivals.iter().take(LEDGERS_NAMED).map(EntryId::short) {
-        let step =
-            format!("see who has signed it, and whom it drops: git quorum switch-ledger {rival} --remote {remote}");
+        let step = format!(
+            "see who has signed it, and whom it drops: git quorum switch-ledger {rival} --remote {remote}"
+        );
         needs.push(Need::of(
             NeedKind::Takeover,
             "The forge has a rival ledger",

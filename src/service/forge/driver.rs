@@ -171,7 +171,9 @@ impl Driver {
                 if let Mode::Requests(requests) = &mut self.mode {
                     requests.record(report.observed, report.reception.as_ref(), now);
                 }
-                if let Some(relay) = &mut self.relay && let Some(listed) = report.listed {
+                if let Some(relay) = &mut self.relay
+                    && let Some(listed) = report.listed
+                {
                     relay.end_visit(listed);
                 }
                 self.end_visit(report.contact, report.reception, now);
@@ -237,7 +239,9 @@ impl Driver {
 
     /// Returns the ledgers on the forge that claim to continue this one.
     pub fn rival_ledgers(&self) -> Vec<EntryId> {
-        self.relay.as_ref().map_or_else(Vec::new, |it| it.findings.rival_ledgers.clone())
+        self.relay
+            .as_ref()
+            .map_or_else(Vec::new, |it| it.findings.rival_ledgers.clone())
     }
 
     /// Says what keeps all changes from the forge. `None` if nothing is known to.

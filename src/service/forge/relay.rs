@@ -71,7 +71,9 @@ impl RelayPoll {
         }
         let mut patterns = Vec::from_iter(self.branches.iter().map(RefName::as_str));
         patterns.push(LEDGERS);
-        connection.list(&patterns).map_err(|condition| condition.error("list the ledger on the forge"))
+        connection
+            .list(&patterns)
+            .map_err(|condition| condition.error("list the ledger on the forge"))
     }
 
     pub(super) fn run(&self, connection: &dyn Connection) -> Result<Option<RelayNews>> {
@@ -134,7 +136,9 @@ impl Relay {
         if self.has_overtaken_visit || !branches.iter().all(|it| listed.contains_key(*it)) {
             return;
         }
-        listed.retain(|name, _| !name.starts_with("refs/heads/") || branches.contains(&name.as_str()));
+        listed.retain(|name, _| {
+            !name.starts_with("refs/heads/") || branches.contains(&name.as_str())
+        });
         self.poll.listed = Some(listed);
     }
 
@@ -178,7 +182,10 @@ mod tests {
     const LANE: &str = "refs/quorum/1/lane/a";
 
     fn listing(names: &[&str]) -> Listing {
-        names.iter().map(|it| ((*it).to_owned(), Oid::new([1; 20]))).collect()
+        names
+            .iter()
+            .map(|it| ((*it).to_owned(), Oid::new([1; 20])))
+            .collect()
     }
 
     fn end_poll(relay: &mut Relay) {

@@ -68,7 +68,11 @@ impl ForgeRemote {
 
     /// The same for refs in a listing, but without a transfer if their values are here already.
     /// Visits and the relay need the same lanes, and a fetch can bring more than was listed.
-    pub fn fetch_listed(&self, names: &[String], listed: &BTreeMap<String, Oid>) -> BTreeMap<String, MirrorCondition> {
+    pub fn fetch_listed(
+        &self,
+        names: &[String],
+        listed: &BTreeMap<String, Oid>,
+    ) -> BTreeMap<String, MirrorCondition> {
         let values = Vec::from_iter(names.iter().filter_map(|it| listed.get(it).copied()));
         // If Git cannot run, the fetch reports that.
         if names.is_empty() || matches!(self.repo.is_connected(&values), Ok(true)) {

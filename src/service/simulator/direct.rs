@@ -270,7 +270,15 @@ fn play(seed: u64) {
         world.site.git_outage.clone_from(&denial);
         world.run_for(minutes(6));
         let panel = &world.panel;
-        let health = assess(panel.tally(), &panel.process.health, Some(&world.tasks.driver));
-        assert_eq!(health.is_failing(), denial.is_some(), "seed {seed}: {health}");
+        let health = assess(
+            panel.tally(),
+            &panel.process.health,
+            Some(&world.tasks.driver),
+        );
+        assert_eq!(
+            health.is_failing(),
+            denial.is_some(),
+            "seed {seed}: {health}"
+        );
     }
 }

@@ -222,8 +222,19 @@ fn a_listed_value_is_fetched_until_all_that_it_reaches_is_here() {
     let remote = &team.second.forge;
     let is_fetched = || remote.fetch_listed(&[MAIN.to_owned()], &listed).is_empty();
     // An interrupted fetch leaves a commit without its tree.
-    let commit = team.forge.objects().unwrap().read(team.start).unwrap().unwrap();
-    remote.repo.objects().unwrap().write_commit(&commit.data).unwrap();
+    let commit = team
+        .forge
+        .objects()
+        .unwrap()
+        .read(team.start)
+        .unwrap()
+        .unwrap();
+    remote
+        .repo
+        .objects()
+        .unwrap()
+        .write_commit(&commit.data)
+        .unwrap();
     set(&team.forge, MAIN, None);
     assert!(!is_fetched());
     team.move_branch(team.start);

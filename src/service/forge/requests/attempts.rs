@@ -80,10 +80,18 @@ mod tests {
             url: None,
         };
         let action = Action::SetStatus(Oid::new([1; 20]), status);
-        let bad_gateway = ApiError::Server { status: 502, message: String::new() };
+        let bad_gateway = ApiError::Server {
+            status: 502,
+            message: String::new(),
+        };
         for (error, is_denied) in [(ApiError::NotFound, true), (bad_gateway, false)] {
             let mut attempts = Attempts::default();
-            attempts.record(action.clone(), Some(failed_call("post", &error)), 0, LONGEST);
+            attempts.record(
+                action.clone(),
+                Some(failed_call("post", &error)),
+                0,
+                LONGEST,
+            );
             assert_eq!(attempts.denied_status().is_some(), is_denied);
         }
     }

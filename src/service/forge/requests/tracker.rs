@@ -160,7 +160,10 @@ impl RequestTracker {
             self.waits.advance(now);
             let reconciled = self.reconcile(clone, tally, &basis.1, now);
             self.run_waits(basis.0, now);
-            self.planning_error = reconciled.as_ref().err().map(|it| Error::new(it.code, &it.message));
+            self.planning_error = reconciled
+                .as_ref()
+                .err()
+                .map(|it| Error::new(it.code, &it.message));
             reconciled?;
             self.basis = Some(basis);
         }

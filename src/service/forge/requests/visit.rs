@@ -92,11 +92,13 @@ impl RequestVisit {
                 observed.errors.push(error);
             }
             Ok(listed) => {
-if let Some(offer) = &self.offer && !forge.is_stopped() {
-                report.reception = Some(publish(forge, offer, &listed, &mut report.contact));
+                if let Some(offer) = &self.offer
+                    && !forge.is_stopped()
+                {
+                    report.reception = Some(publish(forge, offer, &listed, &mut report.contact));
+                }
+                report.listed = Some(listed);
             }
-report.listed = Some(listed);
-}
         }
         report
     }

@@ -111,7 +111,12 @@ impl Schedule {
                 "{id} awaits its retry"
             );
         }
-        let faults = [Habit::NoLogin, Habit::NoQuota, Habit::NotInstalled, Habit::Crashes];
+        let faults = [
+            Habit::NoLogin,
+            Habit::NoQuota,
+            Habit::NotInstalled,
+            Habit::Crashes,
+        ];
         world.check_health_through(self.dice.pick(&faults));
     }
 

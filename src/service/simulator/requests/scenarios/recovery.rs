@@ -129,7 +129,9 @@ fn a_local_change_that_somebody_binds_to_a_request_ends_none_of_its_rejections()
             ..world.tally().request_of(local).unwrap().clone()
         };
         world.say(AUTHOR, vec![binding.into()]).unwrap();
-        world.say(OWNER, vec![review(local, Verdict::Approve)]).unwrap();
+        world
+            .say(OWNER, vec![review(local, Verdict::Approve)])
+            .unwrap();
         assert_eq!(world.tally().request_of(local).unwrap().number, number);
         assert_eq!(world.standing_rejections(), before);
     }
