@@ -19,6 +19,8 @@ const TESTED: &str = "\nTested: ";
 pub(crate) enum Notice<'a> {
     /// No program takes the change further, for this reason.
     NeedsPerson(&'a str),
+    /// The signer's earlier calls for a person have ended, for this reason.
+    NeedsNoPerson(&'a str),
     /// A reviewer program had no result, for this reason.
     CouldNotReview(&'a str),
     /// A check had no result.
@@ -128,6 +130,7 @@ pub(crate) struct TeamSettings {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NoticeKind {
     NeedsPerson,
+    NeedsNoPerson,
     CouldNotReview,
     CouldNotCheck,
     HoldsApproval,
@@ -148,8 +151,9 @@ pub(crate) enum NoticeKind {
 }
 
 impl NoticeKind {
-    const ALL: [Self; 18] = [
+    const ALL: [Self; 19] = [
         Self::NeedsPerson,
+        Self::NeedsNoPerson,
         Self::CouldNotReview,
         Self::CouldNotCheck,
         Self::HoldsApproval,
@@ -173,6 +177,7 @@ impl NoticeKind {
     fn label(self) -> &'static str {
         match self {
             Self::NeedsPerson => "needs the person: ",
+            Self::NeedsNoPerson => "no longer needs the person: ",
             Self::CouldNotReview => "could not review: ",
             Self::CouldNotCheck => "could not check ",
             Self::HoldsApproval => "holds its approval: ",
@@ -216,6 +221,7 @@ impl<'a> Notice<'a> {
         let rest = text.strip_prefix(kind.label())?;
         Some(match kind {
             NoticeKind::NeedsPerson => Self::NeedsPerson(rest),
+            NoticeKind::NeedsNoPerson => Self::NeedsNoPerson(rest),
             NoticeKind::CouldNotReview => Self::CouldNotReview(rest),
             NoticeKind::CouldNotCheck => Self::parse_could_not_check(rest)?,
             NoticeKind::HoldsApproval => Self::HoldsApproval(rest),
@@ -274,6 +280,7 @@ impl<'a> Notice<'a> {
     pub fn text(&self) -> String {
         let rest = match self {
             Self::NeedsPerson(text)
+            | Self::NeedsNoPerson(text)
             | Self::CouldNotReview(text)
             | Self::HoldsApproval(text)
             | Self::FromBranch(text) => (*text).to_owned(),
@@ -311,6 +318,7 @@ impl<'a> Notice<'a> {
     fn kind(&self) -> NoticeKind {
         match self {
             Self::NeedsPerson(_) => NoticeKind::NeedsPerson,
+            Self::NeedsNoPerson(_) => NoticeKind::NeedsNoPerson,
             Self::CouldNotReview(_) => NoticeKind::CouldNotReview,
             Self::CouldNotCheck { .. } => NoticeKind::CouldNotCheck,
             Self::HoldsApproval(_) => NoticeKind::HoldsApproval,

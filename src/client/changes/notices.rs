@@ -62,11 +62,17 @@ pub(crate) fn may_ask_for_person(tally: &Tally, id: EntryId, member: &MemberName
     tally.named_request(id).is_some() || tally.proposal(id).is_some_and(|it| it.author != *member)
 }
 
-/// Returns why a change waits for the owner, and who says so. A later review ends that.
+/// Returns why a change waits for the owner, and who says so.
+pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
+    let (member, why) = call_for_person(tally, id)?;
+    Some(format!("{member}: {}", start_of(why, REASON_CHARS)))
+}
+
+/// Returns who calls for the owner, and why. A later review ends a call, and its signer can retract it.
 ///
 /// For an approved forge proposal, a later report on a check ends it too. That report answers a
 /// notice about late CI, or is about a new head.
-pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
+pub(crate) fn call_for_person(tally: &Tally, id: EntryId) -> Option<(&MemberName, &str)> {
     let dag = tally.dag();
     let equal = equal_proposals(tally, id).into_iter();
     let mut answers = Vec::from_iter(equal.flat_map(|it| tally.opinions(it)).map(|it| it.entry));
@@ -77,6 +83,7 @@ pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
     for (entry, comment) in standing_comments(tally, id) {
         if let Some(Notice::NeedsPerson(why)) = Notice::parse(&comment.text)
             && may_ask_for_person(tally, id, &entry.member)
+            && !is_retracted(tally, id, entry)
             && let Some(notice) = dag.find(entry.id)
             && !answers
                 .iter()
@@ -87,7 +94,15 @@ pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
         }
     }
     let (_, member, why) = latest?;
-    Some(format!("{member}: {}", start_of(why, REASON_CHARS)))
+    Some((member, why))
+}
+
+fn is_retracted(tally: &Tally, id: EntryId, call: &Entry) -> bool {
+    comments_of_version(tally, id).iter().any(|(entry, comment)| {
+        entry.member == call.member
+            && entry.seq > call.seq
+            && NoticeKind::of(&comment.text) == Some(NoticeKind::NeedsNoPerson)
+    })
 }
 
 /// Returns whether an author, or one of several machines, has signed a comment only for tools. The

@@ -13,7 +13,7 @@ use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::line::ConflictLine;
 use crate::client::changes::notice_format::Notice;
-use crate::client::changes::notices::needs_person;
+use crate::client::changes::notices::{call_for_person, needs_person};
 use crate::client::changes::request_versions::standing_verdict;
 use crate::client::design::Design;
 use crate::client::runtime::events::Event;
@@ -312,6 +312,9 @@ pub(crate) fn is_due(tally: &Tally, member: &MemberName, statement: &Statement) 
         }
         Statement::Comment(comment) => match Notice::parse(&comment.text) {
             Some(Notice::NeedsPerson(_)) => needs_person(tally, comment.proposal).is_none(),
+            Some(Notice::NeedsNoPerson(_)) => {
+                call_for_person(tally, comment.proposal).is_some_and(|(caller, _)| caller == member)
+            }
             _ => {
                 let mut earlier = tally.comments(comment.proposal).into_iter();
                 !earlier.any(|(entry, old)| entry.member == *member && old.text == comment.text)

@@ -50,6 +50,15 @@ pub(super) enum Obstacle {
     NoJudgement(Option<String>),
 }
 
+/// Returns whether the reason in a signed notice is a [`Referral::DailyLimit`]. The whole text must
+/// match, because other reasons quote what programs wrote.
+pub(super) fn is_daily_limit(reason: &str) -> bool {
+    matches!(
+        Vec::from_iter(reason.split(' '))[..],
+        [_, "has", "had", "the", _, "reviews", "of", "a", "day"]
+    )
+}
+
 impl fmt::Display for Referral {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const DISPUTED: &str = "the author disputes a finding";

@@ -8,11 +8,12 @@ use super::design::{is_outdated, waits_for_design};
 use super::history::{History, is_rejected_by_owner};
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
-use super::referral::Referral;
+use super::referral::{Referral, is_daily_limit};
 use super::situation::{Guard, OpenChange, budget_holder};
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::forge::inherited_findings::open_findings;
 use crate::client::changes::notice_format::Notice;
+use crate::client::changes::notices::call_for_person;
 use crate::client::changes::request_versions::{
     VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
 };
@@ -62,6 +63,14 @@ pub(super) fn advance<'a>(
     };
     if is_rejected_by_owner(planning.situation, change.id) {
         return;
+    }
+    if has_budget(planning, change)
+        && let Some((caller, why)) = call_for_person(planning.tally, change.id)
+        && is_daily_limit(why)
+        && reviewers.contains(&caller)
+    {
+        let notice = Notice::NeedsNoPerson("the daily limit allows more reviews");
+        planning.sign(caller, notice.on(change.id));
     }
     if let Some(kind) = change.kind_for_person {
         if change.blocker == Some(Blocker::Reviews) {
@@ -114,6 +123,12 @@ pub(super) fn advance<'a>(
     {
         planning.leave_to_owner(speaker, change.id, why);
     }
+}
+
+/// Returns whether the author of a change has reviews left today.
+fn has_budget(planning: &Planning<'_>, change: &OpenChange) -> bool {
+    let author = budget_holder(planning.tally, change.id, &change.author);
+    change.runs_of_author + planning.reviews_of(&author) < planning.roster.reviews_per_day
 }
 
 /// Returns whether a holder of `override` approves a change. In a ledger without one, any person but
@@ -431,7 +446,7 @@ impl<'a> Standing<'a> {
         }
         let author = &budget_holder(planning.tally, change.id, &change.author);
         let limit = planning.roster.reviews_per_day;
-        if change.runs_of_author + planning.reviews_of(author) >= limit {
+        if !has_budget(planning, change) {
             if !is_begun {
                 let author = author.clone();
                 return Some(Referral::DailyLimit { author, limit });

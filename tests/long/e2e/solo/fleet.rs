@@ -158,6 +158,7 @@ fn next_names_the_limit_that_holds_a_change_up_and_raising_it_helps() {
     fs::write(solo.panel().join("homes/a/go"), "").unwrap();
     solo.wait(|| advises("git quorum start --reviews-per-day 4"));
     solo.start(&["--reviews-per-day=4"]);
-    solo.wait(|| ["one", "two", "three"].iter().all(|it| solo.has(it)));
+    solo.wait(|| !advises("git quorum start --reviews-per-day"));
+    solo.works("for name in one two three; do git -C ../$name quorum propose --wait || exit; done");
     assert!(!advises("git quorum start --"));
 }

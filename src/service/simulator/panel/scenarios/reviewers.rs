@@ -194,6 +194,27 @@ fn an_author_gets_the_reviews_of_a_day_and_a_begun_review_is_finished_without_re
 }
 
 #[test]
+fn a_raised_limit_ends_the_call_for_the_owner_before_any_verdict_as_far_as_it_reaches() {
+    let mut world = panel(Setup {
+        has_check: false,
+        reviews_per_day: 0,
+        ..Setup::default()
+    });
+    let ids = [(); 2].map(|()| world.propose("ann", Quality::Good));
+    let held = |world: &World| {
+        ids.iter().filter(|id| matches!(world.fate(**id), Fate::Owner(_))).count()
+    };
+    world.run_for(minutes(1));
+    assert_eq!(held(&world), 2);
+    world.set_habit("r1", Habit::Hangs);
+    world.setup.reviews_per_day = 3;
+    world.restart();
+    world.run_for(minutes(1));
+    assert_eq!(held(&world), 1);
+    assert!(ids.iter().all(|id| world.tally().opinion(&name("r2"), *id).is_none()));
+}
+
+#[test]
 fn a_reviewer_does_not_read_its_own_change() {
     let mut world = panel_without_tests(4);
     let id = world.propose("r1", Quality::Good);
