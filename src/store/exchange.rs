@@ -120,17 +120,26 @@ fn fetch_and_adopt(
     // Only a remote that answers can take the place of a former one.
     let mut before = repo.list(&[loaded.refs.prefix()])?;
     found.resettled = resettle(repo, loaded, Some(remote), &mut before)?;
-    // Refs that are gone are dropped first, because a new ref may need the place of an old one.
-    let gone = drop_gone(repo, &loaded.refs, remote, &found.remote_refs, &before)?;
-    fetch_changed(repo, &loaded.refs, remote, &before, &mut found)?;
+    let (deletions, gone) = find_gone(&loaded.refs, remote, &found.remote_refs, &before);
+    // A new ref may need the place of an old one, but never that of a proposal. Those refs stay
+    // until the end, because they hold the commits that have just landed.
+    let proposals = format!("{}proposal/", loaded.refs.incoming_prefix(remote));
+    let (mut last_edits, in_the_way): (Vec<_>, Vec<_>) =
+        deletions.into_iter().partition(|it| it.name.starts_with(&proposals));
+    repo.transaction(&in_the_way)?;
+    let landings = known_landings(loaded, remote, &before, &found.remote_refs);
+    if landings.is_none() {
+        fetch_changed(repo, &loaded.refs, remote, &before, &mut found)?;
+    }
     let incoming = loaded.refs.incoming_prefix(remote);
     let mut fetched = repo.list(&[&incoming])?;
 
     let mut edits = adopt_lanes(loaded, remote, &fetched, &mut found)?;
+    let moves = landings.unwrap_or_else(|| unstage(&loaded.refs, remote, &fetched, &found.remote_refs));
     // Git moves the refs one by one, so no reader sees a new value before the votes that decided it.
-    let unstaged = unstage(&loaded.refs, remote, &fetched, &found.remote_refs);
-    note_moves(&mut fetched, &unstaged);
-    edits.extend(unstaged);
+    last_edits.extend(moves);
+    note_moves(&mut fetched, &last_edits);
+    edits.extend(last_edits);
     let lost = lost_lanes(loaded, remote, &found.remote_refs);
     found.events.extend(lost);
     loaded.move_refs(repo, edits)?;
@@ -250,15 +259,14 @@ fn list_remote(repo: &Repo, loaded: &Loaded, remote: &str) -> Result<Exchange, E
     Ok(found)
 }
 
-/// Drops refs from `incoming/` that are gone from the remote, except lanes. Returns the names on
-/// the remote of the protected refs among them. `here` are the ledger's refs in this clone.
-fn drop_gone(
-    repo: &Repo,
+/// Returns the deletions of refs in `incoming/` that are gone from the remote, except lanes, and the
+/// remote's names of the protected refs among them. `here` are the ledger's refs in this clone.
+fn find_gone(
     refs: &LedgerRefs,
     remote: &str,
     remote_refs: &BTreeMap<String, Oid>,
     here: &BTreeMap<String, Oid>,
-) -> Result<Vec<String>, ExchangeError> {
+) -> (Vec<RefEdit>, Vec<String>) {
     let incoming = refs.incoming_prefix(remote);
     let lanes: Vec<_> = LedgerRefs::lane_directories()
         .map(|directory| format!("{incoming}{directory}/"))
@@ -281,8 +289,34 @@ fn drop_gone(
             gone.push(fetched.name);
         }
     }
-    repo.transaction(&edits)?;
-    Ok(gone)
+    (edits, gone)
+}
+
+/// Returns the edits that replace a fetch if the only news is that decisions have landed whose votes
+/// and commits are here. That is so for the member whose push has brought the last vote.
+fn known_landings(
+    loaded: &Loaded,
+    remote: &str,
+    here: &BTreeMap<String, Oid>,
+    remote_refs: &BTreeMap<String, Oid>,
+) -> Option<Vec<RefEdit>> {
+    let refs = &loaded.refs;
+    let mut edits = Vec::new();
+    for (name, oid) in remote_refs {
+        let incoming = refs.incoming(remote, name);
+        let old = here.get(&incoming).copied();
+        if old == Some(*oid) || *name == refs.genesis() {
+            continue;
+        }
+        let protected = loaded.tally.proposed_refs().into_iter().find(|it| it.as_str() == name)?;
+        let decision = loaded.tally.ref_progress(protected, Some(*oid))?.last_landed?;
+        // Only a ref proves that all objects of a commit are here.
+        if here.get(&refs.incoming(remote, &refs.proposal(decision))) != Some(oid) {
+            return None;
+        }
+        edits.push(RefEdit::change(incoming, old, Some(*oid)));
+    }
+    Some(edits)
 }
 
 /// Fetches the refs into `incoming/` whose values differ from those here.

@@ -23,6 +23,9 @@ impl Repo {
             settings.push(("receive.advertisePushOptions", "true"));
             // The panel's upkeep packs the objects, so no push has to wait for `git gc`.
             settings.push(("receive.autoGc", "false"));
+            // The quarantine of a push has this repository as its alternate, so Git would list
+            // all refs a second time. `true` lists none.
+            settings.push(("core.alternateRefsCommand", "true"));
             // Otherwise one malformed object would get in, and stop the fetches of every clone.
             if self.is_on("fetch.fsckObjects")? {
                 settings.push(("receive.fsckObjects", "true"));
