@@ -211,7 +211,7 @@ codes! {
     OtherFormat "OTHER_FORMAT" Failed Never "The remote and this repository have different object formats (SHA-1, SHA-256).";
     OtherLedger "OTHER_LEDGER" Unverified Never "The ledger of the repository or file is not the expected one.";
     Passphrase "PASSPHRASE" Failed Never "The passphrase of the key is missing or wrong.";
-    Pending "PENDING" Pending Later "The change is proposed, and has not landed yet. For `decide --wait`: there is no new code yet.";
+    Pending "PENDING" Pending Later "The change has not landed yet. Without `data`, the time ran out while other commands used the key. For `decide --wait`: there is no new code yet.";
     PushedElsewhere "PUSHED_ELSEWHERE" Failed Later "Git pushes to one repository and fetches from another, so others do not get what was pushed.";
     QuorumRemains "QUORUM_REMAINS" No Never "Enough members are left for a quorum, so they can change the charter instead.";
     RateLimited "RATE_LIMITED" Conflict Later "The remote limits the rate of requests (HTTP 429), and refuses more for now.";

@@ -6,7 +6,7 @@
 use std::fs::{File, TryLockError};
 use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use super::Repo;
 
@@ -53,18 +53,23 @@ impl CloneLock {
             return;
         };
         let longest_turn = self.repo.capped_wait(LONGEST_TURN);
-        let mut completions = self.completions();
+        // The time of the file shows a new holder. Without it, others only stop waiting sooner.
+        let taken_at = || file.metadata().and_then(|it| it.modified()).ok();
+        let mut holder = taken_at();
         let mut turn_began = Instant::now();
         self.is_held = self.repo.off_the_clock(|| {
             while !is_needless(self) {
                 match file.try_lock() {
-                    Ok(()) => return true,
+                    Ok(()) => {
+                        let _ = file.set_modified(SystemTime::now());
+                        return true;
+                    }
                     Err(TryLockError::WouldBlock) if turn_began.elapsed() < longest_turn => {}
                     Err(_) => break,
                 }
                 std::thread::sleep(RETRY_PAUSE);
-                if self.completions() != completions {
-                    completions = self.completions();
+                if taken_at() != holder {
+                    holder = taken_at();
                     turn_began = Instant::now();
                 }
             }

@@ -124,8 +124,9 @@ fn fetch_and_adopt(
     // A new ref may need the place of an old one, but never that of a proposal. Those refs stay
     // until the end, because they hold the commits that have just landed.
     let proposals = format!("{}proposal/", loaded.refs.incoming_prefix(remote));
-    let (mut last_edits, in_the_way): (Vec<_>, Vec<_>) =
-        deletions.into_iter().partition(|it| it.name.starts_with(&proposals));
+    let (mut last_edits, in_the_way): (Vec<_>, Vec<_>) = deletions
+        .into_iter()
+        .partition(|it| it.name.starts_with(&proposals));
     repo.transaction(&in_the_way)?;
     let landings = known_landings(loaded, remote, &before, &found.remote_refs);
     if landings.is_none() {
@@ -135,7 +136,8 @@ fn fetch_and_adopt(
     let mut fetched = repo.list(&[&incoming])?;
 
     let mut edits = adopt_lanes(loaded, remote, &fetched, &mut found)?;
-    let moves = landings.unwrap_or_else(|| unstage(&loaded.refs, remote, &fetched, &found.remote_refs));
+    let moves =
+        landings.unwrap_or_else(|| unstage(&loaded.refs, remote, &fetched, &found.remote_refs));
     // Git moves the refs one by one, so no reader sees a new value before the votes that decided it.
     last_edits.extend(moves);
     note_moves(&mut fetched, &last_edits);
@@ -308,8 +310,14 @@ fn known_landings(
         if old == Some(*oid) || *name == refs.genesis() {
             continue;
         }
-        let protected = loaded.tally.proposed_refs().into_iter().find(|it| it.as_str() == name)?;
-        let decision = loaded.tally.ref_progress(protected, Some(*oid))?.last_landed?;
+        let protected = loaded
+            .tally
+            .proposed_refs()
+            .find(|it| it.as_str() == name)?;
+        let decision = loaded
+            .tally
+            .ref_progress(protected, Some(*oid))?
+            .last_landed?;
         // Only a ref proves that all objects of a commit are here.
         if here.get(&refs.incoming(remote, &refs.proposal(decision))) != Some(oid) {
             return None;

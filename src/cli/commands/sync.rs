@@ -8,7 +8,7 @@ use crate::cli::{CommandResult, texts};
 use crate::client::Participant;
 use crate::client::changes::pending::record_owed;
 use crate::client::has_service;
-use crate::client::runtime::sync::{Synced, WaitingView, sync};
+use crate::client::runtime::sync::{Synced, WaitingView, sync_ledger};
 use crate::wording::counted;
 
 /// Fetch lanes, cast every vote that is due, and push.
@@ -38,13 +38,12 @@ pub fn run(args: SyncArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut participant = Participant::open(session, &context, &args.write.into())?;
-    let answer = sync(&mut participant)?;
-    record_owed(
-        participant.session(),
-        &*context.clock,
-        &answer.view.proposals.shown,
-    );
-    let is_alone = has_service(&participant.session().repo);
+    let synced = sync_ledger(&mut participant)?;
+    // Moving a branch runs the owner's hooks, so the key is released first.
+    let session = participant.into_session();
+    let answer = synced.notes(session.follow_landings()?);
+    record_owed(&session, &*context.clock, &answer.view.proposals.shown);
+    let is_alone = has_service(&session.repo);
     reply(answer, |it| synced_text(it, is_alone), incomplete)
 }
 

@@ -98,11 +98,13 @@ pub(crate) fn call_for_person(tally: &Tally, id: EntryId) -> Option<(&MemberName
 }
 
 fn is_retracted(tally: &Tally, id: EntryId, call: &Entry) -> bool {
-    comments_of_version(tally, id).iter().any(|(entry, comment)| {
-        entry.member == call.member
-            && entry.seq > call.seq
-            && NoticeKind::of(&comment.text) == Some(NoticeKind::NeedsNoPerson)
-    })
+    comments_of_version(tally, id)
+        .iter()
+        .any(|(entry, comment)| {
+            entry.member == call.member
+                && entry.seq > call.seq
+                && NoticeKind::of(&comment.text) == Some(NoticeKind::NeedsNoPerson)
+        })
 }
 
 /// Returns whether an author, or one of several machines, has signed a comment only for tools. The

@@ -20,22 +20,27 @@ pub(super) fn check_push(clone: &MemberClone, wanted: &Wanted, own: Option<Oid>)
     };
     let push = (own, wanted.name.clone());
     let mut results = clone.hook_results.borrow_mut();
-    if !results.pushes.contains(&push) {
-        try_push(&clone.session.repo, commit, own, &wanted.name)?;
-    }
+    let refusal = match results.pushes.get(&push) {
+        Some(known) => known.clone(),
+        None => try_push(&clone.session.repo, commit, own, &wanted.name)?,
+    };
     if clone.is_rehearsal() {
-        results.pushes.insert(push);
+        results.pushes.insert(push, refusal.clone());
     }
-    Ok(())
+    match refusal {
+        Some(words) => Err(refused("pre-push", &words)),
+        None => Ok(()),
+    }
 }
 
-/// Fails if her `pre-push` hooks refuse a commit as the push of the branch whose commit is `tip`.
-fn try_push(repo: &Repo, commit: Oid, tip: Oid, protected: &RefName) -> Result<()> {
+/// Shows a commit to her `pre-push` hooks as the push of the branch whose commit is `tip`. Returns
+/// their words if they refuse.
+fn try_push(repo: &Repo, commit: Oid, tip: Oid, protected: &RefName) -> Result<Option<String>> {
     let Some(remote) = repo.config(REMOTE_KEY)? else {
-        return Ok(());
+        return Ok(None);
     };
     if !repo.is_service(&remote)? || repo.is_on(SKIP_KEY)? {
-        return Ok(());
+        return Ok(None);
     }
     // Many hooks look at the remote's name. With a `pushurl`, Git would also ask that address.
     let remote = match repo.usual_remote(&remote)? {
@@ -54,10 +59,7 @@ fn try_push(repo: &Repo, commit: Oid, tip: Oid, protected: &RefName) -> Result<(
         Some(tip) if tip == commit => branch.to_owned(),
         _ => commit.to_string(),
     };
-    match repo.refusal_of_push(&remote, &format!("{source}:{branch}"))? {
-        Some(words) => Err(refused("pre-push", &words)),
-        None => Ok(()),
-    }
+    Ok(repo.refusal_of_push(&remote, &format!("{source}:{branch}"))?)
 }
 
 /// Lets her `commit-msg` hooks edit or refuse the message of a squash.
@@ -68,15 +70,14 @@ pub(super) fn edit_message(clone: &MemberClone, wanted: &mut Wanted) -> Result<(
     }
     let message = commit_message(&wanted.title, &wanted.text);
     let mut results = clone.hook_results.borrow_mut();
-    let edited = match results.messages.get(&message) {
-        Some(edited) => edited.clone(),
-        None => repo
-            .message_after_hooks(&message)?
-            .map_err(|words| refused("commit-msg", &words))?,
+    let result = match results.messages.get(&message) {
+        Some(known) => known.clone(),
+        None => repo.message_after_hooks(&message)?,
     };
     if clone.is_rehearsal() {
-        results.messages.insert(message, edited.clone());
+        results.messages.insert(message, result.clone());
     }
+    let edited = result.map_err(|words| refused("commit-msg", &words))?;
     let (title, text) = edited.split_once('\n').unwrap_or((&edited, ""));
     (wanted.title, wanted.text) = (title.to_owned(), text.trim_matches('\n').to_owned());
     Ok(())
@@ -86,5 +87,15 @@ fn refused(hook: &str, words: &str) -> Error {
     let message =
         format!("Your {hook} hook refuses the change, so nothing was proposed.\n  {words}");
     let advice = "fix what the hook refuses, and run the command again";
-    Error::new(Code::Transport, message.trim_end()).next(NextStep::Do(advice.to_owned()))
+    Error::new(Code::Transport, message.trim_end())
+        .next(NextStep::Do(advice.to_owned()))
+        .details(serde_json::json!({ "hook": hook }))
+}
+
+/// Returns whether one of her hooks has caused an error.
+pub(super) fn is_refusal(error: &Error) -> bool {
+    error
+        .details
+        .as_ref()
+        .is_some_and(|it| it.get("hook").is_some())
 }

@@ -4,6 +4,7 @@ use super::branch_claim::claim_branch;
 use super::draft::expected_value;
 use super::origins::Origins;
 use super::overruling::check_may_override;
+use super::own_hooks;
 use super::propose_request::Target;
 use super::proposed_value::{Order, Prepared, approve_own, withdraw_once};
 use super::response::ProposalAnswer;
@@ -163,6 +164,19 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
         if matches!(&record.stage, Stage::Failed(it) if it.situation == situation) {
             continue;
         }
+        let is_new = writer
+            .workspace_mut()
+            .hook_results
+            .get_mut()
+            .stacked
+            .insert(record.id());
+        if is_new {
+            // The run with the key reports whatever fails in the rehearsal.
+            let was_unlocked = writer.rehearse(|it| drop(sign(it, &mut record)))?;
+            if was_unlocked {
+                return propose_one(writer);
+            }
+        }
         match sign(writer, &mut record) {
             Ok(Some(id)) => {
                 if let Some(branch) = Origins::of(writer.session())?.branch(record.id()) {
@@ -174,7 +188,7 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
             Ok(None) => record.stage = Stage::Waiting,
             // The commit of the decision may come with the next fetch.
             Err(error) if error.code == Code::NotFetched => continue,
-            Err(error) if error.retry() != Retry::Never || error.may_be_full_disk() => {
+            Err(error) if is_temporary(&error) => {
                 return Err(error);
             }
             Err(error) => {
@@ -202,6 +216,12 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
         }
     }
     Ok(false)
+}
+
+/// Returns whether the next command should try again. A hook's refusal waits for the change's author,
+/// or else it would fail the commands of all worktrees.
+fn is_temporary(error: &Error) -> bool {
+    !own_hooks::is_refusal(error) && (error.retry() != Retry::Never || error.may_be_full_disk())
 }
 
 /// Proposes a stacked change. Returns `None` if it is built on a further open change, and records

@@ -49,7 +49,7 @@ const SLOW_POLL: Duration = Duration::from_secs(60);
 const REQUEST_GLANCE: Duration = Duration::from_millis(50);
 
 /// How long a tick may take even if the caller's time is over. So `--timeout 0` syncs once.
-const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
+pub(super) const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
 
 /// A member without a vote rests as long as its tick took for each other open change, but at most
 /// this many times, and at most this long.
@@ -372,7 +372,17 @@ impl<'a> CloneNode<'a> {
         self.plan.checker.as_mut().is_some_and(Checker::has_ended) || before.have_changed()
     }
 
-    /// Syncs for a subscriber. The panel renews and lands, so only a stacked change can need her key.
+    /// Returns whether a tick needs a participant, which locks the key of a member.
+    fn needs_participant(&self) -> bool {
+        let Some(author) = &self.author else {
+            return true;
+        };
+        // A service that holds no requests also leaves renewals to the author at first.
+        self.has_unsent_entries
+            || (!self.subscription.is_supported && author.has_overtaken_change(&self.session))
+    }
+
+    /// Syncs for an author. The panel renews and lands, so only a stacked change can need her key.
     fn sync_without_key(&mut self) -> Result<()> {
         if !std::mem::take(&mut self.plan.has_synced)
             && let Some(remote) = &self.remote
@@ -385,7 +395,8 @@ impl<'a> CloneNode<'a> {
         if let Some(author) = &self.author
             && !self.session.stacked_changes(Some(&author.name))?.is_empty()
         {
-            let session = Session::open(self.repo.clone(), self.context)?;
+            let mut session = Session::open(self.repo.clone(), self.context)?;
+            session.notes.clone_from(&self.session.notes);
             let (_, writer) = author.act(session, self.context, &self.options, propose_stacked)?;
             self.session = writer.into_session();
         }
@@ -444,9 +455,9 @@ impl Node for CloneNode<'_> {
     type Remote = GitRemote;
 
     fn sync(&mut self, may_skip: bool) -> Result<bool> {
-        if self.is_subscribed() && !self.has_unsent_entries {
+        if !self.needs_participant() {
             self.sync_without_key()?;
-            if self.is_subscribed() {
+            if !self.needs_participant() {
                 return Ok(true);
             }
         }

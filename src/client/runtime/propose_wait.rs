@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::landing::Lander;
-use super::member_loop::{CloneNode, LoopOptions, Outage};
+use super::member_loop::{CloneNode, LoopOptions, Outage, SHORTEST_DEADLINE};
 use super::wait::INTERVAL;
 use crate::client::changes::branch_change::{Head, pin_target, propose_branch};
 use crate::client::changes::owners_override::OwnersOverride;
@@ -89,8 +89,7 @@ pub(crate) fn propose_and_wait(
     let mut repetitions = 0;
     let mut answer = loop {
         let left = || order.timeout.saturating_sub(started.elapsed());
-        let deadline = Instant::now().checked_add(left().max(SHORTEST_PROPOSAL));
-        let limited = deadline.map_or_else(|| pinned.clone(), |end| pinned.with_deadline(end));
+        let limited = with_deadlines(&pinned, left());
         let Proposal {
             id,
             known,
@@ -136,12 +135,23 @@ pub(crate) fn propose_and_wait(
     Ok(answer)
 }
 
+/// Returns the repository in which to propose when so much time is left.
+fn with_deadlines(repo: &Repo, left: Duration) -> Repo {
+    let end = |shortest| Instant::now().checked_add(left.max(shortest));
+    match (end(SHORTEST_PROPOSAL), end(SHORTEST_DEADLINE)) {
+        (Some(for_remote), Some(for_key)) => {
+            repo.with_deadline(for_remote).with_key_deadline(for_key)
+        }
+        _ => repo.clone(),
+    }
+}
+
 /// The change that a run waits for.
 struct Proposal {
     id: EntryId,
     /// What the ledger had before.
     known: KnownEntries,
-    /// Whether the service has all entries of the author.
+    /// Whether the service has all entries of the author, and the fetch left nothing to report.
     has_synced: bool,
 }
 
@@ -164,7 +174,8 @@ fn propose(
             ask_for_retry(writer, id)?;
         }
         let author = Author::of(writer.session(), write)?;
-        let has_synced = author.is_some_and(|it| !it.has_unsent_entries(writer.session()));
+        let has_synced = author.is_some_and(|it| !it.has_unsent_entries(writer.session()))
+            && !writer.session().has_notes_on_fetch();
         Ok(Proposal {
             id,
             known,

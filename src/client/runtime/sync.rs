@@ -66,6 +66,12 @@ pub struct Synced {
 ///
 /// The result is negative when something could not be synced. Everything else was done then.
 pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
+    let answer = sync_ledger(participant)?;
+    Ok(answer.notes(participant.session().follow_landings()?))
+}
+
+/// The same, but leaves the local branches where they are.
+pub(crate) fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced>> {
     if !participant.has_remote() {
         participant.forget_former_remotes()?;
     }
@@ -120,6 +126,5 @@ pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
     } else {
         Answer::yes(view).next(next)
     };
-    let answer = answer.notes(session.follow_landings()?);
     Ok(answer.notes(session.daily_notes(participant.member())))
 }

@@ -43,6 +43,14 @@ impl Author {
         lane_end(&loaded.tally, &self.name, here) != lane_end(&loaded.tally, &self.name, there)
     }
 
+    /// Returns whether one of her changes has lost its slot, and could be renewed.
+    pub fn has_overtaken_change(&self, session: &Session) -> bool {
+        let tally = &session.loaded.tally;
+        tally
+            .unsettled()
+            .any(|it| it.proposer == self.name && tally.slot_for_renewal(it.id).is_some())
+    }
+
     /// Runs an action on a session that has just fetched. The writer holds the key only if the action
     /// needed it.
     pub fn act<T>(
@@ -68,6 +76,27 @@ impl Author {
         let mut writer = Writer::open(rehearsal.into_session(), context, options)?;
         writer.workspace().hook_results.replace(hook_results);
         Ok((action(&mut writer)?, writer))
+    }
+}
+
+impl Writer {
+    /// Lets an author who holds the key rehearse a further step without it. Returns whether she did,
+    /// in which case the ledger may have changed. Other members keep their key.
+    pub(crate) fn rehearse(&mut self, step: impl FnOnce(&mut Writer)) -> Result<bool> {
+        let Some(remote) = self.remote_in_use() else {
+            return Ok(false);
+        };
+        let session = self.session();
+        if !session.repo.is_service(remote)? || session.charter()?.1.votes(self.member()) {
+            return Ok(false);
+        }
+        let Some(key) = self.workspace_mut().release_key() else {
+            return Ok(false);
+        };
+        step(self);
+        self.workspace_mut().retake_key(key)?;
+        self.refresh()?;
+        Ok(true)
     }
 }
 

@@ -53,10 +53,21 @@ impl Session {
             self.reload_if_moved()?;
         }
         let refs = self.fetch(remote)?;
-        if !self.is_exchange_incomplete() {
+        // Others would not get the notes, so they must fetch for themselves.
+        if !self.has_notes_on_fetch() {
             lock.complete();
         }
         Ok(refs)
+    }
+
+    /// Returns whether a fetch has left something out, or has found something irregular.
+    pub(crate) fn has_notes_on_fetch(&self) -> bool {
+        self.notes.iter().any(|note| {
+            matches!(
+                note,
+                Note::Remote { .. } | Note::AgreementBroken(_) | Note::NotTracked(_)
+            )
+        })
     }
 
     /// Syncs with a remote, and notes what needs attention. Returns the refs that the

@@ -3,21 +3,22 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::identity::Identity;
 use super::timer_file::TimerFile;
-use crate::charter::{MemberName, RefName};
-use crate::client::Code;
+use crate::charter::{MemberName, PublicKey, RefName};
 use crate::client::context::Context;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::{MEMBER_KEY, Session, check_whole};
+use crate::client::{Code, NextStep};
 use crate::consensus::Timers;
 use crate::consensus::{Draft, Tally, agreement_statement, pre_authentication_encoding};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Precommit, Round, Statement};
-use crate::signer::state::SignState;
+use crate::signer::Signer;
+use crate::signer::state::{SignState, StateError};
 use crate::store::{Appender, HomeLane, Lacking, NewEntry, Soundness};
 
 /// How long to wait for another process that signs with the same key.
@@ -87,13 +88,15 @@ pub trait Workspace {
 }
 
 /// A clone of a repository, with the key of a member. While it lives, no other process on this
-/// machine signs with this key.
+/// machine signs with this key, except while an author's hooks judge a stacked change.
 pub struct MemberClone {
     /// The ledger, read.
     pub session: Session,
     pub(super) member: MemberName,
     /// `None` in the rehearsal of an [`Author`](super::author::Author).
     key: Option<Appender>,
+    /// The directory of the sign state. `None` if the key was never locked.
+    state_root: Option<PathBuf>,
     /// Whether a rehearsal has come to a step that needs the key.
     pub(super) has_missed_key: bool,
     pub(crate) hook_results: RefCell<HookResults>,
@@ -102,13 +105,22 @@ pub struct MemberClone {
     examined: RefCell<BTreeMap<EntryId, Soundness>>,
 }
 
-/// What the author's hooks have accepted in a rehearsal, so that they do not run under the lock.
+/// What the author's hooks have said in a rehearsal, so that they do not run under the lock.
 #[derive(Default)]
 pub(crate) struct HookResults {
-    /// Her commits, each with the ref that it is proposed for.
-    pub pushes: BTreeSet<(Oid, RefName)>,
-    /// Commit messages, each with its edited form.
-    pub messages: BTreeMap<String, String>,
+    /// For each of her commits and the ref that it is proposed for: the refusal, if any.
+    pub pushes: BTreeMap<(Oid, RefName), Option<String>>,
+    /// For each commit message: its edited form, or the refusal.
+    pub messages: BTreeMap<String, std::result::Result<String, String>>,
+    /// The stacked changes that were rehearsed.
+    pub stacked: BTreeSet<EntryId>,
+}
+
+/// A key whose lock was released for a while.
+pub(super) struct ReleasedKey {
+    key: PublicKey,
+    signer: Signer,
+    state_root: PathBuf,
 }
 
 impl MemberClone {
@@ -120,24 +132,39 @@ impl MemberClone {
     ) -> Result<(Self, Timers)> {
         check_whole(&session.repo)?;
         let (key, signer) = identity.signer(&session, context)?;
-        let ledger = session.ledger();
         let root = identity.sign_state_root(&session.repo, context)?;
-        let wait = session.repo.capped_wait(LOCK_WAIT);
-        let state = session
-            .repo
-            .off_the_clock(|| SignState::open(&root, ledger, *key.bytes(), wait))?;
-        // Another process of this clone may have written while this one waited for the lock.
-        session.reload_if_moved()?;
-        if let Some(repair) = state.repair() {
-            session.notes.push(Note::Repaired(repair));
-        }
+        let state = lock_key(&mut session, &root, &key)?;
         let appender = Appender {
             member: identity.member.clone(),
             key,
             signer,
             state,
         };
-        Self::new(session, &identity.member, Some(appender))
+        let (mut clone, timers) = Self::new(session, &identity.member, Some(appender))?;
+        clone.state_root = Some(root);
+        Ok((clone, timers))
+    }
+
+    /// Releases the lock, which begins a rehearsal. Returns `None` in a rehearsal.
+    pub(super) fn release_key(&mut self) -> Option<ReleasedKey> {
+        let state_root = self.state_root.clone()?;
+        let Appender { key, signer, .. } = self.key.take()?;
+        Some(ReleasedKey {
+            key,
+            signer,
+            state_root,
+        })
+    }
+
+    /// Locks the key again. The caller must catch up before it signs.
+    pub(super) fn retake_key(&mut self, released: ReleasedKey) -> Result<()> {
+        self.key = Some(Appender {
+            state: lock_key(&mut self.session, &released.state_root, &released.key)?,
+            member: self.member.clone(),
+            key: released.key,
+            signer: released.signer,
+        });
+        Ok(())
     }
 
     /// Opens the clone for a rehearsal, which can neither sign nor push.
@@ -152,6 +179,7 @@ impl MemberClone {
             session,
             member: member.clone(),
             key,
+            state_root: None,
             has_missed_key: false,
             hook_results: RefCell::default(),
             timer_file,
@@ -183,6 +211,26 @@ impl MemberClone {
         }
         found
     }
+}
+
+/// Waits for the sign state of a key, and reads what other processes have written meanwhile.
+fn lock_key(session: &mut Session, root: &Path, key: &PublicKey) -> Result<SignState> {
+    let deadline = session.repo.key_deadline();
+    let opened = session.repo.off_the_clock(|| {
+        SignState::open_before(root, session.ledger(), *key.bytes(), LOCK_WAIT, deadline)
+    });
+    let state = match opened {
+        // No holder is stuck, so nobody has anything to repair.
+        Err(StateError::Busy { waited, .. }) if waited < LOCK_WAIT => {
+            let message = "The time ran out while other commands used this member's key.";
+            let next = NextStep::Do("run the same command again".to_owned());
+            return Err(Error::new(Code::Pending, message).next(next));
+        }
+        opened => opened?,
+    };
+    session.reload_if_moved()?;
+    session.notes.extend(state.repair().map(Note::Repaired));
+    Ok(state)
 }
 
 fn key_is_not_held() -> Error {

@@ -18,13 +18,18 @@ const DEFAULT_SYNC_TIMEOUT: Duration = Duration::from_secs(120);
 const QUICK_LISTING_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Repo {
-    /// Runs the user's hooks, whose time does not count toward the deadline.
+    /// Runs the user's hooks, whose time does not count toward any deadline.
     pub(in crate::repo) fn run_hooks(&self, command: GitCommand) -> Result<Output, GitError> {
-        self.off_the_clock(|| command.output())
+        let started = Instant::now();
+        let output = command.output();
+        for deadline in self.deadline.iter().chain(&self.key_deadline) {
+            deadline.postpone(started.elapsed());
+        }
+        output
     }
 
     /// Moves the deadline by the time that `wait` takes. The deadline is for the remote, which is not
-    /// to blame for a slow hook or a busy lock.
+    /// to blame for a busy lock.
     pub(crate) fn off_the_clock<T>(&self, wait: impl FnOnce() -> T) -> T {
         let started = Instant::now();
         let result = wait();
@@ -46,8 +51,21 @@ impl Repo {
     pub(crate) fn with_deadline(&self, deadline: Instant) -> Repo {
         Repo {
             deadline: Some(Deadline::at(deadline)),
+            ..self.with_key_deadline(deadline)
+        }
+    }
+
+    /// Returns the same repository, in which the wait for a member's key ends at `deadline`.
+    #[must_use]
+    pub(crate) fn with_key_deadline(&self, deadline: Instant) -> Repo {
+        Repo {
+            key_deadline: Some(Deadline::at(deadline)),
             ..self.clone()
         }
+    }
+
+    pub(crate) fn key_deadline(&self) -> Option<Instant> {
+        self.key_deadline.as_ref().map(Deadline::end)
     }
 
     /// Returns the same repository for a remote on this machine, which lists its refs at once if it

@@ -51,12 +51,23 @@ impl SignState {
         public: [u8; 32],
         wait: Duration,
     ) -> Result<Self, StateError> {
+        Self::open_before(root, ledger, public, wait, None)
+    }
+
+    /// The same, but also gives up at a deadline. The error then has a shorter time than `wait`.
+    pub(crate) fn open_before(
+        root: &Path,
+        ledger: EntryId,
+        public: [u8; 32],
+        wait: Duration,
+        deadline: Option<Instant>,
+    ) -> Result<Self, StateError> {
         let dir = root.join(dir_name(ledger, public));
         crate::private_directory::create(&dir)
             .map_err(StateError::io("create the directory", &dir))?;
         private_fs::close_dir(&dir).map_err(StateError::io("close to others", &dir))?;
         fault::point("state.made");
-        let lock = lock(&dir.join("lock"), wait)?;
+        let lock = lock(&dir.join("lock"), wait, deadline)?;
         fault::point("state.locked");
         let (log, repair) = Log::open(&dir.join("signed.log"))?;
         sync_dirs(&dir, root)?;
@@ -134,7 +145,7 @@ impl Drop for Lock {
 ///
 /// The system releases the lock when the process ends, so a crash leaves no lock behind. The file
 /// stays: removing it would let two processes lock two files of the same name.
-fn lock(path: &Path, wait: Duration) -> Result<Lock, StateError> {
+fn lock(path: &Path, wait: Duration, deadline: Option<Instant>) -> Result<Lock, StateError> {
     let file = private_fs::open_or_create(path).map_err(StateError::io("open", path))?;
     // Where the time cannot be read, all holders count as one.
     let taken_at = |file: &File| file.metadata().and_then(|it| it.modified()).ok();
@@ -145,6 +156,7 @@ fn lock(path: &Path, wait: Duration) -> Result<Lock, StateError> {
             holder = taken_at(&file);
             start = Instant::now();
         }
+        let is_late = deadline.is_some_and(|end| Instant::now() >= end);
         match file.try_lock() {
             Ok(()) => {
                 // Without the new time, others only give up sooner.
@@ -152,10 +164,10 @@ fn lock(path: &Path, wait: Duration) -> Result<Lock, StateError> {
                 return Ok(Lock(file));
             }
             Err(TryLockError::Error(error)) => return Err(StateError::io("lock", path)(error)),
-            Err(TryLockError::WouldBlock) if start.elapsed() >= wait => {
+            Err(TryLockError::WouldBlock) if is_late || start.elapsed() >= wait => {
                 return Err(StateError::Busy {
                     path: path.to_owned(),
-                    waited: wait,
+                    waited: start.elapsed().min(wait),
                 });
             }
             Err(TryLockError::WouldBlock) => thread::sleep(RETRY_PAUSE.min(wait)),

@@ -429,13 +429,13 @@ fn each_new_holder_of_the_lock_restarts_the_wait() {
         .unwrap()
         .set_modified(SystemTime::UNIX_EPOCH)
         .unwrap();
-    let held = lock(&path, WAIT).unwrap();
+    let held = lock(&path, WAIT, None).unwrap();
     assert_ne!(
         path.metadata().unwrap().modified().unwrap(),
         SystemTime::UNIX_EPOCH
     );
     let started = Instant::now();
-    let waiter = thread::spawn(move || lock(&path, WAIT));
+    let waiter = thread::spawn(move || lock(&path, WAIT, None));
     while started.elapsed() < WAIT * 3 / 2 {
         held.0.set_modified(SystemTime::now()).unwrap();
         thread::sleep(RETRY_PAUSE);

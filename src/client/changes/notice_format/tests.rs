@@ -62,7 +62,10 @@ fn every_notice_keeps_its_bytes() {
     );
     let table = [
         (Notice::NeedsPerson("why"), "needs the person: why"),
-        (Notice::NeedsNoPerson("why"), "no longer needs the person: why"),
+        (
+            Notice::NeedsNoPerson("why"),
+            "no longer needs the person: why",
+        ),
         (Notice::CouldNotReview("why"), "could not review: why"),
         (
             Notice::CouldNotCheck {

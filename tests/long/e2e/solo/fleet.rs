@@ -1,7 +1,7 @@
 //! Many authors in the worktrees of one clone, who share a key.
 
 use std::fs;
-use std::io::copy;
+use std::io::{Write as _, copy};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::time::Duration;
 
@@ -96,6 +96,109 @@ fn a_waiter_behind_a_proxy_needs_no_key_and_starts_no_process_while_others_propo
         fs::write(solo.panel().join("homes/a/go"), "").unwrap();
         assert_has(&waiter.join().unwrap(), "landed as");
         assert_eq!(meanwhile.matches(" -C ").count(), before, "{meanwhile}");
+    });
+}
+
+#[test]
+fn a_waiter_polls_and_git_gets_through_when_the_service_holds_no_more_requests() {
+    /// More than the server holds.
+    const OTHERS: usize = 140;
+    let solo = started_after("true");
+    fs::write(solo.panel().join("homes/a/before"), HOLD).unwrap();
+    add_worktrees(&solo, "own");
+    let url = solo.app.git(&["remote", "get-url", "quorum"]);
+    let token = solo
+        .app
+        .git(&["config", "--get-urlmatch", "http.extraHeader", &url]);
+    let (host, path) = url.trim_start_matches("http://").split_once('/').unwrap();
+    let request = format!(
+        "GET /{path}/info/refs?service=git-upload-pack HTTP/1.0\r\nHost: {host}\r\n{token}\r\n\
+         quorum-wait: 0-0 {}\r\n\r\n",
+        "1".repeat(64)
+    );
+    let _others = [(); OTHERS].map(|()| {
+        let mut stream = TcpStream::connect(host).unwrap();
+        stream.write_all(request.as_bytes()).unwrap();
+        stream
+    });
+    let trace = solo.world.path("trace");
+    let waiting = format!(
+        "GIT_TRACE2='{}' git -C ../own quorum propose --wait",
+        trace.display()
+    );
+    let polls = || {
+        let commands = fs::read_to_string(&trace).unwrap_or_default();
+        commands.matches("refs/quorum-stamp/").count()
+    };
+    std::thread::scope(|scope| {
+        let waiter = scope.spawn(|| solo.works(&waiting));
+        // If its requests were held, the waiter's time would run out during the second one.
+        solo.wait(|| polls() >= 3 || waiter.is_finished());
+        solo.works("git fetch quorum");
+        fs::write(solo.panel().join("homes/a/go"), "").unwrap();
+        assert_has(&waiter.join().unwrap(), "landed as");
+    });
+}
+
+#[test]
+fn the_hook_of_a_stacked_change_runs_without_the_key_and_its_refusal_stops_nobody_else() {
+    let solo = Solo::unstarted();
+    solo.world.script(
+        "app/.git/hooks/pre-push",
+        "test -e ../armed || exit 0
+         unset GIT_DIR; git quorum comment $(cat ../armed) -m Signed >&2 && echo signed >>../runs
+         echo Not today; exit 1",
+    );
+    solo.start(&PANEL[..1]);
+    fs::write(solo.panel().join("homes/a/before"), HOLD).unwrap();
+    solo.write("lower", "fine\n");
+    let lower = solo.app.ok(&["propose", "-m", "Lower"]);
+    solo.app.git(&["switch", "-qc", "upper"]);
+    solo.app.commit("upper", "fine\n");
+    solo.app.ok(&["propose", "-m", "Upper"]);
+    fs::write(solo.world.path("armed"), lower["id"].as_str().unwrap()).unwrap();
+    fs::write(solo.panel().join("homes/a/go"), "").unwrap();
+    solo.wait(|| solo.has("lower"));
+    solo.works("git quorum sync && git quorum sync");
+    assert_eq!(solo.works("cat ../runs"), "signed\n");
+    assert_has(&solo.works("git quorum status"), "pre-push hook refuses");
+    assert_has(
+        &solo.works("rm ../armed && git quorum propose --wait"),
+        "landed as",
+    );
+    assert!(solo.has("upper"));
+    solo.assert_sound();
+}
+
+#[test]
+fn an_author_whose_time_runs_out_before_she_gets_the_key_is_told_to_come_back() {
+    let solo = started_after("true");
+    solo.write("code", "fine\n");
+    let late = solo.sh(
+        "GIT_QUORUM_FAULT=state.locked@../go git quorum sync & holder=$!
+         while kill -0 $holder && test ! -e ../go.here; do sleep 0.1; done
+         git quorum propose --wait --timeout=1; status=$?; touch ../go; wait; exit $status",
+    );
+    assert_eq!(late.code, 8, "{late:?}");
+    assert_has(&late.err, "run the same command again");
+    assert!(proposed_titles(&solo).is_empty());
+}
+
+#[test]
+fn all_waiters_that_queue_for_a_fetch_get_its_notes() {
+    let solo = started_after("true");
+    solo.lands("code");
+    let misleading = ["update-ref", "refs/tags/refs/heads/main", &solo.main()];
+    solo.world.git(&solo.panel().join("repo.git"), &misleading);
+    let lock = fs::File::open(solo.app.dir.join(".git/quorum/fetching")).unwrap();
+    lock.lock().unwrap();
+    std::thread::scope(|scope| {
+        let waiters = [(); 4].map(|()| scope.spawn(|| solo.works("git quorum propose --wait")));
+        std::thread::sleep(Duration::from_secs(1));
+        lock.unlock().unwrap();
+        for waiter in waiters {
+            assert_has(&waiter.join().unwrap(), "which Git can take for");
+        }
     });
 }
 

@@ -202,7 +202,9 @@ fn a_raised_limit_ends_the_call_for_the_owner_before_any_verdict_as_far_as_it_re
     });
     let ids = [(); 2].map(|()| world.propose("ann", Quality::Good));
     let held = |world: &World| {
-        ids.iter().filter(|id| matches!(world.fate(**id), Fate::Owner(_))).count()
+        ids.iter()
+            .filter(|id| matches!(world.fate(**id), Fate::Owner(_)))
+            .count()
     };
     world.run_for(minutes(1));
     assert_eq!(held(&world), 2);
@@ -211,7 +213,10 @@ fn a_raised_limit_ends_the_call_for_the_owner_before_any_verdict_as_far_as_it_re
     world.restart();
     world.run_for(minutes(1));
     assert_eq!(held(&world), 1);
-    assert!(ids.iter().all(|id| world.tally().opinion(&name("r2"), *id).is_none()));
+    assert!(
+        ids.iter()
+            .all(|id| world.tally().opinion(&name("r2"), *id).is_none())
+    );
 }
 
 #[test]
