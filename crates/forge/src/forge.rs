@@ -96,6 +96,14 @@ pub trait Forge: Send + Sync {
     /// the target, do not count as a change of a request.
     fn changed_requests(&self, cursor: &Cursor) -> Result<Changes>;
 
+    /// Does what [`Forge::changed_requests`] does, but one request cannot fail the list.
+    ///
+    /// Adds the numbers of the requests that it leaves out to `unread`. Later polls need not report
+    /// them again, so ask for them with [`Forge::request`].
+    fn readable_changes(&self, cursor: &Cursor, _unread: &mut Vec<u64>) -> Result<Changes> {
+        self.changed_requests(cursor)
+    }
+
     /// Returns the oldest request, in any state, from this repository's branch `branch`.
     ///
     /// Gitea cannot search by branch alone. There, a closed request that is not among the newest
@@ -112,6 +120,16 @@ pub trait Forge: Send + Sync {
 
     /// Returns up to `limit` requests that were recently merged into `target`, the newest first.
     fn merged_requests(&self, target: &str, limit: usize) -> Result<Vec<Request>>;
+
+    /// Does what [`Forge::merged_requests`] does, with `unread` as in [`Forge::readable_changes`].
+    fn readable_merges(
+        &self,
+        target: &str,
+        limit: usize,
+        _unread: &mut Vec<u64>,
+    ) -> Result<Vec<Request>> {
+        self.merged_requests(target, limit)
+    }
 
     /// Returns the ref of this repository from which Git can fetch the head of a request.
     fn head_ref(&self, number: u64) -> String {

@@ -142,7 +142,15 @@ impl Forge for Gitea {
     }
 
     fn changed_requests(&self, cursor: &Cursor) -> Result<Changes> {
-        self.list_changed(cursor)
+        let mut changes = self.list_changed(cursor)?;
+        changes.requests = self.with_merged_heads(changes.requests)?;
+        Ok(changes)
+    }
+
+    fn readable_changes(&self, cursor: &Cursor, unread: &mut Vec<u64>) -> Result<Changes> {
+        let mut changes = self.list_changed(cursor)?;
+        changes.requests = self.with_readable_heads(changes.requests, unread);
+        Ok(changes)
     }
 
     fn request_from(&self, branch: &str) -> Result<Option<Request>> {
@@ -154,7 +162,16 @@ impl Forge for Gitea {
     }
 
     fn merged_requests(&self, target: &str, limit: usize) -> Result<Vec<Request>> {
-        self.list_merged(target, limit)
+        self.with_merged_heads(self.list_merged(target, limit)?)
+    }
+
+    fn readable_merges(
+        &self,
+        target: &str,
+        limit: usize,
+        unread: &mut Vec<u64>,
+    ) -> Result<Vec<Request>> {
+        Ok(self.with_readable_heads(self.list_merged(target, limit)?, unread))
     }
 
     fn statuses(&self, commit: &str) -> Result<Vec<Status>> {

@@ -129,7 +129,9 @@ impl Access {
             access.hides_writers = true;
             access.reads.pop();
         }
-        let changes = access.read(REQUESTS, || forge.changed_requests(&Cursor::default()));
+        let changes = access.read(REQUESTS, || {
+            forge.readable_changes(&Cursor::default(), &mut Vec::new())
+        });
         let newest = changes.and_then(|it| it.requests.into_iter().next());
         access.read_request(forge, newest.map(|request| request.number));
         if access.outage().is_none() {

@@ -49,6 +49,39 @@ impl Gitea {
         Ok(request)
     }
 
+    pub(super) fn with_merged_heads(&self, listed: Vec<Request>) -> Result<Vec<Request>> {
+        listed
+            .into_iter()
+            .map(|it| self.with_merged_head(it))
+            .collect()
+    }
+
+    /// Corrects the heads that can be read, and adds the other requests to `unread`.
+    pub(super) fn with_readable_heads(
+        &self,
+        listed: Vec<Request>,
+        unread: &mut Vec<u64>,
+    ) -> Vec<Request> {
+        let mut readable = Vec::new();
+        let mut may_be_down = false;
+        for request in listed {
+            let number = request.number;
+            // Otherwise each of them could wait for its own timeout.
+            if may_be_down && matches!(request.state, RequestState::Merged { .. }) {
+                unread.push(number);
+                continue;
+            }
+            match self.with_merged_head(request) {
+                Ok(corrected) => readable.push(corrected),
+                Err(error) => {
+                    may_be_down = error.stops_all_calls();
+                    unread.push(number);
+                }
+            }
+        }
+        readable
+    }
+
     pub(super) fn list_open(&self) -> Result<Vec<Request>> {
         let path = self.path("/pulls?state=open&sort=oldest&limit=50");
         let mut open = Vec::new();
@@ -63,13 +96,7 @@ impl Gitea {
     pub(super) fn list_changed(&self, cursor: &Cursor) -> Result<Changes> {
         // The page is short, because Gitea has no ETags and computes each item.
         let path = self.path("/pulls?state=all&sort=recentupdate&limit=20");
-        let changes = poll::changes(&self.client, &path, cursor, requests)?;
-        let found = changes.requests.into_iter();
-        let corrected = found.map(|request| self.with_merged_head(request));
-        Ok(Changes {
-            requests: corrected.collect::<Result<_>>()?,
-            cursor: changes.cursor,
-        })
+        poll::changes(&self.client, &path, cursor, requests)
     }
 
     pub(super) fn list_merged(&self, target: &str, limit: usize) -> Result<Vec<Request>> {
@@ -90,10 +117,8 @@ impl Gitea {
             }
         }
         merged.sort_by_key(|(time, request)| std::cmp::Reverse((*time, request.number)));
-        let newest = merged.into_iter().take(limit);
-        newest
-            .map(|(_, request)| self.with_merged_head(request))
-            .collect()
+        merged.truncate(limit);
+        Ok(merged.into_iter().map(|(_, request)| request).collect())
     }
 
     /// Returns the oldest request from a branch of this repository. Old closed requests are found

@@ -83,12 +83,9 @@ impl<'a> Writes<'a> {
             }
             Action::DeleteBranch(branch) => forge.delete_branch(branch),
             Action::Update(number, head) => {
-                match forge.update_branch(*number, &head.to_string()) {
-                    Ok(UpdateOutcome::Accepted | UpdateOutcome::HeadMoved) => {}
-                    Ok(UpdateOutcome::Refused { message }) => self.refuse(*number, message),
-                    Err(error) if error.stops_all_calls() => return Err(error),
-                    // Otherwise this request would keep the others from being updated.
-                    Err(error) => self.refuse(*number, error.to_string()),
+                match forge.update_branch(*number, &head.to_string())? {
+                    UpdateOutcome::Accepted | UpdateOutcome::HeadMoved => {}
+                    UpdateOutcome::Refused { message } => self.refuse(*number, message),
                 }
                 self.reader.read_request(forge, *number)
             }
@@ -98,6 +95,16 @@ impl<'a> Writes<'a> {
                 method,
                 ..
             } => self.merge(*number, *head, *method),
+        }
+    }
+
+    /// Treats a failed merge or update as refused, so that the page says why, and the next request
+    /// gets its turn. A spent budget comes back without anybody's help.
+    pub fn note_failure(&mut self, action: &Action, error: &Error) {
+        if let Action::Merge { number, .. } | Action::Update(number, _) = action
+            && *error != Error::BudgetSpent
+        {
+            self.refuse(*number, error.to_string());
         }
     }
 
@@ -144,11 +151,7 @@ impl<'a> Writes<'a> {
         }
         // Until the forge answers, it may have merged.
         self.has_merged = true;
-        let outcome = self.poll.forge.merge(number, &head.to_string(), method);
-        if let Err(error @ Error::Forbidden { .. }) = &outcome {
-            self.refuse(number, error.to_string());
-        }
-        match outcome? {
+        match self.poll.forge.merge(number, &head.to_string(), method)? {
             MergeOutcome::Merged { .. } => {
                 return self.reader.read_request(self.poll.forge, number);
             }

@@ -38,7 +38,7 @@ pub(super) fn read_merges(view: &mut ForgeView, poll: &Poll<'_>, errors: &mut Ve
             &format!("read who merged and reviewed #{number}"),
             &error,
         ));
-        if error.stops_all_calls() {
+        if poll.probe_outage(&error).is_some() {
             return;
         }
     }

@@ -37,6 +37,8 @@ pub(crate) struct Reader {
     pub view: ForgeView,
     /// The id of the token's account, and where the next poll continues. `None` before the first.
     session: Option<(String, Cursor)>,
+    /// The requests that have changed, and that each poll asks for until it can read them.
+    unread: BTreeSet<u64>,
     ci: CiReader,
     conversations: BTreeMap<u64, ConversationReader>,
     /// When the forge last had news, or CI had no result yet.
@@ -77,6 +79,16 @@ impl Poll<'_> {
             .any(|it| it.short() == seen.request.target)
     }
 
+    /// Finds out whether all calls fail after one has. Returns `None` if the others can go on.
+    pub fn probe_outage(&self, error: &Error) -> Option<Error> {
+        match error {
+            // One huge or damaged request can fail like this while the forge answers all else.
+            Error::Unreachable { .. } | Error::Server { .. } => self.forge.account().err(),
+            _ if error.stops_all_calls() => Some(error.clone()),
+            _ => None,
+        }
+    }
+
     /// Notes an error that concerns only `what`, and returns any other.
     fn tolerate(
         &self,
@@ -87,11 +99,8 @@ impl Poll<'_> {
         let Err(error) = result else {
             return Ok(());
         };
-        if matches!(error, Error::Unreachable { .. }) {
-            // One huge request can time out while the forge answers everything else.
-            self.forge.account()?;
-        } else if error.stops_all_calls() {
-            return Err(error);
+        if let Some(outage) = self.probe_outage(&error) {
+            return Err(outage);
         }
         errors.push(failed_call(&format!("read {what}"), &error));
         Ok(())
@@ -227,8 +236,9 @@ impl Reader {
     /// Learns of every request that has changed. Returns those that must be read one by one.
     fn read_requests(&mut self, poll: &Poll<'_>) -> Result<BTreeSet<u64>> {
         let forge = poll.forge;
+        let mut left_out = Vec::new();
         if let Some((_, cursor)) = &mut self.session {
-            let changes = forge.changed_requests(cursor)?;
+            let changes = forge.readable_changes(cursor, &mut left_out)?;
             *cursor = changes.cursor;
             if !changes.requests.is_empty() {
                 self.active_at = Some(poll.now);
@@ -237,21 +247,30 @@ impl Reader {
         } else {
             let account = forge.account()?;
             self.view.merge_methods = forge.repository()?.merge_methods;
-            let cursor = forge.changed_requests(&Cursor::default())?.cursor;
+            let cursor = forge
+                .readable_changes(&Cursor::default(), &mut Vec::new())?
+                .cursor;
             for branch in poll.branches {
-                self.update_all(forge.merged_requests(branch.short(), RECENT_MERGES)?)?;
+                let merged = forge.readable_merges(branch.short(), RECENT_MERGES, &mut left_out)?;
+                self.update_all(merged)?;
             }
             self.update_all(forge.open_requests()?)?;
             self.session = Some((account.id, cursor));
             self.listed_at = poll.now;
         }
-        let mut unread = poll.wanted.requests.clone();
-        unread.retain(|number| !self.view.requests.contains_key(number));
+        for number in left_out {
+            // Nothing may rest on its earlier state, in which it was probably open.
+            self.view.requests.remove(&number);
+            self.unread.insert(number);
+        }
         if time_between(self.listed_at, poll.now) >= FULL_LISTING {
-            unread.extend(self.list_again(forge)?);
+            let unlisted = self.list_again(forge)?;
+            self.unread.extend(unlisted);
             self.listed_at = poll.now;
         }
-        Ok(unread)
+        let mut missing = poll.wanted.requests.clone();
+        missing.retain(|number| !self.view.requests.contains_key(number));
+        Ok(&missing | &self.unread)
     }
 
     /// Takes up what the polls have missed. No forge says how late its list of changes can be.
@@ -324,6 +343,7 @@ impl Reader {
         let head: Oid = request.head.parse().map_err(|_| Error::Malformed {
             reason: format!("pull request #{} has no head", request.number),
         })?;
+        self.unread.remove(&request.number);
         let earlier = self.view.requests.remove(&request.number);
         let mut seen = SeenRequest {
             request,

@@ -142,8 +142,13 @@ impl RequestVisit {
             let mut failure = None;
             match push_branch_of(forge, action).map(|()| writes.perform(action)) {
                 Ok(Ok(())) => {}
-                Ok(Err(error)) if error.stops_all_calls() => observed.outage = Some(error),
-                Ok(Err(error)) => failure = Some(failed_call(&action.describe(), &error)),
+                Ok(Err(error)) => {
+                    observed.outage = poll.probe_outage(&error);
+                    if observed.outage.is_none() {
+                        writes.note_failure(action, &error);
+                        failure = Some(failed_call(&action.describe(), &error));
+                    }
+                }
                 // That was no attempt. The action is due again after the push interval.
                 Err(MirrorCondition::Pending) => continue,
                 Err(condition) => failure = Some(condition.error(&action.describe())),

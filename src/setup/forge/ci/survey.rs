@@ -114,7 +114,7 @@ impl CiSurvey {
 
 impl Sample {
     fn read(forge: &dyn Forge, branch: &str, tip: Oid) -> api::Result<Self> {
-        let mut requests = forge.merged_requests(branch, REQUESTS)?;
+        let mut requests = forge.readable_merges(branch, REQUESTS, &mut Vec::new())?;
         if requests.len() < REQUESTS {
             let open = forge.open_requests()?;
             requests.extend(open.into_iter().filter(|it| it.target == branch));

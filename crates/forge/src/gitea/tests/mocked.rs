@@ -115,6 +115,32 @@ fn a_request_without_commits_does_not_hide_the_others() {
     assert_eq!((open.len(), open[0].number), (1, 3));
 }
 
+#[test]
+fn an_unreadable_head_of_a_merged_request_hides_no_other_and_is_not_guessed() {
+    let list = json!([2, 1].map(|number| {
+        let mut merged = pull(number, 0);
+        merged["merged"] = json!(true);
+        merged["merge_commit_sha"] = json!(MERGE);
+        merged
+    }));
+    let mock = Mock::start(move |call| match call.path.split_once("/git/") {
+        Some((_, "refs/pull/2/head")) => reply(500, &[], ""),
+        Some((_, name)) => reply(200, &[], json!([{"ref": name, "object": {"sha": MERGE}}])),
+        None => reply(200, &["x-total-count: 2"], &list),
+    });
+    let forge = adapter(&mock);
+    let mut unread = Vec::new();
+    let changes = forge.readable_changes(&Cursor::default(), &mut unread);
+    let merges = forge.readable_merges("main", 30, &mut unread);
+    for requests in [changes.unwrap().requests, merges.unwrap()] {
+        let found = Vec::from_iter(requests.iter().map(|it| (it.number, it.head.as_str())));
+        assert_eq!(found, [(1, MERGE)]);
+    }
+    assert_eq!(unread, [2, 2]);
+    assert!(forge.changed_requests(&Cursor::default()).is_err());
+    assert!(forge.merged_requests("main", 30).is_err());
+}
+
 /// The second in which each request changed, and the forge's clock.
 struct Times {
     changed: Vec<u64>,

@@ -103,6 +103,7 @@ fn is_next(input: &Input<'_>, candidate: &Candidate<'_>) -> bool {
     is_under_way
         && candidate.base == input.value
         && candidate.seen.refusal.is_none()
+        && input.view.ci.contains_key(&candidate.seen.head)
         && input.tally.is_decided(candidate.id)
         && needs_person(input.tally, candidate.id).is_none()
         && People::of(input, candidate.seen, candidate.id)
