@@ -321,7 +321,7 @@ impl Forge for GitHub {
     }
 
     fn check_runs(&self, commit: &str) -> Result<Option<Vec<Status>>> {
-        check_runs::list(self, commit)
+        check_runs::list(self, commit, check_runs::Apps::Outside)
     }
 
     fn failure_log(&self, run: &Run, limit: usize) -> Result<Option<JobLog>> {

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use super::check_runs::{self, Apps};
 use super::rules::{self, Classic};
 use super::{GitHub, api};
-use crate::{CheckState, Forge as _, Request, Result};
+use crate::{CheckState, Forge as _, Request, Result, Status};
 
 const RESOLVED: &str = "all threads must be resolved";
 const SIGNED: &str = "all commits must be signed";
@@ -25,11 +26,10 @@ pub(super) fn explain(github: &GitHub, request: &Request) -> Result<String> {
     if let Some(required) = classic.required_statuses() {
         statuses.extend(required.contexts.iter().cloned());
     }
-    for status in github.statuses(&request.head)? {
-        if status.state == CheckState::Success {
-            statuses.remove(&status.context);
-        }
-    }
+    let mut results = github.statuses(&request.head)?;
+    // A check run that the token may not read stays a candidate.
+    results.extend(check_runs::list(github, &request.head, Apps::All)?.unwrap_or_default());
+    statuses.retain(|name| !has_passed(name, &results));
     demands.extend(
         statuses
             .iter()
@@ -40,6 +40,15 @@ pub(super) fn explain(github: &GitHub, request: &Request) -> Result<String> {
         [only] => format!("A rule of the branch is not met: {only}."),
         all => format!("One of these rules is not met: {}.", all.join("; ")),
     })
+}
+
+/// GitHub accepts a skipped check. If a status and a check run share a name, both must pass.
+fn has_passed(name: &str, results: &[Status]) -> bool {
+    let named = Vec::from_iter(results.iter().filter(|it| it.context == name));
+    !named.is_empty()
+        && named
+            .iter()
+            .all(|it| matches!(it.state, CheckState::Success | CheckState::Skipped))
 }
 
 fn of_kind(kind: &str) -> Option<&'static str> {

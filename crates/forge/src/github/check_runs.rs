@@ -1,4 +1,4 @@
-//! Reads the check runs with which Apps report outside CI.
+//! Reads check runs, with which Apps report outside CI, and Actions its jobs.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +32,15 @@ struct App {
     slug: Option<String>,
 }
 
-pub(super) fn list(github: &GitHub, commit: &str) -> Result<Option<Vec<Status>>> {
+/// Whose check runs a list has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Apps {
+    All,
+    Outside,
+}
+
+/// Returns `None` if the token may not read check runs.
+pub(super) fn list(github: &GitHub, commit: &str, apps: Apps) -> Result<Option<Vec<Status>>> {
     let commit = commit_argument(commit)?;
     let path = format!("/commits/{commit}/check-runs?filter=latest&per_page=100");
     let pages: Vec<Page> = match github.get_pages(&path) {
@@ -45,7 +53,7 @@ pub(super) fn list(github: &GitHub, commit: &str) -> Result<Option<Vec<Status>>>
     let mut newest = BTreeMap::new();
     for run in runs {
         let app = run.app.and_then(|app| app.slug);
-        if app.as_deref() != Some(ACTIONS) {
+        if apps == Apps::All || app.as_deref() != Some(ACTIONS) {
             newest.insert(
                 (app, run.name.clone()),
                 Status {

@@ -78,6 +78,31 @@ fn a_blocked_merge_names_the_rules_but_no_status_that_has_passed() {
 }
 
 #[test]
+fn a_blocked_merge_names_no_job_that_has_passed_or_was_skipped() {
+    let mock = with_request("blocked");
+    let names = ["success", "skipped", "neutral", "failure"];
+    mock.state().protection = Some(json!({ "required_status_checks": { "contexts": names } }));
+    for name in names {
+        mock.state().check_runs.push(json!({
+            "name": name,
+            "status": "completed",
+            "conclusion": name,
+            "app": { "slug": "github-actions" },
+        }));
+    }
+    let namesake = Status {
+        context: "failure".to_owned(),
+        state: CheckState::Success,
+        ..Status::default()
+    };
+    mock.forge.post_status(&commit(1), &namesake).unwrap();
+    assert_eq!(
+        refusal(&mock),
+        "A rule of the branch is not met: the check failure must pass."
+    );
+}
+
+#[test]
 fn a_merge_queue_is_not_bypassed() {
     let by_ruleset = with_request("clean");
     by_ruleset.state().rules = vec![json!({ "type": "merge_queue" })];

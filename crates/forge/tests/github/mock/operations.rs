@@ -47,6 +47,7 @@ pub fn carry_out(state: &mut State, call: &Call) -> Reply {
             let all = state.statuses.get(&call.parameters["ref"]);
             counted("statuses", all.into_iter().flatten())
         }
+        "checks/list-for-ref" => counted("check_runs", state.check_runs.iter()),
         "actions/list-workflow-runs-for-repo" => {
             let runs = state.runs.iter();
             let is_wanted = |run: &&Value| passes(call, "head_sha", &run["head_sha"]);

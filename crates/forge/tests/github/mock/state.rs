@@ -47,6 +47,7 @@ pub struct State {
     pub statuses: BTreeMap<String, Vec<Value>>,
     /// All that were posted, the newest first.
     pub status_history: BTreeMap<String, Vec<Value>>,
+    pub check_runs: Vec<Value>,
     pub runs: Vec<Value>,
     pub jobs: Vec<Value>,
     /// Logs by the id of their job.
