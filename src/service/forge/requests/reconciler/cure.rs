@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use super::input::Input;
-use crate::client::session::machines::witnesses;
+use super::settings_steps;
 use crate::project::ci::workflows::{Basis, Expectation};
-use crate::quote;
 
 /// After how long a run that has not started is named with the cure.
 const START_TIMEOUT: Duration = Duration::from_secs(300);
@@ -46,8 +45,8 @@ impl Cure {
         let mut text = match self {
             Self::AnyRun => format!(
                 "No CI has succeeded for this commit. Push a commit that starts it. If the project \
-                 has no CI, the owner can run {}.",
-                settings_command(input, "--expect ''")
+                 has no CI, the owner can {}.",
+                settings_steps::expect_no_ci(input)
             ),
             Self::RunOf(name, basis) => format!(
                 "{name} has not started. {} {}",
@@ -80,32 +79,9 @@ fn advice_on(basis: &Basis) -> &str {
     }
 }
 
-/// The option replaces the list, so the command repeats the names that are ignored already.
 pub(super) fn way_to_ignore(input: &Input<'_>, name: &str) -> String {
-    let names = input
-        .settings
-        .ignore
-        .iter()
-        .map(String::as_str)
-        .chain([name]);
-    let options = Vec::from_iter(names.map(|it| format!("--ignore-ci={}", quote::shell_word(it))));
-    if options.iter().any(|it| it.contains('`')) {
-        // The name would end the code span, and could show a command of its own.
-        return "If no request needs it, the owner can add it to `--ignore-ci`.".to_owned();
-    }
-    let command = settings_command(input, &options.join(" "));
-    format!("If no request needs it, the owner can run {command}.")
-}
-
-/// Returns the command with which an owner changes the settings, as a code span.
-pub(super) fn settings_command(input: &Input<'_>, options: &str) -> String {
-    // The settings stay shared when a team goes back to one machine.
-    let command = if witnesses(input.charter).next().is_some() {
-        "git quorum machines settings"
-    } else {
-        "git quorum start"
-    };
-    format!("`{command} {options}`")
+    let step = settings_steps::ignore_ci(input, name);
+    format!("If no request needs it, the owner can {step}.")
 }
 
 #[cfg(test)]

@@ -25,6 +25,7 @@ mod people;
 mod plan;
 mod receipts;
 mod revoking;
+mod settings_steps;
 mod stacks;
 mod status;
 mod tips;

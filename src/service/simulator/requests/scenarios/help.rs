@@ -5,6 +5,7 @@ use git_quorum_forge::ReviewState;
 
 use super::super::panel::BUG;
 use super::super::world::{MAINTAINERS, Setup, World};
+use super::machines::four_machines;
 use super::{team, world_with};
 use crate::ledger::Verdict;
 use crate::service::forge::requests::CiRule;
@@ -197,4 +198,25 @@ fn the_page_names_the_rule_that_stops_a_merge_before_anybody_is_called() {
     world.site.review(number, WRITER, ReviewState::Approved);
     world.wait();
     assert!(world.site.is_merged(number));
+}
+
+#[test]
+fn with_several_machines_the_owner_gets_commands_that_work_on_her_laptop() {
+    let mut world = four_machines();
+    for panel in &mut world.panels {
+        panel.settings.requests.as_mut().unwrap().writers = vec!["eve".to_owned()];
+        panel.set_maintainers(&[]);
+    }
+    world.site.hides_access_of = Some("dan");
+    let number = world.site.open("a:1", BUG);
+    world.wait();
+    for (login, options) in [
+        ("eve", "--maintainer LOGIN --token-file FILE"),
+        ("dan", "--writer=eve --writer=dan"),
+    ] {
+        world
+            .site
+            .comment(number, login, "/quorum accept 1234abcd Later.");
+        world.expect_answer(number, &format!("`git quorum machines settings {options}`"));
+    }
 }

@@ -15,11 +15,10 @@ use crate::ledger::Comment;
 use crate::service::forge::requests::command::{Command, Place};
 use crate::service::forge::requests::conversation::Conversation;
 use crate::service::forge::requests::marker::{Marker, Purpose};
-use crate::service::forge::requests::reconciler::cure::settings_command;
 use crate::service::forge::requests::reconciler::machines::speaker;
 use crate::service::forge::requests::reconciler::maintainers::{Flaw, Maintainers};
 use crate::service::forge::requests::reconciler::plan::{PageWrite, Planning};
-use crate::service::forge::requests::reconciler::untrusted;
+use crate::service::forge::requests::reconciler::{settings_steps, untrusted};
 use crate::service::forge::requests::verb::Verb;
 
 /// How many commands one comment answers.
@@ -199,12 +198,14 @@ fn admit<'a>(page: &Page<'a>, command: &Command) -> Result<(Verb, &'a Maintainer
             return Err("Only people with write access can give commands here.".to_owned());
         }
         Answer::Unknown => {
-            return Err(
-                "The forge does not tell the panel whether you have write access. Ask \
-                the panel's owner to add your login to `writers` in its settings, and then \
-                comment again."
-                    .to_owned(),
-            );
+            return Err(format!(
+                "The forge does not tell the panel whether you have write access. Ask the panel's \
+                 owner to {}, and then comment again.",
+                markdown::prose(&settings_steps::add_writer(
+                    page.input,
+                    &command.author.login
+                ))
+            ));
         }
     }
     let verb = command.verb.ok_or_else(help)?;
@@ -300,8 +301,8 @@ fn explain(page: &Page<'_>, flaw: Flaw) -> String {
     let words = match flaw {
         Flaw::NoMaintainer if page.input.settings.maintainers.is_empty() => {
             return format!(
-                "It takes a maintainer, and this panel has none. Its owner can name one with {}.",
-                settings_command(page.input, "--maintainer LOGIN")
+                "It takes a maintainer, and this panel has none. To name one, its owner can {}.",
+                settings_steps::add_maintainer(page.input)
             );
         }
         Flaw::NoMaintainer => {
