@@ -20,7 +20,7 @@ use crate::setup::main_branch::main_branch;
 use crate::setup::request::{BranchOptions, RequestOptions, Site, Start};
 
 /// A change of the team's settings. What it leaves out stays as it is. Times are in seconds.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct SettingsChange {
     pub branches: BranchOptions,
     pub requests: RequestOptions,
@@ -149,4 +149,28 @@ fn divide_paths(site: &Site<'_>, session: &Session, amendment: &mut Amendment) -
         });
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::service::state::PanelHome;
+
+    #[test]
+    fn only_require_run_ends_the_warning_about_skipped_ci_and_later_changes_keep_it() {
+        let text = "[pull_requests]\nawait_ci = 'workflows'\n";
+        let mut settings = Document::parse(Some(text), &PanelHome("panel".into())).unwrap();
+        for (require_run, is_warned) in [(false, true), (true, false), (false, false)] {
+            let change = SettingsChange {
+                require_run,
+                ..SettingsChange::default()
+            };
+            change.apply_values(&mut settings).unwrap();
+            let warnings = ci::warnings(&ci::CiChoice::of(&settings), &ci::CiSurvey::default());
+            assert_eq!(
+                warnings.iter().any(|it| it.check == "forge-ci-skipped"),
+                is_warned
+            );
+        }
+    }
 }

@@ -1,6 +1,8 @@
 //! Two promises to people: a call names somebody who can act, and doing what the page says ends the
 //! wait. Both are checked from the words on the forge, and not from the panel's state.
 
+use std::time::Duration;
+
 use git_quorum_forge::{CheckState, Post, ReviewState};
 
 use super::world::World;
@@ -52,13 +54,20 @@ impl World {
     /// Has people do what the page of a request says, and nothing else, until it is green.
     #[track_caller]
     pub fn follow_page(&mut self, number: u64) {
+        self.follow_page_with(number, Self::run_for);
+    }
+
+    /// The same, with another way to let time pass between their visits.
+    #[track_caller]
+    pub fn follow_page_with(&mut self, number: u64, run_for: impl Fn(&mut Self, Duration)) {
         let mut pages = Vec::new();
         for _ in 0..VISITS {
             let head = self.site.head(number);
             if self.site.is_green(head) || self.site.is_merged(number) {
                 return;
             }
-            let status = self.site.status(head).unwrap();
+            // Until a silent speaker is replaced, a request has no status.
+            let status = self.site.status(head).cloned().unwrap_or_default();
             let mut posts = self.site.pulls[&number].page.posts.iter();
             let summary = posts.find(|it| Some(&it.url) == status.url.as_ref());
             let page = summary.map_or(&status.description, |it| &it.body).clone();
@@ -69,7 +78,7 @@ impl World {
                 }
             }
             pages.push(page);
-            self.run_for(minutes(2));
+            run_for(self, minutes(2));
         }
         panic!("#{number} still waits after these pages: {pages:#?}");
     }

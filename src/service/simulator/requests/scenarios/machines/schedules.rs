@@ -69,6 +69,7 @@ impl Schedule {
             }
         }
         self.check();
+        self.follow_a_page();
         let [observer, lost @ ..] = [1, 2, 3].map(|it| (self.liar.index + it) % 4);
         self.world.check_health_through_loss(observer, lost);
     }
@@ -156,6 +157,20 @@ impl Schedule {
             world.site.automate(number);
         }
         self.liar.run_for(world, minutes(2));
+    }
+
+    /// Has people get one request with a bug cleared, if possible one that the schedule has left.
+    fn follow_a_page(&mut self) {
+        let site = &mut self.world.site;
+        let left = site.pulls.keys().copied().find(|it| site.is_open(*it));
+        let number = left.unwrap_or_else(|| site.open("last:1", BUG));
+        let ci = self.dice.pick(&[CheckState::Success, CheckState::Failure]);
+        site.run_ci(number, ci);
+        self.story
+            .push(format!("people follow the page of #{number} ({ci:?})"));
+        let liar = self.liar;
+        self.world
+            .follow_page_with(number, |world, time| liar.run_for(world, time));
     }
 
     fn good_and_open(&self) -> Vec<u64> {
