@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use super::budget::{Budget, Measure};
 use super::cache::{Trust, VerifiedCache};
+use super::merge_cache::MergeCache;
 use super::snapshot::{self, Snapshot, Stored};
 use super::spill::Spilled;
 use crate::charter::Charter;
@@ -68,6 +69,7 @@ pub struct Loaded {
     pub(super) budget: Budget,
     pub(super) objects: Objects,
     pub(super) cache: VerifiedCache,
+    pub(super) merges: MergeCache,
     /// The snapshot that the tally was read from. `None` if all entries were judged in this run.
     pub(super) stored: Option<Stored>,
 }
@@ -105,6 +107,7 @@ impl Loaded {
             spilled: None,
             budget: Budget::default(),
             cache: VerifiedCache::open(objects.repo().git_dir(), trust),
+            merges: MergeCache::default(),
             objects,
             stored: None,
         }

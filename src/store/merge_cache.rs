@@ -1,19 +1,24 @@
-//! Remembers what merges have shown, so that each command and each look need not repeat them.
+//! Remembers what merges and walks through the history have shown, so that nobody repeats them.
 //!
 //! A file in the git directory has a line for each finding. A finding depends only on entries and
 //! objects, so it stays true. The file can be deleted at any time. Gates and `verify` do not use it.
 
+use std::collections::HashMap;
 use std::fmt;
+use std::fs::{self, File};
+use std::io::Write as _;
 use std::path::PathBuf;
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use super::loaded::Loaded;
 use super::soundness::{Soundness, examine};
-use crate::id::{Digest, EntryId};
+use crate::id::{Digest, EntryId, Oid};
+use crate::repo::{Repo, RepoError};
 
-/// How many findings the file keeps.
-const KEPT: usize = 1024;
+/// A file of this size starts anew. It holds over 2,000 findings, and a landing outdates most.
+const FILE_BYTES: u64 = 1 << 18;
 
-/// A claim that takes merges to prove or refute.
+/// A claim that takes many objects to prove or refute.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Claim {
     /// A renewal or batch matches its objects.
@@ -22,6 +27,10 @@ pub(crate) enum Claim {
     Conflicts(Carrying),
     /// Under a charter, the decisions up to `base` have made each edit of a first version.
     NothingLeft(Carrying),
+    /// A commit descends from the start of a first version, and not from that version.
+    Diverges(Oid, EntryId),
+    /// A commit has everything that a first version would bring.
+    Includes(Oid, EntryId),
 }
 
 /// A first version that would follow the decision `base` under a charter.
@@ -36,12 +45,65 @@ impl fmt::Display for Claim {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (word, of) = match self {
             Self::Matches(id) => return write!(f, "matches {id}"),
+            Self::Diverges(commit, id) => return write!(f, "diverges {commit} {id}"),
+            Self::Includes(commit, id) => return write!(f, "includes {commit} {id}"),
             Self::Conflicts(of) => ("conflicts", of),
             Self::NothingLeft(of) => ("contained", of),
         };
         let digest = Digest::of(format!("{} {} {}", of.first, of.base, of.charter).as_bytes());
         write!(f, "{word} {digest}")
     }
+}
+
+/// The findings of a clone. The file is read once, because a list asks about every open change.
+#[derive(Default)]
+pub(super) struct MergeCache(OnceLock<Mutex<HashMap<String, bool>>>);
+
+impl MergeCache {
+    fn get(&self, repo: &Repo, claim: Claim) -> Option<bool> {
+        self.findings(repo).get(&claim.to_string()).copied()
+    }
+
+    fn insert(&self, repo: &Repo, claim: Claim, holds: bool) {
+        self.findings(repo).insert(claim.to_string(), holds);
+        let path = path_in(repo);
+        // One write keeps the line whole while other processes append theirs.
+        let line = format!("{claim} {holds}\n");
+        match File::options().append(true).open(&path) {
+            Ok(mut file) if file.metadata().is_ok_and(|it| it.len() < FILE_BYTES) => {
+                // A finding that is lost is computed again.
+                let _ = file.write_all(line.as_bytes());
+            }
+            _ => repo.write_cache(&path, line.as_bytes()),
+        }
+    }
+
+    fn findings(&self, repo: &Repo) -> MutexGuard<'_, HashMap<String, bool>> {
+        self.0
+            .get_or_init(|| Mutex::new(read_findings(repo)))
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn path_in(repo: &Repo) -> PathBuf {
+    // Another version of the program may find something else.
+    let name = concat!("merges-", env!("CARGO_PKG_VERSION"));
+    repo.git_dir().join("quorum").join(name)
+}
+
+/// Skips damaged lines. A file that cannot be read counts as empty.
+fn read_findings(repo: &Repo) -> HashMap<String, bool> {
+    let bytes = fs::read(path_in(repo)).unwrap_or_default();
+    let mut findings = HashMap::new();
+    for line in String::from_utf8_lossy(&bytes).lines() {
+        if let Some((claim, word)) = line.rsplit_once(' ')
+            && let Ok(holds) = word.parse::<bool>()
+        {
+            findings.insert(claim.to_owned(), holds);
+        }
+    }
+    findings
 }
 
 impl Loaded {
@@ -77,31 +139,61 @@ impl Loaded {
 
     /// Returns whether a claim holds. `None` if that is not remembered.
     pub(crate) fn recall(&self, claim: Claim) -> Option<bool> {
-        let text = std::fs::read_to_string(self.findings_path()?).ok()?;
-        let start = format!("{claim} ");
-        text.lines()
-            .find_map(|line| line.strip_prefix(&start)?.parse().ok())
+        self.merge_cache()?.get(self.objects().repo(), claim)
     }
 
-    /// Remembers whether a claim holds. Ignores failures: then it is computed again.
+    /// Remembers whether a claim holds.
     pub(crate) fn remember(&self, claim: Claim, holds: bool) {
-        let Some(path) = self.findings_path() else {
-            return;
-        };
-        let known = std::fs::read_to_string(&path).unwrap_or_default();
-        let mut text = format!("{claim} {holds}\n");
-        text.extend(known.split_inclusive('\n').take(KEPT - 1));
-        self.objects().repo().write_cache(&path, text.as_bytes());
+        if let Some(cache) = self.merge_cache() {
+            cache.insert(self.objects().repo(), claim, holds);
+        }
+    }
+
+    /// Returns whether a claim holds. Calls `compute` unless that is remembered.
+    pub(crate) fn recall_or(
+        &self,
+        claim: Claim,
+        compute: impl FnOnce() -> Result<bool, RepoError>,
+    ) -> Result<bool, RepoError> {
+        if let Some(known) = self.recall(claim) {
+            return Ok(known);
+        }
+        let holds = compute()?;
+        self.remember(claim, holds);
+        Ok(holds)
     }
 
     /// `None` if no renewal under the charter reads lines. Then findings are cheap.
-    fn findings_path(&self) -> Option<PathBuf> {
+    fn merge_cache(&self) -> Option<&MergeCache> {
         let charter = self.charter()?;
         if charter.workflow().lines.is_empty() && !charter.version().merges_equal_edits {
             return None;
         }
-        // Another version of the program may find something else.
-        let name = concat!("merges-", env!("CARGO_PKG_VERSION"));
-        Some(self.objects().repo().git_dir().join("quorum").join(name))
+        Some(&self.merges)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn findings_outlive_their_process_and_damage_until_the_file_is_full() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let claims = [1, 2, 3].map(|byte| Claim::Matches(EntryId::new([byte; 32])));
+        let stored = || claims.map(|it| MergeCache::default().get(&repo, it));
+        let cache = MergeCache::default();
+        cache.insert(&repo, claims[0], true);
+        let mut file = File::options().append(true).open(path_in(&repo)).unwrap();
+        file.write_all(b"\xff tr\n").unwrap();
+        cache.insert(&repo, claims[1], false);
+        assert_eq!(stored(), [Some(true), Some(false), None]);
+
+        file.set_len(FILE_BYTES).unwrap();
+        cache.insert(&repo, claims[2], true);
+        assert_eq!(stored(), [None, None, Some(true)]);
+        assert_eq!(cache.get(&repo, claims[0]), Some(true));
     }
 }

@@ -66,12 +66,14 @@ impl Session {
             from: base.to,
         };
         if self.lacks_answer_for(id).is_some() {
-            Some(Blocker::MissingAnswer)
-        } else if self.fit(id) == Some(Fit::Conflicts) {
+            return Some(Blocker::MissingAnswer);
+        }
+        let fit = self.fit(id, slot.base);
+        if fit == Some(Fit::Conflicts) {
             Some(Blocker::Conflict)
         } else if next_move(tally, &base.name, value) != Some(as_decided)
             || matches!(self.history_permits_renewal(id, base), Ok(false))
-            || self.has_nothing_left(id)
+            || self.has_nothing_left(fit)
         {
             Some(Blocker::Outdated)
         } else {
@@ -79,11 +81,11 @@ impl Session {
         }
     }
 
-    /// Returns whether a renewal is due, and the decisions since have made each of its edits.
-    fn has_nothing_left(&self, id: EntryId) -> bool {
+    /// Returns whether later decisions have made each edit of a change with this fit.
+    fn has_nothing_left(&self, fit: Option<Fit>) -> bool {
         let tally = &self.loaded.tally;
         let version = tally.dag().version(tally.charter_in_force());
-        version.merges_equal_edits && self.fit(id) == Some(Fit::NothingLeft)
+        version.merges_equal_edits && fit == Some(Fit::NothingLeft)
     }
 
     /// Returns whether the commits are here that it takes to carry a change into a slot.
@@ -98,23 +100,26 @@ impl Session {
     /// of the change, and not the change itself. Otherwise a renewal could restore a reverted
     /// change without a review.
     fn history_permits_renewal(&self, id: EntryId, base: &RefProposal) -> Result<bool, RepoError> {
-        let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
-        let first = tally.ref_change(tally.first_version(id));
-        let (Some(decided), Some(first)) = (base.to, first) else {
+        let tally = &self.loaded.tally;
+        let objects = self.loaded.objects();
+        let first = tally.first_version(id);
+        let (Some(decided), Some(change)) = (base.to, tally.ref_change(first)) else {
             return Ok(false);
         };
-        let (Some(from), Some(to)) = (first.from, first.to) else {
+        let (Some(from), Some(to)) = (change.from, change.to) else {
             return Ok(false);
         };
-        Ok(objects.is_ancestor(from, decided)? && !objects.is_ancestor(to, decided)?)
+        self.loaded.recall_or(Claim::Diverges(decided, first), || {
+            Ok(objects.is_ancestor(from, decided)? && !objects.is_ancestor(to, decided)?)
+        })
     }
 
-    /// Returns how a change fits on the latest decision. Later runs remember the result, because
-    /// merges take time. `None` if no renewal is due, or if commits are not here.
-    fn fit(&self, id: EntryId) -> Option<Fit> {
+    /// Returns how a change fits on the decision `base`. Later runs remember the result, because
+    /// merges take time. `None` if commits are not here.
+    fn fit(&self, id: EntryId, base: EntryId) -> Option<Fit> {
         let tally = &self.loaded.tally;
-        let (first, charter) = (tally.first_version(id), tally.charter_in_force());
-        let base = tally.slot_for_renewal(id)?.base;
+        let first = tally.first_version(id);
+        let charter = tally.charter_in_force();
         let carrying = Carrying {
             first,
             base,
@@ -173,13 +178,20 @@ impl Session {
     /// commits are missing.
     pub(crate) fn is_contained(&self, id: EntryId, value: Option<Oid>) -> bool {
         let tally = &self.loaded.tally;
-        let Some(change) = tally.ref_change(tally.first_version(id)) else {
+        let first = tally.first_version(id);
+        let Some(change) = tally.ref_change(first) else {
             return false;
         };
         let expected = next_move(tally, &change.name, value).map_or(value, |next| next.from);
-
-        expected.is_some_and(|value| matches!(self.brings_nothing(change, value), Ok(true)))
-            || self.has_nothing_left(id)
+        if let Some(value) = expected
+            && let claim = Claim::Includes(value, first)
+            && let Ok(true) = self.loaded.recall_or(claim, || self.brings_nothing(change, value))
+        {
+            return true;
+        }
+        tally
+            .slot_for_renewal(id)
+            .is_some_and(|slot| self.has_nothing_left(self.fit(id, slot.base)))
     }
 
     /// Returns whether a ref with this value has everything that a change would bring.
@@ -193,9 +205,6 @@ impl Session {
         let (Some(from), Some(to), false) = (change.from, change.to, change.rewrite) else {
             return Ok(false);
         };
-        if !objects.contains(to)? || !objects.contains(value)? {
-            return Ok(false);
-        }
         let brought = objects.changed_paths(Some(from), Some(to))?;
         let authors_commit = objects.behind_plain_merge(Some(from), to);
         let missing = if objects.is_ancestor(authors_commit, value)? {
