@@ -233,7 +233,7 @@ impl Assignment {
             return Err(Error::internal("A change without files has no prompt."));
         };
         let mut background = vec![format!("The change is for {}.", change.name)];
-        let contained = Background::of(session, &session.view(first)?)?.contains;
+        let contained = Background::of(session, &session.view_without_rivals(first)?)?.contains;
         for other in contained.iter().flat_map(|changes| &changes.shown) {
             let id = other.change_id.short();
             let fate = if other.rejections.is_empty() {

@@ -81,12 +81,18 @@ fn due_decisions(
     remote_refs: &BTreeMap<String, Oid>,
 ) -> BTreeMap<MemberName, BTreeSet<EntryId>> {
     let mut due: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    let mut proposals = BTreeSet::new();
     for name in loaded.tips.keys().chain(remote_refs.keys()) {
         if let Some(LaneRef::Kept(member)) = loaded.refs.read(name) {
             due.entry(member).or_default();
         } else if let Some((_, digits)) = name.rsplit_once("/proposal/")
-            && let Ok(id) = digits.parse()
-            && let Some((member, decision)) = keeper_of(loaded, id).or_else(|| as_pick(loaded, id))
+            && let Ok(id) = digits.parse::<EntryId>()
+        {
+            proposals.insert(id);
+        }
+    }
+    for id in proposals {
+        if let Some((member, decision)) = keeper_of(loaded, id).or_else(|| as_pick(loaded, id))
         {
             due.entry(member.clone()).or_default().insert(decision);
         }

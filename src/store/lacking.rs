@@ -137,17 +137,16 @@ fn proposals_to_push(
     let (tally, dag) = (&loaded.tally, loaded.tally.dag());
     let mut lacking = BTreeMap::new();
     for proposal in tally.unsettled() {
-        if !is_wanted(&proposal.proposer) || !is_pending(tally, proposal) {
+        let name = loaded.refs.proposal(proposal.id);
+        if remote_refs.contains_key(&name) || !is_wanted(&proposal.proposer) || !is_pending(tally, proposal) {
             continue;
         }
         let Some(commit) = tally.ref_change(proposal.id).and_then(|change| change.to) else {
             continue;
         };
-        let name = loaded.refs.proposal(proposal.id);
         let entry = dag.find(proposal.id);
         let is_entry_there = entry.is_some_and(|entry| leads_to(dag, ends, entry));
-        let is_lacking = is_entry_there && !remote_refs.contains_key(&name);
-        if is_lacking && loaded.objects().contains(commit)? {
+        if is_entry_there && loaded.objects().contains(commit)? {
             lacking.insert(name, commit);
             lacking.extend(first_versions_to_push(loaded, remote_refs, proposal.id));
         }

@@ -269,6 +269,8 @@ impl<'a> Search<'a> {
         for proposal in tally.unsettled().chain(cleared) {
             if proposal.author == *self.member
                 && session.loaded.current_version(proposal.id) == proposal.id
+                // All agents of a clone are one member, so most of these changes are those of others.
+                && session.commits_of(proposal.id)?.iter().any(|it| self.commits.contains(it))
             {
                 views.push(session.view(proposal.id)?);
             }

@@ -132,7 +132,12 @@ pub struct ForcedMove {
 impl Session {
     /// A proposal in a few fields.
     pub fn view(&self, id: EntryId) -> Result<ProposalView> {
-        self.view_with(id, &self.ref_standing([id])?, &mut KnownRivals::default())
+        Ok(self.with_rivals(self.view_without_rivals(id)?, &mut KnownRivals::default()))
+    }
+
+    /// Returns a view whose list of rivals is empty. Finding them reads every change of the slot.
+    pub(crate) fn view_without_rivals(&self, id: EntryId) -> Result<ProposalView> {
+        self.view_with(id, &self.ref_standing([id])?)
     }
 
     /// The tally's report of a proposal. See [`present_report`].
@@ -142,12 +147,15 @@ impl Session {
     }
 
     /// `known` has the rivals of proposals that were viewed before.
-    fn view_with(
-        &self,
-        id: EntryId,
-        standing: &RefStanding<'_>,
-        known: &mut KnownRivals,
-    ) -> Result<ProposalView> {
+    fn with_rivals(&self, mut view: ProposalView, known: &mut KnownRivals) -> ProposalView {
+        if let Some(proposal) = self.loaded.tally.proposal(view.id) {
+            view.rivals = self.conflicting_rivals(proposal, known);
+            view.rival_changes = view.rivals.clone().map(|rival| self.change_id(rival));
+        }
+        view
+    }
+
+    fn view_with(&self, id: EntryId, standing: &RefStanding<'_>) -> Result<ProposalView> {
         let mut report = self.report(id)?;
         let tally = &self.loaded.tally;
         let proposal = tally
@@ -155,7 +163,6 @@ impl Session {
             .ok_or_else(|| Error::internal(format!("Proposal {id} is not known.")))?;
         let content = tally.content(proposal);
         let change = content.as_ref_change();
-        let rivals = self.conflicting_rivals(proposal, known);
         let mut status = self.status(proposal, &report, standing);
         status.origin = self.origin_of_design(id);
         let batch = tally.deciding_batch(id);
@@ -200,8 +207,8 @@ impl Session {
             conditions: report.conditions.into_iter().skip(1).collect(),
             needs: status.lacks.0.name(),
             missing: status.lacks.1.clone(),
-            rival_changes: rivals.clone().map(|rival| self.change_id(rival)),
-            rivals,
+            rivals: Bounded::default(),
+            rival_changes: Bounded::default(),
             open_steps: OpenSteps::of(&status),
             status,
         })
@@ -228,22 +235,40 @@ impl Session {
         let mut known = KnownRivals::default();
         let views = shown
             .iter()
-            .map(|id| self.view_with(*id, standing, &mut known));
+            .map(|id| Ok(self.with_rivals(self.view_with(*id, standing)?, &mut known)));
         let shown = views.collect::<Result<_>>()?;
         Ok(Bounded { shown, more })
     }
 
     /// Proposals that are not settled, or that have not landed.
     pub fn open_proposals(&self, limit: usize) -> Result<Bounded<ProposalView>> {
+        let standing = self.standing_of(self.loaded.tally.proposed_refs())?;
+        self.views(self.open_ids_with(&standing), &standing, limit)
+    }
+
+    /// Returns all open proposals as [`Session::view_without_rivals`] does.
+    pub(crate) fn open_without_rivals(&self) -> Result<Vec<ProposalView>> {
+        let standing = self.standing_of(self.loaded.tally.proposed_refs())?;
+        self.open_ids_with(&standing)
+            .into_iter()
+            .map(|id| self.view_with(id, &standing))
+            .collect()
+    }
+
+    /// Returns the ids of all open proposals.
+    pub(crate) fn open_ids(&self) -> Result<Vec<EntryId>> {
+        Ok(self.open_ids_with(&self.standing_of(self.loaded.tally.proposed_refs())?))
+    }
+
+    fn open_ids_with(&self, standing: &RefStanding<'_>) -> Vec<EntryId> {
         // Most proposals of a long ledger have landed. Nothing of them is read.
         let tally = &self.loaded.tally;
-        let standing = self.standing_of(tally.proposed_refs())?;
         let mut candidates: BTreeSet<_> = tally.unsettled().map(|proposal| proposal.id).collect();
         candidates.extend(standing.ahead());
-        candidates.extend(self.stranded_decisions(&standing));
+        candidates.extend(self.stranded_decisions(standing));
         candidates.extend(tally.unfinished().map(|proposal| proposal.id));
-        candidates.retain(|id| self.needs_action(*id, &standing));
-        self.views(Vec::from_iter(candidates), &standing, limit)
+        candidates.retain(|id| self.needs_action(*id, standing));
+        Vec::from_iter(candidates)
     }
 
     /// Whether somebody still has to review a proposal, vote on it or land it.

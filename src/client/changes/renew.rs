@@ -66,6 +66,9 @@ pub(crate) fn vote_and_renew<W: Merges, R: Remote<W>>(
     let mut renewals = Renewals::default();
     let slots: Vec<_> = writer.workspace().tally().next_ref_slots().collect();
     for slot in slots {
+        if writer.test_queue.busy.contains(&slot) {
+            continue;
+        }
         // One at a time: two changes with all approvals in one slot would split the votes.
         let waiting = writer.workspace().tally().waiting_for(&slot).len();
         for _ in 0..waiting {

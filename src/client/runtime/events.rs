@@ -165,7 +165,7 @@ impl Event {
 /// The changes at one moment.
 pub(crate) struct Moment {
     lanes: LaneEnds,
-    /// The proposals that are not settled, or that have not landed, by change id.
+    /// The proposals that are not settled, or that have not landed, by change id and without rivals.
     pub open: BTreeMap<EntryId, ProposalView>,
     /// The pull requests of the changes that the last [`Moment::advance`] has looked at.
     pub requests: Requests,
@@ -180,7 +180,7 @@ impl Moment {
     }
 
     fn with_walks(session: &Session, mut walks: WalkCache) -> Result<Self> {
-        let open = session.open_proposals(usize::MAX)?.shown.into_iter();
+        let open = session.open_without_rivals()?.into_iter();
         Ok(Self {
             lanes: LaneEnds::of(session.loaded.tally.dag()),
             requests: Requests::new(),
@@ -209,7 +209,7 @@ impl Moment {
         for id in ids.collect::<BTreeSet<_>>() {
             let view = match self.open.get(&id) {
                 Some(open) => open,
-                None => &session.view(session.latest_version(id))?,
+                None => &session.view_without_rivals(session.latest_version(id))?,
             };
             if let Some(request) = &view.status.request {
                 self.requests.insert(id, request.clone());

@@ -270,12 +270,19 @@ fn conflicting(
     session: &Session,
     open: &BTreeMap<EntryId, ProposalView>,
 ) -> Result<BTreeSet<EntryId>> {
-    let lost = session.lost_changes(usize::MAX, |it| {
-        !open.contains_key(&session.change_id(it.id))
-            && session.why_not_renewed(it.id, None) == Some(Blocker::Conflict)
-    })?;
-    let waiting = lost.shown.into_iter().filter(|it| it.status.needs_turn());
-    Ok(waiting.map(|it| it.change_id).collect())
+    let mut found = BTreeSet::new();
+    for proposal in session.loaded.tally.unsettled() {
+        let id = proposal.id;
+        let change = session.change_id(id);
+        if !open.contains_key(&change)
+            && session.loaded.current_version(id) == id
+            && session.why_not_renewed(id, None) == Some(Blocker::Conflict)
+            && session.view_without_rivals(id)?.status.needs_turn()
+        {
+            found.insert(change);
+        }
+    }
+    Ok(found)
 }
 
 /// Returns `main` or `master`, or else the first protected branch.
