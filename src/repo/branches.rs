@@ -215,27 +215,30 @@ impl Repo {
         Ok(output.text().lines().last().map(str::to_owned))
     }
 
-    /// Returns the subject of the commit in `from..to` with which `from` begins to conflict in the first
-    /// of these paths.
-    pub(crate) fn subject_of_conflict(
+    /// Returns the subjects of the commits in `from..to` that change these paths, beginning with
+    /// the first one that `from` conflicts with there.
+    pub(crate) fn subjects_of_conflict(
         &self,
-        (from, to): (Oid, Oid),
+        from: Oid,
+        to: Oid,
         paths: &[String],
-    ) -> Result<Option<String>, RepoError> {
+    ) -> Result<Vec<String>, RepoError> {
+        /// More paths could make the command line too long.
+        const MOST_PATHS: usize = 32;
         let output = self
             .git("log")
             .args(["--no-show-signature", "--format=%H %s", "--encoding=UTF-8"])
             .args([format!("{from}..{to}"), "--".to_owned()])
-            .args(paths.first().map(|it| format!(":(top,literal){it}")))
+            .args(paths.iter().take(MOST_PATHS).map(|it| format!(":(top,literal){it}")))
             .run()?;
         let text = output.text();
         let commits = Vec::from_iter(text.lines().rev().filter_map(|it| it.split_once(' ')));
         // This only words an error, so a merge that fails counts as a conflict.
         let first = commits.partition_point(|(id, _)| {
             let merged = id.parse().map(|commit| self.merge_conflicts(commit, from));
-            matches!(merged, Ok(Ok(found)) if found.iter().all(|it| Some(it) != paths.first()))
+            matches!(merged, Ok(Ok(found)) if found.iter().all(|it| !paths.contains(it)))
         });
-        Ok(commits.get(first).map(|(_, subject)| subject.to_string()))
+        Ok(commits.iter().skip(first).map(|(_, subject)| subject.to_string()).collect())
     }
 
     /// Returns the subjects of up to `count` commits from `tip` back, without those of merges.

@@ -2,11 +2,10 @@
 
 use maud::{Markup, html};
 
-use crate::charter::RefName;
+use crate::charter::{MemberName, RefName};
 use crate::cli::clean;
 use crate::cli::hints::Hint;
 use crate::client::changes::forge::request::RequestView;
-use crate::client::changes::proposal::ProposalView;
 use crate::client::{parse_date, rfc3339};
 use crate::quote;
 use crate::wording::duration;
@@ -92,9 +91,14 @@ pub fn request(request: Option<&RequestView>) -> Markup {
     }
 }
 
-/// Shows who wrote a change.
-pub fn author(view: &ProposalView) -> Markup {
-    html! { @if view.status.request.is_some() { bdi { (view.author()) } } @else { (view.proposer) } }
+/// Shows who wrote a change. Only the branch tells the agents of a clone apart, but any member can
+/// name any branch, so the signer stays beside it.
+pub fn author(proposer: &MemberName, request: Option<&RequestView>, branch: Option<&str>) -> Markup {
+    let name = request.map_or_else(|| proposer.to_string(), |it| it.real_author(proposer));
+    match branch {
+        Some(branch) => line(&format!("branch {branch} ({name})")),
+        None => line(&name),
+    }
 }
 
 /// Shows untrusted text with its line breaks.

@@ -1,7 +1,9 @@
 //! The line for conflicts, in words.
 
-use crate::client::changes::line::LinePlace;
+use crate::client::changes::line::{Ahead, LinePlace};
 use crate::client::changes::proposal::ProposalView;
+use crate::quote;
+use crate::wording::counted;
 
 /// What the author of a change in line must know. An agent may have read nothing else about it.
 pub const DO_NOT_MERGE: &str = "do not merge or rebase yet; keep waiting, and you are told if and \
@@ -15,10 +17,15 @@ pub fn place(view: &ProposalView) -> Option<String> {
             "is in line to resolve a conflict, and gets its turn while its author waits".to_owned()
         }
         LinePlace::Behind(other) => {
-            format!(
-                "waits in line for {}, which changes the same lines",
-                other.short()
-            )
+            let id = other.short();
+            match &view.status.ahead {
+                Some(Ahead { title, count }) => format!(
+                    "waits in line for {id} \"{}\", which changes the same lines ({} ahead)",
+                    quote::line(title),
+                    counted(*count, "change")
+                ),
+                None => format!("waits in line for {id}, which changes the same lines"),
+            }
         }
     })
 }

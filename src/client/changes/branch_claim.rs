@@ -5,8 +5,23 @@ use super::notice_format::Notice;
 use super::propose_request::Target;
 use crate::charter::RefName;
 use crate::client::{Result, Writer, has_service};
+use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::repo::valid_ref_name;
+
+/// Returns the branch that the author of a change has named first.
+pub(crate) fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
+    let first = tally.proposal(tally.first_version(id))?;
+    let mut comments = tally.comments(first.id);
+    comments.retain(|(entry, _)| entry.member == first.author);
+    comments.sort_by_key(|(entry, _)| (entry.seq, entry.id));
+    comments
+        .iter()
+        .find_map(|(_, comment)| match Notice::parse(&comment.text)? {
+            Notice::FromBranch(name) => Some(name.to_owned()),
+            _ => None,
+        })
+}
 
 /// Names the branch that a new proposal was made from, if there is one.
 pub(super) fn claim_target(writer: &mut Writer, id: EntryId, target: &Target) -> Result<()> {

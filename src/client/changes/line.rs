@@ -30,6 +30,15 @@ pub(crate) enum LinePlace {
     Behind(EntryId),
 }
 
+/// What is ahead of a change that waits for another one.
+#[derive(Debug, Clone)]
+pub(crate) struct Ahead {
+    /// The title of that other change.
+    pub title: String,
+    /// See [`ConflictLine::count_ahead`].
+    pub count: usize,
+}
+
 /// A change in the line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct InLine {
@@ -51,6 +60,29 @@ impl ConflictLine {
     pub fn place_of(&self, change: EntryId) -> Option<LinePlace> {
         let found = self.0.iter().find(|it| it.change_id == change)?;
         Some(found.place)
+    }
+
+    /// Counts the changes that a change waits for, directly or through others, and the earlier
+    /// waiters for those. Returns 0 if it waits for no change.
+    pub fn count_ahead(&self, change: EntryId) -> usize {
+        let mut ahead = BTreeSet::new();
+        let mut waiter = change;
+        // The limit ends a circle in a damaged line.
+        for _ in &self.0 {
+            let Some(place @ LinePlace::Behind(other)) = self.place_of(waiter) else {
+                break;
+            };
+            let earlier = self.0.iter().take_while(|it| it.change_id != waiter);
+            ahead.extend(earlier.filter(|it| it.place == place).map(|it| it.change_id));
+            ahead.insert(other);
+            waiter = other;
+        }
+        ahead.len()
+    }
+
+    /// Returns the index of a change in the line.
+    pub fn position(&self, change: EntryId) -> Option<usize> {
+        self.0.iter().position(|it| it.change_id == change)
     }
 
     /// Returns the changes whose authors should resolve a conflict now.
@@ -117,6 +149,18 @@ mod tests {
             let parsed = ConflictLine::from_names(names.iter().map(String::as_str));
             assert_eq!(parsed, Some(line));
         }
+    }
+
+    #[test]
+    fn changes_that_wait_at_another_place_are_not_ahead() {
+        let id = |byte| EntryId::new([byte; 32]);
+        let waits = [(1, 8), (2, 9), (3, 8), (4, 3), (5, 8)].map(|(waiter, other)| InLine {
+            change_id: id(waiter),
+            place: LinePlace::Behind(id(other)),
+        });
+        let line = ConflictLine(waits.to_vec());
+        let counts = [1, 2, 3, 4, 5, 8].map(|it| line.count_ahead(id(it)));
+        assert_eq!(counts, [1, 1, 2, 3, 3, 0]);
     }
 
     #[test]

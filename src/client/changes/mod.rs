@@ -5,7 +5,7 @@ pub(crate) mod attention;
 pub mod background;
 mod branch;
 pub(crate) mod branch_change;
-mod branch_claim;
+pub(crate) mod branch_claim;
 pub(crate) mod by_hand;
 pub(crate) mod bypass;
 pub mod check;

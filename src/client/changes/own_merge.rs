@@ -70,9 +70,19 @@ impl Merger<'_> {
             _ => format!("The commit {}", commit.short()),
         };
         let (listed, name) = (quote::paths(paths), RefName::shorten(self.name.as_str()));
-        let other = match repo.subject_of_conflict((commit, onto), paths)? {
-            Some(subject) => format!("\"{}\" on {name}", quote::line(&subject)),
-            None => name.to_owned(),
+        let subjects = repo.subjects_of_conflict(commit, onto, paths)?;
+        let quoted = |subject: &String| format!("\"{}\"", quote::line(subject));
+        let other = match subjects.as_slice() {
+            [] => name.to_owned(),
+            [only] => format!("{} on {name}", quoted(only)),
+            [first, second] => {
+                format!("{} on {name}, and perhaps with {}", quoted(first), quoted(second))
+            }
+            [first, later @ ..] => format!(
+                "{} on {name}, and perhaps with {} later commits",
+                quoted(first),
+                later.len()
+            ),
         };
         let mut message = format!("{own} conflicts in {listed} with {other}.");
         if let Some(recipe) = lock_file_recipe(paths) {

@@ -12,7 +12,7 @@ use super::forge::clearance::forge_state;
 use super::forge::relayed::Relayed;
 use super::forge::request::RequestView;
 use super::known_line::known_line;
-use super::line::{ConflictLine, LinePlace};
+use super::line::{Ahead, ConflictLine, LinePlace};
 use super::no_result::could_not_check;
 use super::notices::{could_not_review, needs_person};
 use super::objection::ObjectionView;
@@ -143,6 +143,9 @@ pub struct Status {
     /// Where it stands in a panel's line for conflicts. Absent if it is not in line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) line: Option<LinePlace>,
+    /// `None` unless it waits in line for a change that this clone knows.
+    #[serde(skip)]
+    pub(crate) ahead: Option<Ahead>,
     /// Its pull request. Absent unless a forge merges the ref, and until a local change has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request: Option<RequestView>,
@@ -201,6 +204,7 @@ impl Status {
             needs_person: None,
             stack: None,
             line: None,
+            ahead: None,
             request: None,
             origin: None,
             is_for_forge: false,
@@ -285,13 +289,20 @@ impl Status {
         self.blocker == Some(Blocker::Conflict) && self.can_be_in_line()
     }
 
-    /// Returns the change's place. A conflict that the panel has not seen yet waits too.
-    pub(crate) fn place_in(&self, line: &ConflictLine, change: EntryId) -> Option<LinePlace> {
-        match line.place_of(change) {
+    /// Sets the change's place in a line. A conflict that the panel has not seen yet waits too.
+    pub(crate) fn set_place(&mut self, tally: &Tally, line: &ConflictLine, change: EntryId) {
+        self.line = match line.place_of(change) {
             place if self.needs_turn() => place.or(Some(LinePlace::Ready)),
             place @ Some(LinePlace::Behind(_)) if self.can_be_in_line() => place,
             _ => None,
-        }
+        };
+        self.ahead = match self.line {
+            Some(LinePlace::Behind(other)) => tally.content_of(other).map(|content| Ahead {
+                title: content.title().to_owned(),
+                count: line.count_ahead(change),
+            }),
+            _ => None,
+        };
     }
 
     /// Returns whether the change waits for its turn, so that its author should not merge.
@@ -356,7 +367,7 @@ impl Status {
             self.ask(tally.due_reviewers(report), &Duty::Review);
             // A version that has lost its slot waits for its renewal, which needs new checks.
             if report.state == State::Open {
-                self.lacks = (report.needs, report.missing.clone());
+                self.lacks = (report.needs, missing_members(tally, report));
                 self.no_result = could_not_check(tally, proposal.id, report);
                 for check in tally.due_checks(report) {
                     let (name, has_command) = (check.name, check.has_command);
@@ -374,7 +385,7 @@ impl Status {
         } else if let Some(batch) = open_batch(tally, proposal.id) {
             self.open_batch = Some(batch.id);
             self.no_result = could_not_check(tally, proposal.id, &batch);
-            self.lacks = (batch.needs, batch.missing);
+            self.lacks = (batch.needs, missing_members(tally, &batch));
             Blocker::Batch
         } else {
             let mut renewers = BTreeSet::from([proposal.author.clone()]);
@@ -463,11 +474,10 @@ impl Session {
             }
         }
         if status.can_be_in_line()
-            && let Some(line) = known_line(&self.repo)
-            && let Some(place) = status.place_in(&line, tally.first_version(id))
             && has_service(&self.repo)
+            && let Some(line) = known_line(&self.repo)
         {
-            status.line = Some(place);
+            status.set_place(tally, &line, tally.first_version(id));
         }
         status
     }
@@ -556,6 +566,22 @@ pub(super) fn rejections(report: &ProposalReport) -> BTreeSet<MemberName> {
     let opinions = report.opinions.iter();
     let against = opinions.filter(|opinion| opinion.verdict == Verdict::Reject);
     against.map(|opinion| opinion.member.clone()).collect()
+}
+
+/// Returns the members that a proposal waits for. It waits for no owner who holds a check only to
+/// waive it.
+pub(super) fn missing_members(tally: &Tally, report: &ProposalReport) -> BTreeSet<MemberName> {
+    let mut missing = report.missing.clone();
+    if report.needs == Need::Checks
+        && let Some(charter) = charter_in_force(tally)
+    {
+        let checks = tally.due_checks(report);
+        let due = BTreeSet::from_iter(checks.iter().flat_map(|it| &it.holders));
+        if !due.is_empty() {
+            missing.retain(|it| due.contains(it) || !charter.is_owner(it));
+        }
+    }
+    missing
 }
 
 /// Returns the members whose approval would help to satisfy a condition.

@@ -33,7 +33,8 @@ pub(crate) struct Board {
     pub machines: Option<MachineRoster>,
     /// The protected refs that exist.
     pub refs: Bounded<(String, Oid)>,
-    /// The changes that are open, or that wait for their authors. The newest comes first.
+    /// The changes that are open, or that wait for their authors. The newest comes first, and those
+    /// in the line for conflicts come last, in its order.
     pub changes: Bounded<Progress>,
     /// What needs the owner, the most urgent first.
     pub needs: Vec<Need>,
@@ -65,6 +66,9 @@ impl Reader {
         needs.extend(attention(session, &views, self.health.as_ref())?);
         views.extend(session.waiting_for_authors(None, usize::MAX)?.shown);
         views.sort_by_cached_key(|it| (Reverse(session.time_of(it.change_id)), it.change_id));
+        if let Some(health) = &self.health {
+            views.sort_by_cached_key(|it| health.work.line.position(it.change_id));
+        }
         let Bounded { mut shown, more } = Bounded::first(views, CHANGES);
         let mut turns = self.own_turns(&shown)?;
         turns.retain(|turn| needs.iter().all(|it| it.change_id != Some(turn.change_id)));

@@ -6,6 +6,7 @@ use std::collections::HashMap;
 use super::Reader;
 use crate::audit::reverts::reverts;
 use crate::client::Result;
+use crate::client::changes::branch_claim::claimed_branch;
 use crate::client::changes::finding_likeness::latest_forms;
 use crate::client::changes::finding_state::{TrackedFinding, findings_of};
 use crate::client::changes::forge::clearance::last_merges;
@@ -30,6 +31,8 @@ pub(crate) struct History {
 pub(crate) struct Landed {
     pub change_id: EntryId,
     pub record: Dossier,
+    /// The branch that its author has named.
+    pub branch: Option<String>,
     pub request: Option<RequestView>,
     /// Whether its author has disputed a rejection of it.
     pub is_disputed: bool,
@@ -113,6 +116,7 @@ impl Reader {
         let claims_revert =
             commit.is_some_and(|it| objects.reverted_by(it).is_ok_and(|named| !named.is_empty()));
         Some(Landed {
+            branch: claimed_branch(tally, change_id),
             change_id,
             request: match tally.proposal(id) {
                 Some(it) if it.is_for_forge() => Status::of_forge_proposal(tally, it).request,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::Reader;
 use crate::charter::MemberName;
 use crate::client::Result;
+use crate::client::changes::branch_claim::claimed_branch;
 use crate::client::changes::findings::SignedFinding;
 use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::changes::line::LinePlace;
@@ -16,6 +17,8 @@ use crate::ledger::Verdict;
 /// A change with its steps.
 pub(crate) struct Progress {
     pub view: ProposalView,
+    /// The branch that its author has named.
+    pub branch: Option<String>,
     /// When its first version was proposed, in seconds since 1970. `None` until it is.
     pub proposed: Option<u64>,
     /// The checks, then the reviewers, then the requirements.
@@ -63,7 +66,7 @@ impl Reader {
             && let Some(LinePlace::Turn | LinePlace::Behind(_)) =
                 health.work.line.place_of(view.change_id)
         {
-            view.status.line = view.status.place_in(&health.work.line, view.change_id);
+            view.status.set_place(&self.session.loaded.tally, &health.work.line, view.change_id);
         }
         let mut steps = self.reviews(&view)?;
         let results = test_results(&self.session.loaded.tally, view.id);
@@ -90,6 +93,7 @@ impl Reader {
         }
         steps.sort_by_key(|step| step.kind);
         Ok(Progress {
+            branch: claimed_branch(&self.session.loaded.tally, view.id),
             proposed: self.session.time_of(view.change_id),
             findings: self.session.findings(view.id),
             steps,

@@ -159,12 +159,12 @@ fn row(change: &Progress, board: &Board, place: &Place<'_>) -> Markup {
                     span.state.(tone.class()) title=[texts::proposal::waits_for(view)] { (words) }
                     code { (view.change_id.short()) }
                     (request(view.status.request.as_ref()))
-                    span { (author(view)) }
+                    span { (author(&view.proposer, view.status.request.as_ref(), change.branch.as_deref())) }
                     @if let Some(time) = change.proposed { (ago(time, place.now)) }
                     @if let Some(open) = on_forge {
                         span { (line(&open.sentence())) }
                     } @else if let Some(words) = texts::line::place(view) {
-                        span { (words) }
+                        span { (line(&words)) }
                     } @else if view.status.waits_for_author() && view.status.needs_person.is_none() {
                         span { "waits for its author" }
                     }

@@ -33,7 +33,10 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
                 span.state.(tone.class()) { (words) }
                 code { (view.change_id.short()) }
                 (request(view.status.request.as_ref()))
-                span { (author(view)) " to " (branch(&format!("{:#}", view.subject))) }
+                span {
+                    (author(&view.proposer, view.status.request.as_ref(), change.progress.branch.as_deref()))
+                    " to " (branch(&format!("{:#}", view.subject)))
+                }
                 @if let Some(time) = change.progress.proposed { (ago(time, place.now)) }
                 @if let Some(usage) = &change.usage { span { (texts::health::usage(usage, "of reviewers")) } }
                 @if let Some(words) = texts::proposal::waits_for(view) { (line(&words)) }

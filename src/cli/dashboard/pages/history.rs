@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{Tone, ago, line, request, seconds};
+use crate::cli::dashboard::parts::{Tone, ago, author, line, request, seconds};
 use crate::cli::texts::decision_record::signers;
 use crate::client::Result;
 use crate::client::changes::forge::relayed::Relayed;
@@ -53,7 +53,7 @@ fn row(landed: &Landed, place: &Place<'_>) -> Markup {
             @if let Some(decision) = &record.decision {
                 p.meta {
                     (request(landed.request.as_ref()))
-                    span { "from " bdi { (author(landed)) } }
+                    span { "from " (author(&record.proposer.name, landed.request.as_ref(), landed.branch.as_deref())) }
                     (backing(record, decision))
                     @for words in exceptions(landed) { span.state.attention { (words) } }
                     @if let Some(later) = landed.reverted_by {
@@ -63,15 +63,6 @@ fn row(landed: &Landed, place: &Place<'_>) -> Markup {
                 }
             }
         }
-    }
-}
-
-/// Returns who wrote a change, quoted for a line.
-fn author(landed: &Landed) -> String {
-    let proposer = &landed.record.proposer.name;
-    match &landed.request {
-        Some(request) => request.real_author(proposer),
-        None => proposer.to_string(),
     }
 }
 

@@ -13,7 +13,7 @@ use crate::client::changes::guards::needs_lock_file_merge;
 use crate::client::changes::no_result::could_not_check;
 use crate::client::changes::notices::{could_not_review, needs_person};
 use crate::client::changes::objection::failed_version;
-use crate::client::changes::status::{Blocker, Duty, ProposalState, Status};
+use crate::client::changes::status::{Blocker, Duty, ProposalState, Status, missing_members};
 use crate::client::changes::successor::successor;
 use crate::client::session::Session;
 use crate::consensus::{Need, Proposal, ProposalReport, State, Tally};
@@ -115,7 +115,7 @@ impl Status {
         } else if !has_request && !has_due_check {
             Blocker::Request
         } else if report.state == State::Open {
-            self.lacks = (report.needs, report.missing.clone());
+            self.lacks = (report.needs, missing_members(tally, report));
             Blocker::Checks
         } else if !tally.is_decided(id) {
             self.lacks = (report.needs, report.missing.clone());

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use super::commits::Commits;
 use super::record::ChangeRecord;
 use super::testimony::Testimony;
+use crate::client::changes::branch_claim::claimed_branch;
 use crate::client::changes::forge::request::is_web_address;
-use crate::client::changes::notice_format::{Notice, Observation};
+use crate::client::changes::notice_format::Observation;
 use crate::client::changes::squash_text::split_trailers;
 use crate::client::evidence::merges::commits::RequestFact;
 use crate::consensus::Tally;
-use crate::id::EntryId;
 
 /// The trailers with which agents and people take credit.
 const CREDITS: [&str; 3] = ["Co-authored-by", "Assisted-by", "Generated-by"];
@@ -51,20 +51,6 @@ pub(super) fn add_author(
         }),
         None => RequestFact::of(tally, dossier.proposal),
     };
-}
-
-/// Returns the branch that the author of a change has named first.
-fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
-    let first = tally.proposal(tally.first_version(id))?;
-    let mut comments = tally.comments(first.id);
-    comments.retain(|(entry, _)| entry.member == first.author);
-    comments.sort_by_key(|(entry, _)| (entry.seq, entry.id));
-    comments
-        .iter()
-        .find_map(|(_, comment)| match Notice::parse(&comment.text)? {
-            Notice::FromBranch(name) => Some(name.to_owned()),
-            _ => None,
-        })
 }
 
 /// Returns the names in the trailers of the commits that a record stands for.

@@ -49,9 +49,9 @@ fn a_change_that_needs_the_owner_appears_once_and_its_landing_shows_what_was_unu
     );
     let history = text(&site.until(&format!("{ledger}/landed/0"), "Reverted"));
     for row in [
-        "Revert &quot;code&quot; from author approved by a, b Revert ",
-        "code from author Override by owner Disputed Reverted ",
-        "plain from author approved by a, b ",
+        "Revert &quot;code&quot; from branch work-code (author) approved by a, b Revert ",
+        "code from branch work-code (author) Override by owner Disputed Reverted ",
+        "plain from branch work-plain (author) approved by a, b ",
     ] {
         assert!(
             history.replace('"', "&quot;").contains(row),
