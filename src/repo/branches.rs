@@ -229,7 +229,12 @@ impl Repo {
             .git("log")
             .args(["--no-show-signature", "--format=%H %s", "--encoding=UTF-8"])
             .args([format!("{from}..{to}"), "--".to_owned()])
-            .args(paths.iter().take(MOST_PATHS).map(|it| format!(":(top,literal){it}")))
+            .args(
+                paths
+                    .iter()
+                    .take(MOST_PATHS)
+                    .map(|it| format!(":(top,literal){it}")),
+            )
             .run()?;
         let text = output.text();
         let commits = Vec::from_iter(text.lines().rev().filter_map(|it| it.split_once(' ')));
@@ -238,7 +243,11 @@ impl Repo {
             let merged = id.parse().map(|commit| self.merge_conflicts(commit, from));
             matches!(merged, Ok(Ok(found)) if found.iter().all(|it| !paths.contains(it)))
         });
-        Ok(commits.iter().skip(first).map(|(_, subject)| subject.to_string()).collect())
+        Ok(commits
+            .iter()
+            .skip(first)
+            .map(|(_, subject)| subject.to_string())
+            .collect())
     }
 
     /// Returns the subjects of up to `count` commits from `tip` back, without those of merges.

@@ -92,8 +92,7 @@ fn due_decisions(
         }
     }
     for id in proposals {
-        if let Some((member, decision)) = keeper_of(loaded, id).or_else(|| as_pick(loaded, id))
-        {
+        if let Some((member, decision)) = keeper_of(loaded, id).or_else(|| as_pick(loaded, id)) {
             due.entry(member.clone()).or_default().insert(decision);
         }
     }

@@ -138,7 +138,10 @@ fn proposals_to_push(
     let mut lacking = BTreeMap::new();
     for proposal in tally.unsettled() {
         let name = loaded.refs.proposal(proposal.id);
-        if remote_refs.contains_key(&name) || !is_wanted(&proposal.proposer) || !is_pending(tally, proposal) {
+        if remote_refs.contains_key(&name)
+            || !is_wanted(&proposal.proposer)
+            || !is_pending(tally, proposal)
+        {
             continue;
         }
         let Some(commit) = tally.ref_change(proposal.id).and_then(|change| change.to) else {

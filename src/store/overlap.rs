@@ -8,14 +8,14 @@ use crate::repo::objects::text_merge::merge_preferring_ours;
 use crate::repo::{ChangedFile, ObjectKind, Objects, RepoError, TreeFile, lock_command};
 
 /// Returns whether one change would conflict with the other, once both are merged onto the commit
-/// `onto`. `merging_of` says how the charter merges a path.
+/// `onto`. `merging_of` says how the charter merges a path. Lines that cannot be read overlap.
 pub(crate) fn overlap(
     objects: &Objects,
     merging_of: impl Fn(&[u8]) -> Option<Merging>,
     onto: Oid,
     one: &ChangedPaths,
     other: &ChangedPaths,
-) -> Result<bool, RepoError> {
+) -> bool {
     for ours in &one.files {
         let path = &ours.path;
         if !other.meets(&folded(path)) {
@@ -24,16 +24,17 @@ pub(crate) fn overlap(
         if let Some(theirs) = other.sole_file(path)
             && let Some(merging) = merging_of(path)
             && lock_command(path).is_none()
-            && let Some(latest) = text_of(objects, objects.entry_at(onto, path)?)?
-            && let Some(first) = merged_onto(objects, merging, ours, &latest)?
-            && let Some(second) = merged_onto(objects, merging, theirs, &latest)?
+            && let Ok(file) = objects.entry_at(onto, path)
+            && let Ok(Some(latest)) = text_of(objects, file)
+            && let Ok(Some(first)) = merged_onto(objects, merging, ours, &latest)
+            && let Ok(Some(second)) = merged_onto(objects, merging, theirs, &latest)
             && lines::merge_as(merging, &latest, &second, &[first.as_slice()]).is_ok()
         {
             continue;
         }
-        return Ok(true);
+        return true;
     }
-    Ok(false)
+    false
 }
 
 /// Applies the edits of a file to its `latest` text. They win where they conflict.
@@ -107,7 +108,26 @@ mod tests {
                 &change(one),
                 &change(other),
             );
-            assert_eq!(found.unwrap(), expected, "{path} {main} {one} {other}");
+            assert_eq!(found, expected, "{path} {main} {one} {other}");
         }
+    }
+
+    #[test]
+    fn only_a_shared_path_counts_where_the_lines_cannot_be_read() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let objects = repo.objects().unwrap();
+        let commit =
+            |code, notes| sandbox.commit_text(&repo, &[], &[("code", code), ("notes", notes)]);
+        let base = commit("a\nb\nc\n", "");
+        let change = |to| ChangedPaths::between(&objects, Some(base), Some(to)).unwrap();
+        let top = change(commit("X\nb\nc\n", ""));
+        let end = change(commit("a\nb\nY\n", ""));
+        let notes = change(commit("a\nb\nc\n", "Z\n"));
+        let missing = sandbox.commit_text(&sandbox.bare("other"), &[], &[]);
+        let found = [(base, &end), (missing, &end), (missing, &notes)].map(|(onto, other)| {
+            overlap(&objects, |_| Some(Merging::EqualEdits), onto, &top, other)
+        });
+        assert_eq!(found, [false, true, false]);
     }
 }

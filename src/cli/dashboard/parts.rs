@@ -93,7 +93,11 @@ pub fn request(request: Option<&RequestView>) -> Markup {
 
 /// Shows who wrote a change. Only the branch tells the agents of a clone apart, but any member can
 /// name any branch, so the signer stays beside it.
-pub fn author(proposer: &MemberName, request: Option<&RequestView>, branch: Option<&str>) -> Markup {
+pub fn author(
+    proposer: &MemberName,
+    request: Option<&RequestView>,
+    branch: Option<&str>,
+) -> Markup {
     let name = request.map_or_else(|| proposer.to_string(), |it| it.real_author(proposer));
     match branch {
         Some(branch) => line(&format!("branch {branch} ({name})")),

@@ -65,7 +65,11 @@ impl Session {
             Some(branch) => StackFiles::of(self).branch(&branch)?,
             None => None,
         };
-        if let Err(error) = ask_for_line(&self.repo, record.map(|it| it.change)) {
+        let lowest = match record {
+            Some(record) => self.changes_below(record.change)?.pop(),
+            None => None,
+        };
+        if let Err(error) = ask_for_line(&self.repo, lowest) {
             // A list must also work in a clone that cannot be written.
             tracing::info!(%error, "the line is not known");
         }

@@ -73,7 +73,11 @@ impl ConflictLine {
                 break;
             };
             let earlier = self.0.iter().take_while(|it| it.change_id != waiter);
-            ahead.extend(earlier.filter(|it| it.place == place).map(|it| it.change_id));
+            ahead.extend(
+                earlier
+                    .filter(|it| it.place == place)
+                    .map(|it| it.change_id),
+            );
             ahead.insert(other);
             waiter = other;
         }

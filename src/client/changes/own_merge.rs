@@ -76,7 +76,11 @@ impl Merger<'_> {
             [] => name.to_owned(),
             [only] => format!("{} on {name}", quoted(only)),
             [first, second] => {
-                format!("{} on {name}, and perhaps with {}", quoted(first), quoted(second))
+                format!(
+                    "{} on {name}, and perhaps with {}",
+                    quoted(first),
+                    quoted(second)
+                )
             }
             [first, later @ ..] => format!(
                 "{} on {name}, and perhaps with {} later commits",

@@ -161,6 +161,12 @@ impl<'a> Checkout<'a> {
             _ => return Ok(None),
         };
         let branch = Branch::read(self.session, &self.target, (commit, self.head), true)?;
+        for open in &branch.open {
+            if self.session.change_view(open.id)?.status.waits_in_line() {
+                // The author would resolve a conflict before her turn.
+                return Ok(None);
+            }
+        }
         let old = branch.repeated.first().or(branch.landed.first());
         if old.is_some() && !branch.open.is_empty() {
             // A rebase would copy the commits of an open change.

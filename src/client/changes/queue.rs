@@ -96,7 +96,8 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
     }
     let mut lost = session.lost_changes(limit, |it| it.slot.subject.ref_name().is_some())?;
     if let Some(line) = known_line(&session.repo) {
-        lost.shown.sort_by_key(|it| line.position(it.change_id).unwrap_or(usize::MAX));
+        lost.shown
+            .sort_by_key(|it| line.position(it.change_id).unwrap_or(usize::MAX));
     }
     let view = Queue {
         refs,

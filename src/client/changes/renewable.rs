@@ -185,7 +185,9 @@ impl Session {
         let expected = next_move(tally, &change.name, value).map_or(value, |next| next.from);
         if let Some(value) = expected
             && let claim = Claim::Includes(value, first)
-            && let Ok(true) = self.loaded.recall_or(claim, || self.brings_nothing(change, value))
+            && let Ok(true) = self
+                .loaded
+                .recall_or(claim, || self.brings_nothing(change, value))
         {
             return true;
         }

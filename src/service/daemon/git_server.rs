@@ -140,12 +140,8 @@ fn announce_line(panel: &PanelHome, wakers: &Wakers, change: &str) -> Result<Res
     }
     let recorded: Option<Recorded> = StateFile::HEALTH.read(&panel.0).map_err(failed)?;
     let line = recorded.unwrap_or_default().health.line;
-    if let Some((change, waker)) = &asker
-        && line.holders().contains(change)
-    {
-        // The time of a turn begins with this answer.
-        waker.waiters.saw(*change);
-        waker.send(Wake::Awaited);
+    if let Some((change, waker)) = &asker {
+        waker.record_answer(*change, &line);
     }
     let names = line.to_names();
     let unused = ObjectFormat::Sha1.empty_tree();

@@ -66,7 +66,11 @@ impl Reader {
             && let Some(LinePlace::Turn | LinePlace::Behind(_)) =
                 health.work.line.place_of(view.change_id)
         {
-            view.status.set_place(&self.session.loaded.tally, &health.work.line, view.change_id);
+            view.status.set_place(
+                &self.session.loaded.tally,
+                &health.work.line,
+                view.change_id,
+            );
         }
         let mut steps = self.reviews(&view)?;
         let results = test_results(&self.session.loaded.tally, view.id);

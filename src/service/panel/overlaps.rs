@@ -59,9 +59,13 @@ impl Overlaps {
             && let Some(onto) = tally.ref_change(slot.base).map_or(change.from, |it| it.to)
         {
             let (_, charter) = session.charter()?;
-            let by_lines = overlap(objects, |path| charter.merging_of(path), onto, ours, theirs);
-            // If the lines cannot be compared, the shared path counts.
-            return Ok(by_lines.unwrap_or(true));
+            return Ok(overlap(
+                objects,
+                |path| charter.merging_of(path),
+                onto,
+                ours,
+                theirs,
+            ));
         }
         Ok(false)
     }

@@ -6,6 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use super::waiters::Waiters;
+use crate::client::changes::line::ConflictLine;
 use crate::client::runtime::jobs::Alarm;
 use crate::id::EntryId;
 
@@ -78,6 +79,14 @@ impl Waker {
         }
     }
 
+    /// Records that the author of a change has got this line. The time of her turn begins with that.
+    pub fn record_answer(&self, change: EntryId, line: &ConflictLine) {
+        if line.holders().contains(&change) {
+            self.waiters.saw(change);
+            self.send(Wake::Awaited);
+        }
+    }
+
     pub fn stop_flag(&self) -> &AtomicBool {
         &self.stop
     }
@@ -98,6 +107,21 @@ impl Waker {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::client::changes::line::{InLine, LinePlace};
+
+    #[test]
+    fn a_poll_wakes_the_panel_only_if_its_author_is_new_or_hears_of_her_turn() {
+        let queue = Queue::new();
+        let change_id = EntryId::new([1; 32]);
+        let behind = LinePlace::Behind(EntryId::new([2; 32]));
+        let wakes = [behind, behind, LinePlace::Turn].map(|place| {
+            let line = ConflictLine(vec![InLine { change_id, place }]);
+            queue.waker.record_wait(change_id);
+            queue.waker.record_answer(change_id, &line);
+            queue.wait(Duration::ZERO)
+        });
+        assert_eq!(wakes, [Some(Wake::Awaited), None, Some(Wake::Awaited)]);
+    }
 
     #[test]
     fn one_wait_takes_all_events_and_a_stop_lasts() {

@@ -70,7 +70,9 @@ impl Upkeep {
 
         let open = session.open_ids()?;
         let tally = &session.loaded.tally;
-        let keys = open.iter().filter_map(|id| review_key(tally, session.change_id(*id)));
+        let keys = open
+            .iter()
+            .filter_map(|id| review_key(tally, session.change_id(*id)));
         let keys = BTreeSet::from_iter(keys.map(|key| key.to_string()));
         let reviews = directory.join("reviews");
         prune_reviews(&reviews, &keys).map_err(|error| Error::file(&reviews, error))

@@ -1,6 +1,7 @@
 //! Authors take turns to resolve their conflicts, with the real service.
 
 use super::habits::{assert_has, command_in, started_after};
+use crate::fixtures::dashboard::client::{Dashboard, text};
 use crate::fixtures::solo::Solo;
 use crate::world::id;
 
@@ -64,6 +65,12 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
         assert!(!shown.contains("git merge"), "{command}: {shown}");
     }
 
+    assert!(!run(&solo, "late", "decide").contains("git merge"));
+    let site = Dashboard::at(solo.app.ok(&["dashboard"])["url"].as_str().unwrap());
+    let board = text(&site.until(&site.ledger(), "(1 change ahead)"));
+    let rows = ["branch top", "branch end", "branch late"].map(|it| board.find(it).expect(&board));
+    assert!(rows.is_sorted(), "{board}");
+
     // This worktree has never asked for the line.
     assert!(!run(&solo, "both", &show).contains("git merge"));
 
@@ -84,6 +91,57 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
     assert_eq!(landed, "1\n2 late\n3\n4\n5\n6\n7\n8 end\n9\n");
     assert_eq!(solo.runs("a"), reviews + 3);
     solo.assert_sound();
+}
+
+#[test]
+fn the_upper_change_of_a_stack_joins_the_line_when_the_lower_one_has_landed() {
+    let solo = started_after("true");
+    for author in ["first", "holder", "stack"] {
+        solo.works(&format!("git worktree add -qb {author} ../{author}"));
+    }
+    for author in ["first", "holder"] {
+        solo.works(&format!(
+            "cd ../{author} && echo {author} >readme && git commit -qam {author}"
+        ));
+    }
+    assert_has(&run(&solo, "first", "propose --wait"), "status 0");
+    let merge = await_turn(&solo, "holder");
+
+    let pause = solo.panel().join("homes/a/before");
+    std::fs::write(&pause, "while [ -e \"$HOME/before\" ]; do sleep 0.1; done").unwrap();
+    solo.works(
+        "cd ../stack && echo low >low && git add low && git commit -qm Lower && \
+         git quorum propose -m Lower && \
+         git switch -qc upper && echo upper >readme && git commit -qam Upper",
+    );
+    let poll = || run(&solo, "stack", "propose --wait --timeout 0");
+    assert_has(&poll(), "is built on");
+    std::fs::remove_file(pause).unwrap();
+    solo.wait(|| solo.has("low"));
+    solo.wait(|| {
+        let told = poll();
+        assert_has(&told, "status 8");
+        told.contains("\"holder\", which changes the same lines (1 change ahead)")
+    });
+
+    // An author whose copy of the line cannot be written would never hear of her turn.
+    let copy = ".git/worktrees/stack/quorum/line";
+    solo.works(&format!("rm {copy} && mkdir {copy}"));
+    assert_has(&poll(), "quorum/line");
+    assert_has(&run(&solo, "stack", "queue"), "status 0");
+    solo.works(&format!("rmdir {copy}"));
+
+    resolve_and_land(&solo, "holder", &merge);
+    let told = run(&solo, "stack", "propose --wait");
+    assert_has(&told, "status 4");
+    assert_has(&told, "with \"first\" on main, and perhaps with \"holder\"");
+    let rebase = command_in(&told, "git rebase").split(';').next().unwrap();
+    solo.works(&format!("cd ../stack && {rebase} -X theirs"));
+    assert_has(&run(&solo, "stack", "propose --wait"), "status 0");
+    let landed = solo.works(&format!("git log -4 --format=%s {}", solo.main()));
+    assert_eq!(landed, "Upper\nholder\nLower\nfirst\n");
+    let queue = solo.app.ok(&["queue"]);
+    assert_eq!(queue["waiting_for_authors"]["shown"], serde_json::json!([]));
 }
 
 #[test]

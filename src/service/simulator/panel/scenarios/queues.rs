@@ -1,6 +1,7 @@
 //! Changes that share their test runs.
 
 use super::*;
+use crate::client::changes::status::{ProposalState, Status};
 use crate::service::simulator::panel::programs::Dice;
 use crate::service::simulator::panel::variable;
 use crate::service::simulator::panel::world::AUTHORS;
@@ -163,6 +164,19 @@ fn of_two_changes_that_fail_only_together_the_later_one_is_blamed() {
     let result = &test_results(world.tally(), ids[1])[0];
     assert_eq!((result.passed, result.tested), (true, TestedAs::InBatch));
     assert_eq!(result.together_with, [ids[2]]);
+}
+
+#[test]
+fn a_test_run_does_not_wait_for_the_owner_who_could_waive_it() {
+    let mut world = panel_of_start(1, SLOW_RUN);
+    propose_many(&mut world, 3, None);
+    let batch = running_batch(&mut world);
+    let tally = world.tally();
+    let report = tally.report(batch).unwrap();
+    let proposal = tally.proposal(batch).unwrap();
+    let status = Status::in_ledger(tally, proposal, &report, ProposalState::Open);
+    let left_out = &report.missing - status.awaited_members();
+    assert_eq!(Vec::from_iter(left_out), [name("owner")]);
 }
 
 #[test]
