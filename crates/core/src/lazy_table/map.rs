@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::Bound;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use serde::Serialize;
@@ -15,11 +15,24 @@ use super::layer::{TableReader, TableWriter, encode};
 use super::merge::{Sorted, merged};
 use super::stored::Stored;
 
+/// How many lookups a map remembers before it forgets them all.
+const CACHED_LOOKUPS: usize = 1024;
+
+/// Where the newest stored value of a key is.
+#[derive(Debug, Clone, Copy)]
+struct Location {
+    layer: usize,
+    index: usize,
+}
+
 /// A map that is ordered by key. Copies share what is in layers.
 #[derive(Debug, Clone)]
 pub(crate) struct LazyMap<K, V> {
     /// The layers, the oldest first. A later layer can replace values of earlier ones.
     layers: Arc<[Items<(K, V)>]>,
+    /// The results of recent lookups in the layers, which never change. A panel looks up the same
+    /// open changes at every step.
+    lookups: Arc<Mutex<BTreeMap<K, Option<Location>>>>,
     /// New values, and values that replace those in the layers.
     changed: BTreeMap<K, V>,
     len: usize,
@@ -36,6 +49,7 @@ impl<K, V> LazyMap<K, V> {
     pub(super) fn stored(layers: Vec<Items<(K, V)>>, len: usize) -> Self {
         Self {
             layers: layers.into(),
+            lookups: Arc::default(),
             changed: BTreeMap::new(),
             len,
         }
@@ -44,7 +58,7 @@ impl<K, V> LazyMap<K, V> {
 
 impl<K, V> LazyMap<K, V>
 where
-    K: Serialize + DeserializeOwned + Ord,
+    K: Serialize + DeserializeOwned + Ord + Clone,
     V: Serialize + DeserializeOwned + Clone,
 {
     pub(crate) fn len(&self) -> usize {
@@ -74,7 +88,6 @@ where
     /// Returns the value of a key. Inserts a default value if the key is absent.
     pub(crate) fn or_default(&mut self, key: K) -> &mut V
     where
-        K: Clone,
         V: Default,
     {
         if !self.changed.contains_key(&key) {
@@ -137,15 +150,31 @@ where
         if self.layers.is_empty() {
             return None;
         }
+        let Location { layer, index } = self.cached_location(key)?;
+        let (_, value) = self.layers.get(layer)?.get(index)?;
+        Some(value)
+    }
+
+    fn cached_location(&self, key: &K) -> Option<Location> {
+        let mut lookups = self.lookups.lock().unwrap_or_else(PoisonError::into_inner);
+        if lookups.len() >= CACHED_LOOKUPS {
+            lookups.clear();
+        }
+        *lookups
+            .entry(key.clone())
+            .or_insert_with(|| self.locate(key))
+    }
+
+    fn locate(&self, key: &K) -> Option<Location> {
         let encoded = encode(key);
         let hash = KeyHash::of(&encoded);
-        let mut layers = self.layers.iter().rev();
-        layers.find_map(|items| {
+        let mut layers = self.layers.iter().enumerate().rev();
+        layers.find_map(|(layer, items)| {
             if !items.may_have(hash) {
                 return None;
             }
             let index = search(items, key, &encoded).ok()?;
-            items.get(index).map(|(_, value)| value)
+            Some(Location { layer, index })
         })
     }
 }

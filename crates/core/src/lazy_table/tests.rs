@@ -263,6 +263,23 @@ fn most_absent_keys_cost_one_read_for_each_layer() {
 }
 
 #[test]
+fn a_repeated_lookup_reads_nothing_and_hides_no_later_value() {
+    let mut map = LazyMap::default();
+    (0..20_u16).for_each(|key| map.insert(2 * key, key));
+    let (source, mut reader) = counted(|writer| map.write_to(writer));
+    let map: LazyMap<u16, u16> = LazyMap::read_from(&mut reader).unwrap();
+    assert_eq!([map.get(&6), map.get(&7)], [Some(&3), None]);
+    let reads = source.reads();
+
+    let mut copy = map.clone();
+    copy.insert(6, 60);
+    copy.insert(7, 70);
+    assert_eq!([copy.get(&6), copy.get(&7)], [Some(&60), Some(&70)]);
+    assert_eq!([map.get(&6), map.get(&7)], [Some(&3), None]);
+    assert_eq!(source.reads(), reads);
+}
+
+#[test]
 fn changing_the_last_item_changes_no_copy_and_no_stored_item() {
     let mut list = LazyList::default();
     list.push("a".to_owned());
