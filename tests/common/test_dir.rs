@@ -23,7 +23,7 @@ use crate::rng::cases;
 /// How long an overdue test may take to fail by itself, before the whole run ends.
 const GRACE_SECONDS: u32 = 30;
 
-/// A directory that is removed when the value is dropped.
+/// A directory that is removed when the value is dropped. Its processes are killed first.
 ///
 /// If it still exists after ten minutes, its processes are killed and the test fails. A long search
 /// can raise that limit with `GIT_QUORUM_TEST_MINUTES`.
@@ -90,6 +90,10 @@ impl TestDir {
 
 impl Drop for TestDir {
     fn drop(&mut self) {
+        // A service that still writes can make the removal fail, and would then run for ever.
+        for process in processes(self.path()) {
+            send_signal("KILL", &process.id);
+        }
         // A test might take a killed process for the failure that it expects.
         let is_overdue = self.is_overdue.load(Ordering::SeqCst);
         assert!(!is_overdue || thread::panicking(), "the test took too long");
@@ -193,5 +197,19 @@ fn a_test_that_waits_for_ever_fails_at_its_deadline() {
     let mut sleep = Command::new("sleep");
     let mut child = sleep.arg("1000").env("HOME", dir.path()).spawn().unwrap();
     let _dir = TestDir::watched(dir, Duration::from_millis(200));
+    assert!(!child.wait().unwrap().success());
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn no_process_outlives_its_directory() {
+    let dir = TestDir::new();
+    let mut sleep = Command::new("sleep");
+    let mut child = sleep.arg("100").env("HOME", dir.path()).spawn().unwrap();
+    // `/proc` shows the environment a moment after `spawn` has returned.
+    while processes(dir.path()).is_empty() {
+        thread::yield_now();
+    }
+    drop(dir);
     assert!(!child.wait().unwrap().success());
 }
