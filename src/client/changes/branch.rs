@@ -105,6 +105,21 @@ impl Branch {
         Ok(best)
     }
 
+    /// Returns the last commit that has landed as another one, if the author should catch up by
+    /// rebasing what follows it. `None` if she should merge, because a rebase would drop her merges
+    /// or no commit has landed.
+    ///
+    /// Why: Git does not know that the commit has landed, so a merge would silently bring back
+    /// whatever the later commits have removed from it.
+    pub fn rebase_after(&self, session: &Session) -> Result<Option<Oid>> {
+        for &commit in &self.commits {
+            if session.loaded.objects().parents(commit)?.len() > 1 {
+                return Ok(None);
+            }
+        }
+        Ok(self.landed.first().map(|it| it.commit))
+    }
+
     /// Returns the open change that the branch is built on. The change that the author `replaces`
     /// does not count. Nor does one to which the branch adds nothing but merges.
     pub fn lower(

@@ -1,5 +1,6 @@
 //! The step that takes a proposal further, as its status shows it to one member.
 
+use super::branch::Branch;
 use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
@@ -7,6 +8,7 @@ use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
 use crate::client::{NextStep, Repeat, Replacement, Result, has_service};
+use crate::id::Oid;
 
 /// The setting that says that a landing account moves protected refs.
 const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
@@ -38,7 +40,13 @@ impl Session {
                 .commits_of(proposal.change_id)
                 .is_ok_and(|it| it.contains(&head))
         {
-            return step.on_own_branch();
+            return match step.on_own_branch() {
+                // If the branch cannot be read, proposing it reports the cause.
+                NextStep::CatchUp { onto, after: None } => self
+                    .catch_up_step(proposal, head, onto)
+                    .unwrap_or(NextStep::ProposeAndWait),
+                own => own,
+            };
         }
         let is_merge = matches!(step.clone().on_own_branch(), NextStep::CatchUp { .. });
         if (is_merge || step == NextStep::ProposeAndWait)
@@ -47,6 +55,15 @@ impl Session {
             return NextStep::SwitchBack { to, detach: false };
         }
         step
+    }
+
+    /// Chooses between a merge and a rebase of the branch at `tip`, as `propose` does.
+    fn catch_up_step(&self, proposal: &ProposalView, tip: Oid, onto: Oid) -> Result<NextStep> {
+        let after = match proposal.subject.ref_name() {
+            Some(name) => Branch::read(self, name, (onto, tip), true)?.rebase_after(self)?,
+            None => None,
+        };
+        Ok(NextStep::CatchUp { onto, after })
     }
 
     /// Returns the short name of a change's branch, if this working tree has left it and can go back.

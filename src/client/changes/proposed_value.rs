@@ -404,14 +404,12 @@ fn squash_conflict(
             landed.id.short()
         ))));
     }
-    for own in &branch.commits {
-        if objects.parents(*own)?.len() > 1 {
-            return Ok(error);
-        }
-    }
+    let Some(after) = branch.rebase_after(merger.writer.session())? else {
+        return Ok(error);
+    };
     Ok(error.next(NextStep::Rebase {
         commit,
-        after: landed.commit,
+        after,
         onto,
         replaces: None,
     }))

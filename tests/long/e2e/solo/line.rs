@@ -145,6 +145,26 @@ fn the_upper_change_of_a_stack_joins_the_line_when_the_lower_one_has_landed() {
 }
 
 #[test]
+fn the_advice_of_next_does_not_bring_back_a_file_of_a_squashed_change() {
+    let solo = Solo::new();
+    solo.write("draft", "draft\n");
+    solo.app.commit("code", "one\n");
+    solo.works(
+        "git worktree add -qb upper ../upper && git quorum propose --wait && \
+         echo rival >code && git commit -qam Rival && git quorum propose --wait && \
+         cd ../upper && git rm -q draft && echo upper >code && git commit -qam Upper",
+    );
+    assert_has(&run(&solo, "upper", "propose --wait"), "status 4");
+    let told = run(&solo, "upper", "next");
+    let advice = command_in(&told, "git rebase --onto");
+    let rebase = advice.split(';').next().unwrap();
+    solo.works(&format!(
+        "cd ../upper && {rebase} -X theirs && git quorum propose --wait"
+    ));
+    assert!(!solo.has("draft"));
+}
+
+#[test]
 fn a_branch_with_a_commit_that_a_rewrite_has_removed_joins_no_line() {
     let solo = started_after("echo secret >readme && git commit -qam Secret && git push -q");
     solo.works(
