@@ -104,7 +104,7 @@ impl Repo {
     }
 
     /// Moves a branch forward, in whichever working tree has it. It stays if that tree has
-    /// uncommitted changes, or is in the middle of a merge, a rebase or a bisection.
+    /// uncommitted changes, or is in the middle of a command such as a merge or a bisection.
     pub(crate) fn catch_up(&self, branch: &str, to: Oid) -> Result<Moved, RepoError> {
         if self.read(branch)? == Some(to) {
             return Ok(Ok(()));
@@ -115,7 +115,7 @@ impl Repo {
             return self.advance(branch, to, 0);
         };
         let tree = match self.working_tree_at(top)? {
-            Some(tree) if !tree.is_merging() => tree,
+            Some(tree) if !tree.is_halfway() => tree,
             _ => return Ok(Err(String::new())),
         };
         if tree.has_edits(to)? {

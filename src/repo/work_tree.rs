@@ -47,6 +47,20 @@ impl Repo {
         IN_PROGRESS.iter().any(|it| self.own_dir.join(it).exists())
     }
 
+    /// Returns whether a merge, a rebase, a cherry-pick or a revert has stopped here.
+    pub(crate) fn is_halfway(&self) -> bool {
+        self.is_merging() || self.is_picking()
+    }
+
+    /// Returns whether such a command has stopped at a conflict that is not resolved yet.
+    pub(crate) fn is_at_conflict(&self) -> Result<bool, RepoError> {
+        if !self.is_halfway() {
+            return Ok(false);
+        }
+        let unmerged = self.git("ls-files").args(["--unmerged", ":/"]).run()?;
+        Ok(!unmerged.stdout.is_empty())
+    }
+
     /// Returns `cherry-pick` or `revert`, if that command has stopped here before its last commit.
     pub(crate) fn unfinished_sequence(&self) -> Option<&'static str> {
         // Here and below, a missing file means that the command is not under way.

@@ -12,7 +12,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, progress, texts};
-use crate::client::changes::branch_change::{Head, pin_target};
+use crate::client::changes::branch_change::{Head, pin_target, stopped_halfway};
 use crate::client::changes::origins::Origins;
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
@@ -208,6 +208,10 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     }
     let repo = pin_target(&shell::open_repo()?, &request.target)?;
     let head = Head::of_target(&repo, &request.target)?;
+    // Only a conflict counts here, so that `git rebase --exec` can propose each commit of a stack.
+    if repo.is_at_conflict()? && head == Head::read(&repo, "HEAD")? {
+        return Err(stopped_halfway().into());
+    }
     let session = Session::open(repo, &context)?;
     let (mut answer, writer) = with_proposer(session, &context, &write, |writer| {
         propose_with(writer, &context, &request, &options)

@@ -128,6 +128,14 @@ pub(crate) fn pin_target(repo: &Repo, target: &Target) -> Result<Repo> {
     }
 }
 
+/// The error for a `HEAD` that may have only a part of the author's work.
+pub(crate) fn stopped_halfway() -> Error {
+    let message = "A merge, a rebase, a cherry-pick or a revert has stopped halfway here, so \
+                   nothing was proposed.";
+    let advice = "finish it as `git status` says, and run the same command again";
+    Error::new(Code::MergeConflict, message).next(NextStep::Do(advice.to_owned()))
+}
+
 fn detached_name(repo: &Repo) -> String {
     let worktree = repo.worktree_git_dir().file_name().unwrap_or_default();
     format!("HEAD of {}", worktree.display())

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions, Outage, SHORTEST_DEADLINE};
 use super::wait::INTERVAL;
-use crate::client::changes::branch_change::{Head, pin_target, propose_branch};
+use crate::client::changes::branch_change::{Head, pin_target, propose_branch, stopped_halfway};
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::progress::{Progress, Stage};
 use crate::client::changes::propose::{Propose, ProposeOptions, propose_with};
@@ -81,10 +81,8 @@ pub(crate) fn propose_and_wait(
     let pinned = pin_target(repo, &order.request.target)?;
     let head = Head::of_target(&pinned, &order.request.target)?;
     let is_checked_out = head.is_some() && head == Head::read(&pinned, "HEAD")?;
-    if is_checked_out && repo.is_merging() {
-        let message = "A merge or a rebase has stopped halfway here, so nothing was proposed.";
-        let advice = "finish it as `git status` says, and run the same command again";
-        return Err(Error::new(Code::MergeConflict, message).next(NextStep::Do(advice.to_owned())));
+    if is_checked_out && repo.is_halfway() {
+        return Err(stopped_halfway());
     }
     let mut repetitions = 0;
     let mut answer = loop {
@@ -319,7 +317,7 @@ fn catch_up(session: &Session, proposed: &Head, view: &mut Awaited) -> Result<()
         // The author may have gone on while this command waited.
         && Head::read(repo, "HEAD")?.as_ref() == Some(proposed)
     {
-        if repo.is_merging() || (!files.changed.is_empty() && repo.has_edits(landed)?) {
+        if repo.is_halfway() || (!files.changed.is_empty() && repo.has_edits(landed)?) {
             view.not_moved = Some("it has uncommitted changes".to_owned());
         } else if let Err(error) = repo.move_head(landed) {
             view.not_moved = Some(error.to_string());

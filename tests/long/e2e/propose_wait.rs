@@ -302,6 +302,26 @@ fn a_conflict_is_resolved_on_the_same_branch() {
 }
 
 #[test]
+fn the_first_half_of_a_cherry_pick_or_a_rebase_is_not_proposed() {
+    let desk = Desk::new();
+    desk.author.commit("half", "first");
+    desk.author.commit("readme", "second");
+    desk.start_branch("other");
+    desk.author.commit("readme", "other");
+    for (command, commits) in [("cherry-pick", ["topic~", "topic"]), ("rebase", ["other", "topic"])] {
+        let mut git = desk.team.world.command("git", &desk.author.dir);
+        git.arg(command).args(commits).output().unwrap();
+        desk.author.no(4, "MERGE_CONFLICT", &WAIT);
+        desk.author.no(4, "MERGE_CONFLICT", &["propose", "-m", "Half"]);
+        desk.author.git(&[command, "--abort"]);
+    }
+    let program = env!("CARGO_BIN_EXE_git-quorum");
+    let state = desk.author.state.display();
+    let propose = format!("GIT_QUORUM_STATE='{state}' '{program}' propose -m Whole");
+    desk.author.git(&["rebase", "--exec", &propose, "HEAD~"]);
+}
+
+#[test]
 fn a_clone_of_start_leads_to_the_one_command_and_to_its_service() {
     let desk = Desk::new();
     let author = &desk.author;
