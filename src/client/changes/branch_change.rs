@@ -91,6 +91,15 @@ impl Head {
         Ok(record.filter(|it| it.change == change).map(|it| it.tip))
     }
 
+    /// Returns the change that was last proposed from here, unless it is decided or withdrawn.
+    pub fn unsettled_change(&self, session: &Session) -> Result<Option<EntryId>> {
+        let Some(record) = self.record(session)? else {
+            return Ok(None);
+        };
+        let view = session.change_view(record.change)?;
+        Ok((view.is_under_way() || view.state.is_lost()).then_some(view.change_id))
+    }
+
     /// Returns what was last proposed from here, also under an earlier name or before the branch was made.
     fn record(&self, session: &Session) -> Result<Option<BranchRecord>> {
         let files = StackFiles::of(session);

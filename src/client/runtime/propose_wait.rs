@@ -165,7 +165,8 @@ fn propose(
     let (proposed, _) = with_proposer(session, context, write, |writer| {
         let known = KnownEntries::of(&writer.session().loaded.tally);
         let id = match head {
-            Some(head) => propose_branch(writer, context, head, (request, options))?,
+            Some(head) => propose_branch(writer, context, head, (request, options))
+.map_err(|error| advise(writer.session(), head, error))?,
             None => propose_with(writer, context, request, options)?.view.id,
         };
         if order.asks_for_retry {
@@ -179,26 +180,35 @@ fn propose(
             known,
             has_synced,
         })
-    })
-    .map_err(|error| match head {
-        Some(_) => advise(repo, error),
-        None => error,
     })?;
     Ok(proposed)
 }
 
 /// Makes the advice after an error fit an author who stays on one branch and repeats one command.
-fn advise(repo: &Repo, mut error: Error) -> Error {
-    // A failure to list the files must not replace the error that is reported.
-    let files = repo.uncommitted().unwrap_or_default();
+fn advise(session: &Session, head: &Head, mut error: Error) -> Error {
+    error.next = error.next.take().map(|it| Box::new(it.on_own_branch()));
+    if error.code != Code::NothingToPropose {
+        return error;
+    }
+    // Here and below, a failed read must not replace the error that is reported.
+    let files = session.repo.uncommitted().unwrap_or_default();
     let paths = [files.changed, files.untracked].concat();
-    if error.code == Code::NothingToPropose && !paths.is_empty() {
+    if !paths.is_empty() {
         let paths = quote::paths(paths.iter().take(SHOWN));
         let message = format!("There is no new commit to propose. Not committed: {paths}");
         let advice = "commit your work with git add and git commit, and run the same command again";
-        return Error::new(error.code, message).next(NextStep::Do(advice.to_owned()));
+        error = Error::new(error.code, message).next(NextStep::Do(advice.to_owned()));
     }
-    error.next = error.next.take().map(|it| Box::new(it.on_own_branch()));
+    // She may have undone that change, or only have reset the branch for her next task.
+    if let Ok(Some(change)) = head.unsettled_change(session) {
+        let id = change.short();
+        error.message +=
+            &format!("\nYour earlier change {id} is not withdrawn. It may land, or hold up others.");
+        error = error.next(NextStep::Do(format!(
+            "if you no longer want it: git quorum withdraw {id}; otherwise commit your work, and \
+             run the same command again"
+        )));
+    }
     error
 }
 

@@ -322,6 +322,21 @@ fn the_first_half_of_a_cherry_pick_or_a_rebase_is_not_proposed() {
 }
 
 #[test]
+fn an_author_who_has_undone_her_change_is_told_to_withdraw_it() {
+    let desk = Desk::new();
+    desk.author.commit("code", "mistake");
+    let change = short(&desk.pending(&[]));
+    let withdraw = format!("git quorum withdraw {change}");
+    let hint = || desk.author.no(6, "NOTHING_TO_PROPOSE", &WAIT)["hint"].to_string();
+    for undo in [["revert", "--no-edit", "HEAD"], ["reset", "--hard", "origin/main"]] {
+        desk.author.git(&undo);
+        assert!(hint().contains(&withdraw), "{undo:?}");
+    }
+    desk.author.ok(&["withdraw", &change]);
+    assert!(!hint().contains(&withdraw));
+}
+
+#[test]
 fn a_clone_of_start_leads_to_the_one_command_and_to_its_service() {
     let desk = Desk::new();
     let author = &desk.author;
