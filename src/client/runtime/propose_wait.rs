@@ -166,7 +166,7 @@ fn propose(
         let known = KnownEntries::of(&writer.session().loaded.tally);
         let id = match head {
             Some(head) => propose_branch(writer, context, head, (request, options))
-.map_err(|error| advise(writer.session(), head, error))?,
+                .map_err(|error| advise(writer.session(), head, error))?,
             None => propose_with(writer, context, request, options)?.view.id,
         };
         if order.asks_for_retry {
@@ -202,8 +202,9 @@ fn advise(session: &Session, head: &Head, mut error: Error) -> Error {
     // She may have undone that change, or only have reset the branch for her next task.
     if let Ok(Some(change)) = head.unsettled_change(session) {
         let id = change.short();
-        error.message +=
-            &format!("\nYour earlier change {id} is not withdrawn. It may land, or hold up others.");
+        error.message += &format!(
+            "\nYour earlier change {id} is not withdrawn. It may land, or hold up others."
+        );
         error = error.next(NextStep::Do(format!(
             "if you no longer want it: git quorum withdraw {id}; otherwise commit your work, and \
              run the same command again"

@@ -308,11 +308,15 @@ fn the_first_half_of_a_cherry_pick_or_a_rebase_is_not_proposed() {
     desk.author.commit("readme", "second");
     desk.start_branch("other");
     desk.author.commit("readme", "other");
-    for (command, commits) in [("cherry-pick", ["topic~", "topic"]), ("rebase", ["other", "topic"])] {
+    for (command, commits) in [
+        ("cherry-pick", ["topic~", "topic"]),
+        ("rebase", ["other", "topic"]),
+    ] {
         let mut git = desk.team.world.command("git", &desk.author.dir);
         git.arg(command).args(commits).output().unwrap();
         desk.author.no(4, "MERGE_CONFLICT", &WAIT);
-        desk.author.no(4, "MERGE_CONFLICT", &["propose", "-m", "Half"]);
+        desk.author
+            .no(4, "MERGE_CONFLICT", &["propose", "-m", "Half"]);
         desk.author.git(&[command, "--abort"]);
     }
     let program = env!("CARGO_BIN_EXE_git-quorum");
@@ -328,7 +332,10 @@ fn an_author_who_has_undone_her_change_is_told_to_withdraw_it() {
     let change = short(&desk.pending(&[]));
     let withdraw = format!("git quorum withdraw {change}");
     let hint = || desk.author.no(6, "NOTHING_TO_PROPOSE", &WAIT)["hint"].to_string();
-    for undo in [["revert", "--no-edit", "HEAD"], ["reset", "--hard", "origin/main"]] {
+    for undo in [
+        ["revert", "--no-edit", "HEAD"],
+        ["reset", "--hard", "origin/main"],
+    ] {
         desk.author.git(&undo);
         assert!(hint().contains(&withdraw), "{undo:?}");
     }
