@@ -6,7 +6,7 @@ use super::file_sizes::check_file_sizes;
 use super::forge::clearance::forge_state;
 use super::forge::local_change::{cannot_stack, check_options, starting_commit};
 use super::known_line::ask_for_line;
-use super::old_base::old_base;
+use super::old_base::old_bases;
 use super::own_hooks;
 use super::own_merge::Merger;
 use super::propose_request::Target;
@@ -21,7 +21,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Note, has_service};
-use crate::consensus::State;
+use crate::consensus::{Slot, State, Subject};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Statement, Withdraw};
 use crate::quote::shell_word;
@@ -90,15 +90,19 @@ impl Order<'_> {
         if let Some(line) = ask_for_line(&session.repo, self.replaces.first().copied())?
             && !self.replaces.iter().any(|old| line.holders().contains(old))
             && let Some(tip) = self.commit(session, latest.from)?
-            && let Some(slot) = old_base(session, name, latest, tip)?
-            // Whatever fails on the old base, resolving the conflict is the way on.
-            && let Ok(Prepared::Ready(ready)) = self.prepare_on(writer, slot)
-            && !is_proposed(writer, &ready.wanted)
-            // Git sees conflicts that the charter does not, such as a file in a renamed directory.
-            && let change = bind(session, ready.wanted.clone())?
-            && session.carrier(latest.base)?.fit(&change)? == Fit::Conflicts
         {
-            return Ok(Some(ready));
+            for slot in old_bases(session, name, latest, tip)? {
+                // Whatever fails on the old bases, resolving the conflict is the way on.
+                if let Ok(Prepared::Ready(ready)) = self.prepare_on(writer, slot) {
+                    if is_proposed(writer, &ready.wanted) {
+                        break;
+                    }
+                    // Git sees conflicts that the charter does not, as in a renamed directory.
+                    let change = bind(session, ready.wanted.clone())?;
+                    let fit = session.carrier(latest.base)?.fit(&change)?;
+                    return Ok((fit == Fit::Conflicts).then_some(ready));
+                }
+            }
         }
         Ok(None)
     }
@@ -204,7 +208,15 @@ impl Order<'_> {
         let period = session.loaded.tally.period(&intent.name);
         let is_linear = session.charter()?.1.policy().history == History::Linear;
         let squashes = (is_linear || period.is_some()) && !self.keep_commits;
-        let branch = Branch::read(session, &intent.name, (from, commit), squashes)?;
+        let mut branch = Branch::read(session, &intent.name, (from, commit), squashes)?;
+        let slot = Slot {
+            subject: Subject::Ref(intent.name.clone()),
+            base: ready.wanted.base,
+        };
+        if session.loaded.tally.has_decision(&slot) {
+            // This proposal only holds a place in the line, so it may repeat what has landed since.
+            branch.repeated.clear();
+        }
         let parent = match (&period, self.target) {
             (Some(period), Target::Commit(_)) => starting_commit(session, period, &branch, from)?,
             _ => from,

@@ -140,6 +140,8 @@ fn the_upper_change_of_a_stack_joins_the_line_when_the_lower_one_has_landed() {
     assert_has(&run(&solo, "stack", "propose --wait"), "status 0");
     let landed = solo.works(&format!("git log -4 --format=%s {}", solo.main()));
     assert_eq!(landed, "Upper\nholder\nLower\nfirst\n");
+    let last = solo.works(&format!("git show {}", solo.main()));
+    assert!(!last.contains("Lower"), "{last}");
     let queue = solo.app.ok(&["queue"]);
     assert_eq!(queue["waiting_for_authors"]["shown"], serde_json::json!([]));
 }
