@@ -1,7 +1,7 @@
 //! Health is bad while a panel's reviewers keep changes from landing, and good afterwards.
 
 use super::programs::{Habit, Quality};
-use super::world::{AUTHORS, Fate, OWNER, World, minutes};
+use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes};
 use crate::client::changes::notice_format::Notice;
 use crate::service::panel::readiness::assess;
 use crate::service::state::{HealthStatus, Readiness};
@@ -13,6 +13,11 @@ impl World {
 
     /// Lets all reviewers fail on a new change, and then repairs them without a restart.
     pub(super) fn check_health_through(&mut self, fault: Habit) {
+        // A spent budget and a pause are the owner's own choice, so she ends them first.
+        if self.setup.reviews_per_day < Setup::default().reviews_per_day {
+            self.setup.reviews_per_day = u32::MAX;
+            self.restart();
+        }
         for reviewer in self.setup.reviewer_names() {
             self.comment(OWNER, self.changes[0], &Notice::Resume(reviewer).text());
         }
@@ -27,8 +32,7 @@ impl World {
 
     fn check_recovery(&mut self) {
         self.set_all_habits(Habit::Honest);
-        // Changes that waited for the daily limit on reviews can use up the next day's too.
-        self.run_for(minutes(3 * 24 * 60));
+        self.run_for(minutes(5 * 60));
         let id = self.propose(AUTHORS[1], Quality::Good);
         self.run_for(minutes(30));
         assert_eq!(self.fate(id), Fate::Landed);

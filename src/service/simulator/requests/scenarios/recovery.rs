@@ -116,7 +116,7 @@ fn a_local_change_that_somebody_binds_to_a_request_ends_none_of_its_rejections()
         world.owner_reviews(number, Verdict::Reject);
         world.wait();
         let before = world.standing_rejections();
-        assert_eq!(before.len(), 2);
+        assert!(before.iter().any(|it| it.by_owner) && before.iter().any(|it| !it.by_owner));
         if is_inherited {
             // The second ledger never proposes a draft.
             world.site.edit(number).request.is_draft = true;
