@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use base64::prelude::{BASE64_URL_SAFE_NO_PAD as BASE64, Engine as _};
+use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD as BASE64, Engine as _};
 use rustls::SignatureScheme;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -28,7 +28,8 @@ pub struct App {
 impl App {
     /// Takes the App ID, and an RSA key in PEM form without a passphrase.
     ///
-    /// The key may be indented, on one line, or have `\n` in place of its line breaks.
+    /// The key may be indented, on one line, or have `\n` in place of its line breaks. It may also
+    /// lack its first and last line, or be encoded in Base64 as a whole.
     pub fn new(id: u64, private_key: &str) -> Result<Self> {
         let Some(signer) = rs256_signer(private_key) else {
             return Err(Error::invalid(
@@ -45,13 +46,20 @@ impl App {
     }
 }
 
-/// Drops the parser's errors, because they can quote a line of the key.
-fn rs256_signer(pem: &str) -> Option<Box<dyn Signer>> {
-    let der = PrivateKeyDer::from_pem_slice(pem.as_bytes())
-        .or_else(|_| PrivateKeyDer::from_pem_slice(with_line_breaks(pem).as_bytes()))
-        .ok()?;
+fn rs256_signer(stored: &str) -> Option<Box<dyn Signer>> {
+    let der = parse_key(stored)?;
     let key = crypto_provider().key_provider.load_private_key(der).ok()?;
     key.choose_scheme(&[SignatureScheme::RSA_PKCS1_SHA256])
+}
+
+/// Drops the parsers' errors, because they can quote a line of the key.
+fn parse_key(stored: &str) -> Option<PrivateKeyDer<'static>> {
+    let from_pem = |bytes: &[u8]| PrivateKeyDer::from_pem_slice(bytes).ok();
+    let restored = with_line_breaks(stored);
+    match BASE64_STANDARD.decode(restored.trim_matches(['"', '\''])) {
+        Ok(decoded) => from_pem(&decoded).or_else(|| decoded.try_into().ok()),
+        Err(_) => from_pem(stored.as_bytes()).or_else(|| from_pem(restored.as_bytes())),
+    }
 }
 
 /// Undoes what secret stores do to the lines of a PEM file. Base64 has no dashes or backslashes.

@@ -1,5 +1,6 @@
 //! Logging in as an App.
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use git_quorum_forge::{Address, Answer, App, Error, Installation, Kind, Network};
 use serde_json::json;
 
@@ -112,6 +113,18 @@ fn an_app_needs_a_whole_key_and_github() {
     let gitea = Address::parse("https://forge.invalid/acme/app", Kind::Gitea).unwrap();
     let app = App::new(ID, key).unwrap();
     assert!(Installation::new(&gitea, app, &Network::default()).is_err());
+}
+
+#[test]
+fn a_key_may_be_stored_as_plain_base64() {
+    let key = private_key();
+    let body = String::from_iter(key.lines().filter(|it| !it.starts_with('-')));
+    for stored in [BASE64_STANDARD.encode(&key), body] {
+        let (start, end) = stored.split_at(76);
+        assert!(App::new(ID, &format!("{start}\n{end}\n")).is_ok());
+        assert!(App::new(ID, &format!("\"{stored}\"")).is_ok());
+        assert!(App::new(ID, start).is_err());
+    }
 }
 
 #[test]
