@@ -5,18 +5,20 @@ use super::verb::Verb;
 
 /// Returns whether a post without commands was meant to give one.
 pub(super) fn is_near_miss(body: &str) -> bool {
-    if body.contains(marker::START) {
+    let mut own_lines = Vec::from_iter(body.lines().map(str::trim_start));
+    own_lines.retain(|line| !line.starts_with('>'));
+    if own_lines.iter().any(|line| line.contains(marker::START)) {
         // It comes from git-quorum, or is a copy of such a post.
         return false;
     }
     let mut has_prose = false;
     let mut is_in_code = false;
-    for line in body.lines().map(str::trim_start) {
+    for line in own_lines {
         if line.starts_with("```") || line.starts_with("~~~") {
             is_in_code = !is_in_code;
         }
         // Code below some prose is an example.
-        if line.starts_with('>') || (is_in_code && has_prose) {
+        if is_in_code && has_prose {
             continue;
         }
         if has_attempt(line) {
@@ -99,6 +101,7 @@ mod tests {
             "@bob `/Quorum dispute No.`",
             "Thanks.\n\n1. **/quorum dispute** No.",
             "```text\n/quorum dispute No.\n```",
+            "> One problem.\n> <!-- git-quorum summary 1 -->\n\n`/quorum dispute No.`",
             "Thanks! /quorum dispute No.",
             "ok then /quorum accept 1234abcd Later.",
             "git quorum approve '#1' --as owner -m Fine",
