@@ -1,6 +1,7 @@
 //! Reads the [`Conversation`] of one request.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use git_quorum_forge::{Account, Answer, Error, Forge, Kind, Post, PostKind, Push, Result};
 
@@ -10,6 +11,7 @@ use super::marker::{Marker, Purpose};
 use super::settings::RequestSettings;
 use super::verb::Verb;
 use super::view::{LABEL, SeenRequest};
+use crate::backoff::time_between;
 use crate::id::Oid;
 
 /// The bots that only update dependencies, so that nobody can make them propose her own change.
@@ -17,6 +19,9 @@ const UPDATERS: [&str; 2] = ["dependabot[bot]", "renovate[bot]"];
 
 /// How often an incomplete record of pushes is read again soon. A forge writes it with a delay.
 const RETRIES: u8 = 4;
+
+/// How long the panel remembers who may write. A request does not change when a team does.
+const ACCESS_LIFETIME: Duration = Duration::from_secs(3600);
 
 /// What a panel remembers about a request from one reading to the next.
 #[derive(Debug, Clone, Default)]
@@ -28,8 +33,10 @@ pub(super) struct ConversationReader {
     /// Whether any machine has a summary.
     pub is_watched: bool,
     /// Whether an account may write, by its id and the time of its last post. So an account costs
-    /// a call only when it has written something new.
+    /// a call only when it has written something new, or after [`ACCESS_LIFETIME`].
     access: BTreeMap<(String, String), Answer>,
+    /// When `access` was last emptied, in milliseconds since 1970.
+    access_since: i64,
     /// The comments with a command that the forge has confirmed as unedited.
     unedited: Vec<Post>,
     /// They take many calls on Gitea, so a complete record is kept until the next push.
@@ -101,6 +108,12 @@ impl ConversationReader {
             conversation.labelling = Some(labelling);
         }
         Ok(conversation)
+    }
+
+    /// Has the next reading ask the forge again who may write.
+    pub fn forget_access(&mut self) {
+        self.access.clear();
+        self.access_since = self.read_at;
     }
 
     fn read_pushes(&mut self, forge: &dyn Forge, seen: &SeenRequest) -> Result<()> {
@@ -210,6 +223,9 @@ impl ConversationReader {
         posts: &[Post],
         conversation: &mut Conversation,
     ) -> Result<()> {
+        if time_between(self.access_since, self.read_at) >= ACCESS_LIFETIME {
+            self.forget_access();
+        }
         let last_posts = BTreeMap::from_iter(posts.iter().map(|it| (&*it.author.id, &*it.at)));
         let commands = conversation
             .commands

@@ -308,6 +308,10 @@ impl Reader {
         let reports = |reader: &Self| reader.view.ci.get(&head).map(|it| it.reports.clone());
         let before = reports(self);
         self.read_ci(poll, head)?;
+        self.conversations
+            .entry(number)
+            .or_default()
+            .forget_access();
         let known = self.forget_conversation(number);
         self.read_conversation(poll, number)?;
         let present = self

@@ -196,6 +196,24 @@ fn a_request_for_changes_between_the_green_status_and_the_merge_still_stops_it()
 }
 
 #[test]
+fn a_request_for_changes_counts_by_the_access_that_its_author_has_now() {
+    let mut world = world();
+    let number = open_automatic(&mut world, "a:1");
+    world.site.review(number, "dan", ChangesRequested);
+    world.time_until(|it| it.site.is_green(it.site.head(number)));
+    // The forge no longer denies that he may write.
+    world.site.hides_access_of = Some("dan");
+    world.wait();
+    assert!(world.site.is_open(number));
+    world.assert_summary(number, "dan has requested changes");
+
+    world.site.hides_access_of = None;
+    world.run_for(minutes(60));
+    world.check();
+    assert!(world.site.is_merged(number));
+}
+
+#[test]
 fn somebody_elses_commit_on_a_bots_branch_needs_a_writers_approval_of_that_version() {
     for pusher in [Some(WRITER), None] {
         let mut world = world();
