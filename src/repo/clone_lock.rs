@@ -52,19 +52,19 @@ impl CloneLock {
         let Some(file) = &self.file else {
             return;
         };
-        let longest_turn = self.repo.capped_wait(LONGEST_TURN);
         // The time of the file shows a new holder. Without it, others only stop waiting sooner.
         let taken_at = || file.metadata().and_then(|it| it.modified()).ok();
         let mut holder = taken_at();
         let mut turn_began = Instant::now();
         self.is_held = self.repo.off_the_clock(|| {
-            while !is_needless(self) {
+            loop {
                 match file.try_lock() {
                     Ok(()) => {
                         let _ = file.set_modified(SystemTime::now());
                         return true;
                     }
-                    Err(TryLockError::WouldBlock) if turn_began.elapsed() < longest_turn => {}
+                    Err(_) if is_needless(self) => break,
+                    Err(TryLockError::WouldBlock) if turn_began.elapsed() < LONGEST_TURN => {}
                     Err(_) => break,
                 }
                 std::thread::sleep(RETRY_PAUSE);
@@ -75,6 +75,10 @@ impl CloneLock {
             }
             false
         });
+    }
+
+    pub fn is_held(&self) -> bool {
+        self.is_held
     }
 
     /// Counts the holder's work as done, and releases the lock.
@@ -105,10 +109,10 @@ mod tests {
     #[test]
     fn only_completed_work_under_the_lock_counts() {
         let sandbox = Sandbox::new();
-        let repo = sandbox.bare("r").with_deadline(Instant::now());
+        let repo = sandbox.bare("r");
         let acquire = || {
             let mut lock = repo.clone_lock("work");
-            lock.acquire_unless(|_| false);
+            lock.acquire_unless(|_| true);
             lock
         };
         let stuck = acquire();

@@ -42,8 +42,8 @@ pub struct Repo {
     pub(super) local_remote: Option<Arc<(String, Repo)>>,
     /// When network processes and waits end (`remotes/deadline.rs`). `None` without a deadline.
     pub(super) deadline: Option<Deadline>,
-    /// When the wait for a member's key ends. `None` without a deadline.
-    pub(super) key_deadline: Option<Deadline>,
+    /// When waits for the key and for a shared fetch end. `None` without a deadline.
+    pub(super) lock_deadline: Option<Deadline>,
     /// Whether the remote lists its refs at once if it works (`remotes/deadline.rs`).
     pub(super) expects_quick_listing: bool,
     /// The clones that provide submodules and files of Git LFS (`sources.rs`).
@@ -104,7 +104,7 @@ impl Repo {
             polls: None,
             local_remote: None,
             deadline: None,
-            key_deadline: None,
+            lock_deadline: None,
             expects_quick_listing: false,
             sources: Arc::default(),
             pinned: None,

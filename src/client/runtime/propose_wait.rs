@@ -14,6 +14,7 @@ use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::progress::{Progress, Stage};
 use crate::client::changes::propose::{Propose, ProposeOptions, propose_with};
 use crate::client::changes::retry::ask_for_retry;
+use crate::client::changes::status::open_changes;
 use crate::client::changes::test_result::KnownEntries;
 use crate::client::session::Session;
 use crate::client::session::author::{Author, with_proposer};
@@ -32,7 +33,7 @@ pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(90);
 /// How long proposing may take even if the timeout is shorter.
 const SHORTEST_PROPOSAL: Duration = Duration::from_secs(30);
 
-/// How often one run proposes a change again that the rules cannot renew.
+/// How often one run proposes a change again, after a lost race or if the rules cannot renew it.
 const REPETITIONS: usize = 3;
 
 /// What to propose, and how long to wait for it.
@@ -92,7 +93,14 @@ pub(crate) fn propose_and_wait(
             id,
             known,
             has_synced,
-        } = propose(&limited, (context, write), order, head.as_ref())?;
+        } = match propose(&limited, (context, write), order, head.as_ref()) {
+            // A plain `git fetch` takes none of our locks. The next attempt finds what this one signed.
+            Err(error) if error.code == Code::RefMoved && repetitions < REPETITIONS => {
+                repetitions += 1;
+                continue;
+            }
+            proposed => proposed?,
+        };
         if let Some(owner) = owner.take() {
             owner.sign(id, order.request.text.as_deref())?;
         }
@@ -137,8 +145,8 @@ pub(crate) fn propose_and_wait(
 fn with_deadlines(repo: &Repo, left: Duration) -> Repo {
     let end = |shortest| Instant::now().checked_add(left.max(shortest));
     match (end(SHORTEST_PROPOSAL), end(SHORTEST_DEADLINE)) {
-        (Some(for_remote), Some(for_key)) => {
-            repo.with_deadline(for_remote).with_key_deadline(for_key)
+        (Some(for_remote), Some(for_locks)) => {
+            repo.with_deadline(for_remote).with_lock_deadline(for_locks)
         }
         _ => repo.clone(),
     }
@@ -224,6 +232,7 @@ fn follow(
     if member.session.may_land() && !has_service(repo) {
         member.plan.lander = Some(Lander::default());
     }
+    let report_interval = report_interval(&member.session);
     let mut known = None;
     let mut was_ending = false;
     member.run(|step| {
@@ -251,7 +260,7 @@ fn follow(
             if !(is_ending && was_ending) {
                 was_ending = is_ending;
                 step.member.plan.ticks_at_once = is_ending;
-                step.member.plan.longest_pause = Some(INTERVAL);
+                step.member.plan.longest_pause = Some(report_interval);
                 step.member.await_change(progress.proposal.id)?;
                 known = Some(progress);
                 return Ok(ControlFlow::Continue(()));
@@ -279,6 +288,13 @@ fn follow(
         }
         Ok(ControlFlow::Break(answer.next(next).notes(notes)))
     })
+}
+
+/// Returns the time between two reports without news. Each report probes the service and reads its
+/// health, so the time grows with every ten changes that others may wait for, up to 20 seconds.
+fn report_interval(session: &Session) -> Duration {
+    let open = open_changes(&session.loaded.tally).take(100).count();
+    INTERVAL * u32::try_from(open / 10).unwrap_or(1).max(1)
 }
 
 /// Returns the commits that a branch has got since it was proposed, unless they have landed.

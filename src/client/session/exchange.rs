@@ -1,7 +1,7 @@
 //! Fetches the entries of a remote into a session, and notes what needs attention.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::Session;
 use super::service::with_limits_for;
@@ -34,13 +34,16 @@ impl Session {
     }
 
     /// Fetches from the service, unless another worktree begins and completes a fetch meanwhile.
+    /// If the time runs out while others fetch, reads what they have brought so far.
     pub(crate) fn share_fetch(&mut self, remote: &str) -> Result<()> {
         let mut lock = self.repo.clone_lock(FETCH_LOCK);
         // The next fetch to end may have begun before this call, but not the one after it.
         let next = lock.completions().saturating_add(1);
         let is_done = |lock: &CloneLock| lock.completions() > next;
-        lock.acquire_unless(is_done);
-        if is_done(&lock) {
+        let deadline = self.repo.lock_deadline();
+        let is_late = || deadline.is_some_and(|end| Instant::now() >= end);
+        lock.acquire_unless(|lock| is_done(lock) || is_late());
+        if is_done(&lock) || (is_late() && !lock.is_held()) {
             drop(lock);
             return self.reload_if_moved().map(drop);
         }

@@ -215,7 +215,7 @@ impl MemberClone {
 
 /// Waits for the sign state of a key, and reads what other processes have written meanwhile.
 fn lock_key(session: &mut Session, root: &Path, key: &PublicKey) -> Result<SignState> {
-    let deadline = session.repo.key_deadline();
+    let deadline = session.repo.lock_deadline();
     let opened = session.repo.off_the_clock(|| {
         SignState::open_before(root, session.ledger(), *key.bytes(), LOCK_WAIT, deadline)
     });

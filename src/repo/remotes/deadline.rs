@@ -22,7 +22,7 @@ impl Repo {
     pub(in crate::repo) fn run_hooks(&self, command: GitCommand) -> Result<Output, GitError> {
         let started = Instant::now();
         let output = command.output();
-        for deadline in self.deadline.iter().chain(&self.key_deadline) {
+        for deadline in self.deadline.iter().chain(&self.lock_deadline) {
             deadline.postpone(started.elapsed());
         }
         output
@@ -51,21 +51,21 @@ impl Repo {
     pub(crate) fn with_deadline(&self, deadline: Instant) -> Repo {
         Repo {
             deadline: Some(Deadline::at(deadline)),
-            ..self.with_key_deadline(deadline)
+            ..self.with_lock_deadline(deadline)
         }
     }
 
-    /// Returns the same repository, in which the wait for a member's key ends at `deadline`.
+    /// Returns the same repository, in which waits for the key and for a shared fetch end at `deadline`.
     #[must_use]
-    pub(crate) fn with_key_deadline(&self, deadline: Instant) -> Repo {
+    pub(crate) fn with_lock_deadline(&self, deadline: Instant) -> Repo {
         Repo {
-            key_deadline: Some(Deadline::at(deadline)),
+            lock_deadline: Some(Deadline::at(deadline)),
             ..self.clone()
         }
     }
 
-    pub(crate) fn key_deadline(&self) -> Option<Instant> {
-        self.key_deadline.as_ref().map(Deadline::end)
+    pub(crate) fn lock_deadline(&self) -> Option<Instant> {
+        self.lock_deadline.as_ref().map(Deadline::end)
     }
 
     /// Returns the same repository for a remote on this machine, which lists its refs at once if it

@@ -155,13 +155,14 @@ fn the_hook_of_a_stacked_change_runs_without_the_key_and_its_refusal_stops_nobod
     let lower = solo.app.ok(&["propose", "-m", "Lower"]);
     solo.app.git(&["switch", "-qc", "upper"]);
     solo.app.commit("upper", "fine\n");
-    solo.app.ok(&["propose", "-m", "Upper"]);
+    let upper = solo.app.ok(&["propose", "-m", "Upper"]);
     fs::write(solo.world.path("armed"), lower["id"].as_str().unwrap()).unwrap();
     fs::write(solo.panel().join("homes/a/go"), "").unwrap();
     solo.wait(|| solo.has("lower"));
     solo.works("git quorum sync && git quorum sync");
     assert_eq!(solo.works("cat ../runs"), "signed\n");
-    assert_has(&solo.works("git quorum status"), "pre-push hook refuses");
+    let status = solo.app.ok(&["status", upper["id"].as_str().unwrap()]);
+    assert_has(&status.to_string(), "pre-push hook refuses");
     assert_has(
         &solo.works("rm ../armed && git quorum propose --wait"),
         "landed as",
