@@ -213,10 +213,15 @@ fn a_panel_grows_to_four_machines_outlives_the_first_and_goes_back_to_one() {
     // No panel runs with an invalid value, and the correction must still arrive.
     let id = run(&laptop, "charter show")["id"].take();
     let valid = team["settings"].as_str().unwrap();
-    let invalid = format!("team settings: 20\nreviews_per_day = 'many'\n{valid}");
+    let lenient = valid.replace("require_run = true", "");
+    let invalid = format!("team settings: 20\nreviews_per_day = 'many'\n{lenient}");
     laptop.ok(&["comment", id.as_str().unwrap(), "-m", &invalid]);
     m5.wait_for_event(&hosted, "cannot run with the team's settings");
-    as_owner("settings --auto-merge=* --reviews-per-day=300");
+    let team = as_owner("settings --auto-merge=* --reviews-per-day=300 --require-run");
+    assert!(
+        team["settings"].to_string().contains("require_run = true"),
+        "{team}"
+    );
     solo.wait(|| hosted.project.tip("main") != before);
     let auditor = Server::new(solo, "auditor").clone;
     solo.wait(|| auditor.run(&["verify", "--genesis", &ledger]).code == 0);

@@ -144,6 +144,19 @@ impl Forge for Api<'_> {
         Ok(Changes { requests, cursor })
     }
 
+    fn readable_changes(&self, cursor: &Cursor, unread: &mut Vec<u64>) -> Result<Changes> {
+        let mut changes = self.changed_requests(cursor)?;
+        let site = self.site();
+        // Gitea needs a further call for each merged request.
+        if let Some((number, _)) = site.unreadable
+            && site.is_merged(number)
+            && let Some(index) = changes.requests.iter().position(|it| it.number == number)
+        {
+            unread.push(changes.requests.remove(index).number);
+        }
+        Ok(changes)
+    }
+
     fn request_from(&self, branch: &str) -> Result<Option<Request>> {
         let requests = self.list(|it| it.branch == branch && !it.is_fork)?;
         Ok(requests.into_iter().min_by_key(|it| it.number))
@@ -193,6 +206,9 @@ impl Forge for Api<'_> {
     }
 
     fn runs(&self, head: &str) -> Result<Vec<Run>> {
+        if self.site().unreadable_ci == Some(oid(head)) {
+            return Err(Error::TooLarge);
+        }
         if self.site().refuses_ci {
             let permission = "actions".to_owned();
             return Err(Error::Forbidden { permission });
@@ -340,6 +356,11 @@ impl Forge for Api<'_> {
     }
 
     fn merge(&self, number: u64, head: &str, _: MergeMethod) -> Result<MergeOutcome> {
+        if let Some((unmergeable, error)) = &self.site().unmergeable
+            && *unmergeable == number
+        {
+            return Err(error.clone());
+        }
         self.write(|site| merge(site, number, oid(head)))
     }
 

@@ -97,6 +97,10 @@ pub struct Site {
     pub refuses_posts: bool,
     /// Whether the token lacks the permission to read CI.
     pub refuses_ci: bool,
+    /// A head whose runs cannot be read.
+    pub unreadable_ci: Option<Oid>,
+    /// A request whose merges fail with this error.
+    pub unmergeable: Option<(u64, Error)>,
     /// The login whose writes through the API fail, and the one whose calls all do.
     pub refuses_writes_of: Option<&'static str>,
     pub refuses_calls_of: Option<&'static str>,
@@ -161,6 +165,8 @@ impl Site {
             merges_differently: false,
             refuses_posts: false,
             refuses_ci: false,
+            unreadable_ci: None,
+            unmergeable: None,
             refuses_writes_of: None,
             refuses_calls_of: None,
             outage: None,

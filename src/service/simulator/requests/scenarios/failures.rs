@@ -175,6 +175,62 @@ fn a_request_that_cannot_be_read_holds_up_no_other() {
 }
 
 #[test]
+fn a_merge_that_a_poll_leaves_out_is_reported_and_later_gets_its_receipt() {
+    let mut world = world();
+    let broken = world.cleared("a:1");
+    world.site.unreadable = Some((broken, Error::TooLarge));
+    world.site.merge(broken);
+    world.cleared("b:1");
+    world.assert_undisturbed(broken);
+    assert!(!world.error_codes().is_empty());
+    world.site.unreadable = None;
+    world.wait();
+    assert!(world.error_codes().is_empty());
+    assert_eq!(world.gaps(), 0);
+}
+
+/// Returns a forge that merges only what is up to date. Request 2 is, and request 1 is behind.
+fn two_automatic_merges() -> World {
+    let mut world = world();
+    world.site.requires_update = true;
+    world.site.open("a:1", "good");
+    world.site.push_directly("c:1", "pushed");
+    world.cleared("b:1");
+    world.site.automate(1);
+    world.site.automate(2);
+    world
+}
+
+#[test]
+fn a_merge_that_keeps_failing_is_explained_and_holds_up_no_other() {
+    for error in [
+        Error::Server {
+            status: 500,
+            message: "oops".to_owned(),
+        },
+        Error::Unreachable {
+            reason: "oops".to_owned(),
+        },
+    ] {
+        let mut world = two_automatic_merges();
+        world.site.unmergeable = Some((2, error));
+        world.wait();
+        assert!(world.site.is_merged(1));
+        world.assert_summary(2, "oops");
+        world.site.unmergeable = None;
+        world.time_until(|it| it.site.is_merged(2));
+    }
+}
+
+#[test]
+fn a_request_whose_ci_cannot_be_read_keeps_no_other_from_being_updated() {
+    let mut world = two_automatic_merges();
+    world.site.unreadable_ci = Some(world.site.head(2));
+    world.wait();
+    assert!(world.site.is_merged(1) && world.site.is_open(2));
+}
+
+#[test]
 fn without_a_budget_for_graphql_only_the_threads_wait() {
     let mut world = world();
     let number = world.with_bug("a:1");
