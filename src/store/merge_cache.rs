@@ -10,13 +10,14 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
-use super::loaded::Loaded;
-use super::soundness::{Soundness, examine};
 use crate::id::{Digest, EntryId, Oid};
-use crate::repo::{Repo, RepoError};
+use crate::repo::Repo;
 
 /// A file of this size starts anew. It holds over 2,000 findings, and a landing outdates most.
 const FILE_BYTES: u64 = 1 << 18;
+
+/// The most findings that a long-running process keeps.
+const FINDINGS_IN_MEMORY: usize = 8192;
 
 /// A claim that takes many objects to prove or refute.
 #[derive(Debug, Clone, Copy)]
@@ -60,12 +61,16 @@ impl fmt::Display for Claim {
 pub(super) struct MergeCache(OnceLock<Mutex<HashMap<String, bool>>>);
 
 impl MergeCache {
-    fn get(&self, repo: &Repo, claim: Claim) -> Option<bool> {
+    pub fn get(&self, repo: &Repo, claim: Claim) -> Option<bool> {
         self.findings(repo).get(&claim.to_string()).copied()
     }
 
-    fn insert(&self, repo: &Repo, claim: Claim, holds: bool) {
-        self.findings(repo).insert(claim.to_string(), holds);
+    pub fn insert(&self, repo: &Repo, claim: Claim, holds: bool) {
+        let mut findings = self.findings(repo);
+        if findings.len() >= FINDINGS_IN_MEMORY {
+            findings.clear();
+        }
+        findings.insert(claim.to_string(), holds);
         let path = path_in(repo);
         // One write keeps the line whole while other processes append theirs.
         let line = format!("{claim} {holds}\n");
@@ -104,73 +109,6 @@ fn read_findings(repo: &Repo) -> HashMap<String, bool> {
         }
     }
     findings
-}
-
-impl Loaded {
-    /// Compares a renewal or batch with its objects, unless this clone has done so before.
-    pub(crate) fn soundness(&self, id: EntryId) -> Soundness {
-        let (tally, objects) = (&self.tally, self.objects());
-        let commit = tally.ref_change(id).and_then(|change| change.to);
-        // Git prunes a merge that no ref keeps.
-        let is_here = commit.is_some_and(|to| matches!(objects.contains(to), Ok(true)));
-        match self.recall(Claim::Matches(id)) {
-            Some(true) if is_here => return Soundness::Sound,
-            Some(false) if is_here => return Soundness::Mismatched,
-            _ => {}
-        }
-        let found = examine(tally, objects, id);
-        if is_here && found != Soundness::Unknown {
-            self.remember(Claim::Matches(id), found == Soundness::Sound);
-        }
-        found
-    }
-
-    /// Returns what [`Tally::current_version`](crate::consensus::Tally::current_version) does, or
-    /// the renewal that another member has made since, if it matches its objects.
-    pub(crate) fn current_version(&self, id: EntryId) -> EntryId {
-        let tally = &self.tally;
-        let mut others = tally.renewals_by_others(id);
-        others.retain(|renewal| self.soundness(*renewal) == Soundness::Sound);
-        let furthest = others
-            .into_iter()
-            .min_by_key(|renewal| !tally.is_accepted(*renewal));
-        furthest.unwrap_or_else(|| tally.current_version(id))
-    }
-
-    /// Returns whether a claim holds. `None` if that is not remembered.
-    pub(crate) fn recall(&self, claim: Claim) -> Option<bool> {
-        self.merge_cache()?.get(self.objects().repo(), claim)
-    }
-
-    /// Remembers whether a claim holds.
-    pub(crate) fn remember(&self, claim: Claim, holds: bool) {
-        if let Some(cache) = self.merge_cache() {
-            cache.insert(self.objects().repo(), claim, holds);
-        }
-    }
-
-    /// Returns whether a claim holds. Calls `compute` unless that is remembered.
-    pub(crate) fn recall_or(
-        &self,
-        claim: Claim,
-        compute: impl FnOnce() -> Result<bool, RepoError>,
-    ) -> Result<bool, RepoError> {
-        if let Some(known) = self.recall(claim) {
-            return Ok(known);
-        }
-        let holds = compute()?;
-        self.remember(claim, holds);
-        Ok(holds)
-    }
-
-    /// `None` if no renewal under the charter reads lines. Then findings are cheap.
-    fn merge_cache(&self) -> Option<&MergeCache> {
-        let charter = self.charter()?;
-        if charter.workflow().lines.is_empty() && !charter.version().merges_equal_edits {
-            return None;
-        }
-        Some(&self.merges)
-    }
 }
 
 #[cfg(test)]

@@ -38,6 +38,7 @@ mod push;
 mod push_outcome;
 mod read_ahead;
 mod reading;
+mod recall;
 mod receipt;
 mod refused;
 mod renewal;
