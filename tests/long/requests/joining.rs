@@ -6,7 +6,9 @@ use git_quorum_forge::CheckState;
 use serde_json::{Value, json};
 
 use crate::fixtures::requests::hosted::Hosted;
+use crate::fixtures::solo::Solo;
 use crate::fixtures::solo::moves::Server;
+use crate::fixtures::solo::terminal::converse;
 use crate::world::Seat;
 
 /// A further machine, with an account of the same name.
@@ -232,11 +234,34 @@ fn a_panel_grows_to_four_machines_outlives_the_first_and_goes_back_to_one() {
     assert_eq!(ordinary["pull_requests"]["maintainers"], json!(["bob"]));
 }
 
+/// Only a person at a terminal may replace a lost key. The new one takes the place of the old file,
+/// without its passphrase.
+fn start_again_with_new_key(solo: &Solo) {
+    fs::remove_file(&solo.owner_key).unwrap();
+    let answers = [
+        ("name, app: ", "app"),
+        ("New passphrase: ", "sesame"),
+        ("The same again: ", "sesame"),
+    ];
+    let line = format!(
+        "env GIT_QUORUM_STATE={} git quorum start --again",
+        solo.app.state.display()
+    );
+    let shown = converse(solo, &line, &answers);
+    fs::copy(solo.panel().join("owner/key"), &solo.owner_key).expect(&shown);
+    let decrypted = solo.sh(&format!(
+        "ssh-keygen -p -P sesame -N '' -f {}",
+        solo.owner_key
+    ));
+    assert_eq!(decrypted.code, 0, "{decrypted:?}");
+}
+
 #[test]
+#[cfg_attr(not(all(has_script, has_openssh)), ignore = "needs script and OpenSSH")]
 fn a_team_that_loses_two_machines_and_the_owners_key_grows_to_four_again_with_its_rejections() {
-    let mut hosted = Hosted::new(&[]);
-    let admit = |hosted: &Hosted, tickets: [&str; 3]| {
-        let solo = &hosted.solo;
+    let hosted = Hosted::new(&[]);
+    let solo = &hosted.solo;
+    let admit = |tickets: [&str; 3]| {
         let line = format!(
             "machines admit {} --reviewer=a --owner-key={}",
             tickets.join(" "),
@@ -245,19 +270,16 @@ fn a_team_that_loses_two_machines_and_the_owners_key_grows_to_four_again_with_it
         run(&solo.app, &line)["machines"].take()
     };
     let (number, head) = hosted.cleared("vetoed", "file");
-    hosted.solo.app.sync();
+    solo.app.sync();
     hosted.as_owner(&["reject", &format!("#{number}"), "-m", "Never."]);
     let [m2, m3, m4] = ["m2", "m3", "m4"].map(|name| Joiner::new(&hosted, name));
-    admit(&hosted, [&m2.ticket, &m3.ticket, &m4.ticket]);
+    admit([&m2.ticket, &m3.ticket, &m4.ticket]);
     for lost in [m3, m4] {
         run(&lost.server.clone, "stop");
     }
     m2.wait_for_event(&hosted, "\"started\"");
     run(&m2.server.clone, "stop");
-    std::fs::remove_file(&hosted.solo.owner_key).unwrap();
-    hosted.solo.owner_key = hosted.solo.world.key("new-owner").display().to_string();
-    let solo = &hosted.solo;
-    solo.start(&["--again"]);
+    start_again_with_new_key(solo);
     hosted.wait_for_words(&head, "rejected it in the earlier ledger");
 
     let url = solo.app.git(&["remote", "get-url", "origin"]);
@@ -271,7 +293,7 @@ fn a_team_that_loses_two_machines_and_the_owners_key_grows_to_four_again_with_it
     );
     let ticket = run(&survivor, &join)["machine"]["ticket"].take();
     let [m5, m6] = ["m5", "m6"].map(|name| Joiner::new(&hosted, name));
-    let machines = admit(&hosted, [ticket.as_str().unwrap(), &m5.ticket, &m6.ticket]);
+    let machines = admit([ticket.as_str().unwrap(), &m5.ticket, &m6.ticket]);
     assert_eq!(machines, json!(["a", "m2", "m5", "m6"]));
     let pushed = hosted
         .project
