@@ -103,7 +103,6 @@ impl Drop for CloneLock {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use crate::repo::testing::Sandbox;
 
     #[test]
