@@ -283,11 +283,12 @@ impl<'a> Search<'a> {
         let mut views = session.stacked_changes(Some(self.member))?;
         let tally = &session.loaded.tally;
         let cleared = tally.unfinished().filter(|it| tally.is_decided(it.id));
+        let sources = StackFiles::of(session).sources()?;
         for proposal in tally.unsettled().chain(cleared) {
             if proposal.author == *self.member
                 && session.loaded.current_version(proposal.id) == proposal.id
                 // All agents of a clone are one member, so most of these changes are those of others.
-                && session.commits_of(proposal.id)?.iter().any(|it| self.commits.contains(it))
+                && session.commits_among(proposal.id, &sources)?.iter().any(|it| self.commits.contains(it))
             {
                 views.push(session.view(proposal.id)?);
             }

@@ -152,12 +152,17 @@ impl Session {
 
     /// Returns the commits that stand for a change in an author's history, the best one first.
     pub(super) fn commits_of(&self, id: EntryId) -> Result<Vec<Oid>> {
+        self.commits_among(id, &StackFiles::of(self).sources()?)
+    }
+
+    /// The same with [`StackFiles::sources`] at hand, for a caller that asks about many changes.
+    pub(super) fn commits_among(&self, id: EntryId, sources: &[(Oid, Oid)]) -> Result<Vec<Oid>> {
         let files = StackFiles::of(self);
         let Some(change) = self.loaded.tally.ref_change(self.change_id(id)) else {
             return Ok(Vec::from_iter(files.get(id)?.map(|it| it.commit)));
         };
         let mut commits = Vec::new();
-        for (made, source) in files.sources()? {
+        for &(made, source) in sources {
             if change.to == Some(made) && self.loaded.objects().contains(source)? {
                 commits.push(source);
             }
