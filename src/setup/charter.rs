@@ -51,7 +51,14 @@ pub(super) fn key_in(file: &std::path::Path) -> Result<PublicKey> {
         remove_if_present(&file.with_file_name(format!("{name}.pub")))?;
         crate::signer::keygen(directory_of(file), &name, None)?;
     }
-    public_key(file)
+    match public_key(file) {
+        // The usual advice for a damaged key is to name another file, but the user has named none.
+        Err(error) if std::fs::File::open(file).is_ok() => {
+            let advice = "restore that file from a backup, or move it away and repeat the command";
+            Err(error.remedied(Some(advice.to_owned())))
+        }
+        result => result,
+    }
 }
 
 /// Returns the command of the check that `start` manages.

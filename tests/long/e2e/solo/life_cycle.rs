@@ -47,6 +47,9 @@ fn a_successor_continues_after_lost_keys_and_after_a_lost_panel() {
     let solo = Solo::new();
     solo.lands("one");
     let first = solo.panel();
+    fs::write(first.join("keys/a"), "").unwrap();
+    let damaged = solo.app.no(1, "KEY", &["start"]);
+    assert!(damaged.to_string().contains("from a backup"), "{damaged}");
     fs::remove_dir_all(first.join("keys")).unwrap();
     let author = || fs::read(solo.app.dir.join(".git/quorum-author/key")).unwrap();
     let stolen = author();
