@@ -40,10 +40,12 @@ fn add_to_list(input: &Input<'_>, option: &str, listed: &[String], name: &str) -
 }
 
 fn run_with(input: &Input<'_>, options: &str) -> String {
+    const TEAM_COMMAND: &str = "git quorum machines settings";
+    const PANEL_COMMAND: &str = "git quorum start";
     if are_shared(input) {
-        format!("run `git quorum machines settings {options}`")
+        format!("run `{TEAM_COMMAND} {options}`")
     } else {
-        format!("run `git quorum start {options}` on the panel's machine")
+        format!("run `{PANEL_COMMAND} {options}` on the panel's machine")
     }
 }
 

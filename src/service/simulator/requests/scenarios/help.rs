@@ -210,13 +210,19 @@ fn with_several_machines_the_owner_gets_commands_that_work_on_her_laptop() {
     world.site.hides_access_of = Some("dan");
     let number = world.site.open("a:1", BUG);
     world.wait();
-    for (login, options) in [
-        ("eve", "--maintainer LOGIN --token-file FILE"),
-        ("dan", "--writer=eve --writer=dan"),
+    for (login, command) in [
+        (
+            "eve",
+            "`git quorum machines settings --maintainer LOGIN --token-file FILE`",
+        ),
+        (
+            "dan",
+            "`git quorum machines settings --writer=eve --writer=dan`",
+        ),
     ] {
         world
             .site
             .comment(number, login, "/quorum accept 1234abcd Later.");
-        world.expect_answer(number, &format!("`git quorum machines settings {options}`"));
+        world.expect_answer(number, command);
     }
 }
