@@ -52,12 +52,16 @@ impl ChangeQueue {
         if !situation.charter.workflow().review_after.is_empty() {
             return;
         }
+        let mut coming = planning.plan.line.holders();
+        let under_way = situation
+            .changes
+            .iter()
+            .filter(|it| is_under_way(tally, it));
+        coming.extend(under_way.map(|it| it.id));
         let mut branches: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for change in &situation.changes {
-            if let Some(content) = tally.ref_change(change.id)
-                && is_under_way(tally, change)
-            {
-                branches.entry(&content.name).or_default().push(change.id);
+        for change in coming {
+            if let Some(content) = tally.ref_change(change) {
+                branches.entry(&content.name).or_default().push(change);
             }
         }
         for changes in branches.into_values().filter(|it| it.len() >= QUEUE) {

@@ -126,6 +126,21 @@ fn a_silent_holder_keeps_her_turn_and_slow_reviews_do_not_count() {
 }
 
 #[test]
+fn two_changes_form_a_queue_with_a_holder_so_that_no_test_delays_their_reviews() {
+    let mut world = panel_with_line(true);
+    let mut authors = authors_of(&mut world, &["a"; 2]);
+    authors[1].needs = minutes(4);
+    until_turn(&mut world, &mut authors, 1);
+    world.machine.programs.slowness = minutes(1);
+    let first = world.propose("ann", Quality::Good);
+    world.run_for(MOMENT);
+    assert_eq!(world.reviews(first).len(), 0);
+    let second = world.propose("bob", Quality::Good);
+    world.run_for(MOMENT);
+    assert_eq!([first, second].map(|it| world.reviews(it).len()), [1, 1]);
+}
+
+#[test]
 fn an_expiry_loses_the_place_and_doubles_the_time() {
     let mut world = panel_with_line(false);
     let mut authors = authors_of(&mut world, &["a"; 4]);
