@@ -27,7 +27,7 @@ use crate::service::state::MainCheck;
 pub(super) enum Tests {
     Pending,
     Passed,
-    /// This panel runs none before the approvals.
+    /// The reviews wait for none.
     Later,
 }
 
@@ -273,8 +273,10 @@ impl Checks {
         let Some(report) = report else {
             return Tests::Later;
         };
-        if self.run_due(planning, &report, Priority::Early) != Activity::None {
-            return Tests::Pending;
+        match self.run_due(planning, &report, Priority::Early) {
+            Activity::None => {}
+            Activity::AtWork if planning.resolutions.contains(&change.id) => return Tests::Later,
+            Activity::AtWork | Activity::Resting => return Tests::Pending,
         }
         let mut checks = report.conditions;
         checks.retain(|it| it.kind == ConditionKind::Check);

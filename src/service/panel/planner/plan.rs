@@ -159,6 +159,8 @@ pub(super) struct Planning<'a> {
     pub retries: Vec<(ReviewId, Work)>,
     /// The changes that get no review and no approval, because another one goes first.
     pub held: BTreeSet<EntryId>,
+    /// The changes whose reviews do not wait for their tests, because the line may wait for both.
+    pub resolutions: BTreeSet<EntryId>,
     pub plan: Plan,
     design_digest: OnceCell<Option<Digest>>,
 }
@@ -173,6 +175,7 @@ impl<'a> Planning<'a> {
             tests: Vec::new(),
             retries: Vec::new(),
             held: BTreeSet::new(),
+            resolutions: BTreeSet::new(),
             plan: Plan::default(),
             design_digest: OnceCell::new(),
         }

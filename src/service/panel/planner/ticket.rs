@@ -53,6 +53,8 @@ pub(super) struct Ticket {
     pub behind: Option<EntryId>,
     /// Whether it has waited through an expiry although it merges cleanly.
     pub is_overdue: bool,
+    /// Whether the latest revision arrived during a turn to resolve a conflict.
+    pub is_resolution: bool,
     /// Whether it goes to the end of the line now.
     pub loses_place: bool,
     /// When its author last waited or polled.
@@ -70,6 +72,7 @@ impl Ticket {
             turn: TurnState::Waiting,
             behind: None,
             is_overdue: false,
+            is_resolution: false,
             loses_place: false,
             last_seen: None,
             has_expired: false,
@@ -83,6 +86,7 @@ impl Ticket {
             self.turn = TurnState::Waiting;
             self.count_setback();
         }
+        self.is_resolution = self.awaits_author();
         self.change = revision;
     }
 

@@ -137,6 +137,9 @@ impl Turns {
             if let Some(deadline) = ticket.deadline() {
                 planning.waits_for(deadline.saturating_sub(planning.situation.uptime));
             }
+            if ticket.is_resolution {
+                planning.resolutions.insert(change_id);
+            }
             // A stopped change can go on at any time, and must not overtake a holder then.
             if ticket.behind.is_some() {
                 planning.held.insert(change_id);

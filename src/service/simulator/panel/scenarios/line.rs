@@ -141,6 +141,18 @@ fn two_changes_form_a_queue_with_a_holder_so_that_no_test_delays_their_reviews()
 }
 
 #[test]
+fn only_a_resolution_is_reviewed_while_its_tests_run() {
+    let mut world = panel_with_line(true);
+    let mut authors = authors_of(&mut world, &["a"; 2]);
+    finish(&mut world, &mut authors);
+    let began_together = [0, 1].map(|index| {
+        let id = authors[index].change;
+        world.reviews(id)[0].started == world.checks(id)[0].started
+    });
+    assert_eq!(began_together, [false, true]);
+}
+
+#[test]
 fn an_expiry_loses_the_place_and_doubles_the_time() {
     let mut world = panel_with_line(false);
     let mut authors = authors_of(&mut world, &["a"; 4]);
