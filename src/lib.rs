@@ -111,6 +111,7 @@ mod confine;
 pub mod doctor;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod fault;
+mod file_lock;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod gate;
 mod http;

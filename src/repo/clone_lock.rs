@@ -3,15 +3,13 @@
 //! Git's own locks keep the repository intact, so a caller may go on without this one. The system
 //! releases it when its process ends.
 
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::Duration;
 
 use super::Repo;
-
-/// The pause before another attempt to lock.
-const RETRY_PAUSE: Duration = Duration::from_millis(20);
+use crate::file_lock;
 
 /// How long one holder may keep the others waiting.
 const LONGEST_TURN: Duration = Duration::from_secs(30);
@@ -52,29 +50,8 @@ impl CloneLock {
         let Some(file) = &self.file else {
             return;
         };
-        // The time of the file shows a new holder. Without it, others only stop waiting sooner.
-        let taken_at = || file.metadata().and_then(|it| it.modified()).ok();
-        let mut holder = taken_at();
-        let mut turn_began = Instant::now();
-        self.is_held = self.repo.off_the_clock(|| {
-            loop {
-                match file.try_lock() {
-                    Ok(()) => {
-                        let _ = file.set_modified(SystemTime::now());
-                        return true;
-                    }
-                    Err(_) if is_needless(self) => break,
-                    Err(TryLockError::WouldBlock) if turn_began.elapsed() < LONGEST_TURN => {}
-                    Err(_) => break,
-                }
-                std::thread::sleep(RETRY_PAUSE);
-                if taken_at() != holder {
-                    holder = taken_at();
-                    turn_began = Instant::now();
-                }
-            }
-            false
-        });
+        let acquire = || file_lock::acquire(file, LONGEST_TURN, || is_needless(self));
+        self.is_held = self.repo.off_the_clock(acquire).is_ok();
     }
 
     pub fn is_held(&self) -> bool {

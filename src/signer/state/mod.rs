@@ -14,21 +14,18 @@ mod error;
 mod log;
 mod record;
 
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::thread;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use super::private_fs;
 use crate::fault;
+use crate::file_lock::{self, LockError};
 use crate::id::{Digest, EntryId};
 
 pub use error::StateError;
 use log::Log;
 pub use record::{MAX_RAW, Repair, SignedRecord};
-
-/// The pause before another attempt to lock.
-const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 /// The sign state of one key for one ledger. The value holds the lock until it is dropped.
 #[derive(Debug)]
@@ -141,37 +138,20 @@ impl Drop for Lock {
     }
 }
 
-/// Takes the lock, and waits up to `wait` for each holder. The time of the file shows a new holder.
+/// Takes the lock, and waits up to `wait` for each holder.
 ///
 /// The system releases the lock when the process ends, so a crash leaves no lock behind. The file
 /// stays: removing it would let two processes lock two files of the same name.
 fn lock(path: &Path, wait: Duration, deadline: Option<Instant>) -> Result<Lock, StateError> {
     let file = private_fs::open_or_create(path).map_err(StateError::io("open", path))?;
-    // Where the time cannot be read, all holders count as one.
-    let taken_at = |file: &File| file.metadata().and_then(|it| it.modified()).ok();
-    let mut holder = taken_at(&file);
-    let mut start = Instant::now();
-    loop {
-        if taken_at(&file) != holder {
-            holder = taken_at(&file);
-            start = Instant::now();
-        }
-        let is_late = deadline.is_some_and(|end| Instant::now() >= end);
-        match file.try_lock() {
-            Ok(()) => {
-                // Without the new time, others only give up sooner.
-                let _ = file.set_modified(SystemTime::now());
-                return Ok(Lock(file));
-            }
-            Err(TryLockError::Error(error)) => return Err(StateError::io("lock", path)(error)),
-            Err(TryLockError::WouldBlock) if is_late || start.elapsed() >= wait => {
-                return Err(StateError::Busy {
-                    path: path.to_owned(),
-                    waited: start.elapsed().min(wait),
-                });
-            }
-            Err(TryLockError::WouldBlock) => thread::sleep(RETRY_PAUSE.min(wait)),
-        }
+    let is_late = || deadline.is_some_and(|end| Instant::now() >= end);
+    match file_lock::acquire(&file, wait, is_late) {
+        Ok(()) => Ok(Lock(file)),
+        Err(LockError::Io(error)) => Err(StateError::io("lock", path)(error)),
+        Err(LockError::Busy(waited)) => Err(StateError::Busy {
+            path: path.to_owned(),
+            waited,
+        }),
     }
 }
 

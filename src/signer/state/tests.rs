@@ -1,5 +1,7 @@
 use std::fs;
 use std::io;
+use std::thread;
+use std::time::SystemTime;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -438,7 +440,7 @@ fn each_new_holder_of_the_lock_restarts_the_wait() {
     let waiter = thread::spawn(move || lock(&path, WAIT, None));
     while started.elapsed() < WAIT * 3 / 2 {
         held.0.set_modified(SystemTime::now()).unwrap();
-        thread::sleep(RETRY_PAUSE);
+        thread::sleep(Duration::from_millis(20));
     }
     drop(held);
     waiter.join().unwrap().unwrap();

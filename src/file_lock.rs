@@ -1,0 +1,48 @@
+//! Waits for the lock of a file at which many processes take turns.
+//!
+//! A queue may be long without being stuck, so patience counts for each holder anew. A holder sets
+//! the time of the file, which shows the others that the lock has changed hands.
+
+use std::fs::{File, TryLockError};
+use std::time::{Duration, Instant, SystemTime};
+
+/// The pause before another attempt to lock.
+const RETRY_PAUSE: Duration = Duration::from_millis(20);
+
+/// Why a lock was not acquired.
+pub(crate) enum LockError {
+    /// Its last holder has kept the caller waiting for this long.
+    Busy(Duration),
+    Io(std::io::Error),
+}
+
+/// Locks a file. Waits up to `patience` for each holder, until `gives_up` says otherwise.
+pub(crate) fn acquire(
+    file: &File,
+    patience: Duration,
+    gives_up: impl Fn() -> bool,
+) -> Result<(), LockError> {
+    // Where the time cannot be read or set, all holders count as one.
+    let taken_at = || file.metadata().and_then(|it| it.modified()).ok();
+    let mut holder = taken_at();
+    let mut turn_began = Instant::now();
+    loop {
+        match file.try_lock() {
+            Ok(()) => {
+                let _ = file.set_modified(SystemTime::now());
+                return Ok(());
+            }
+            Err(TryLockError::Error(error)) => return Err(LockError::Io(error)),
+            Err(TryLockError::WouldBlock) => {}
+        }
+        if taken_at() != holder {
+            holder = taken_at();
+            turn_began = Instant::now();
+        }
+        let waited = turn_began.elapsed();
+        if waited >= patience || gives_up() {
+            return Err(LockError::Busy(waited.min(patience)));
+        }
+        std::thread::sleep(RETRY_PAUSE.min(patience));
+    }
+}
