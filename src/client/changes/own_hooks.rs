@@ -83,19 +83,21 @@ pub(super) fn edit_message(clone: &MemberClone, wanted: &mut Wanted) -> Result<(
     Ok(())
 }
 
+/// The cause of an error if one of her hooks has refused.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+struct HookRefusal(String);
+
 fn refused(hook: &str, words: &str) -> Error {
     let message =
         format!("Your {hook} hook refuses the change, so nothing was proposed.\n  {words}");
     let advice = "fix what the hook refuses, and run the command again";
-    Error::new(Code::Transport, message.trim_end())
+    Error::of(Code::Transport, HookRefusal(message.trim_end().to_owned()))
         .next(NextStep::Do(advice.to_owned()))
         .details(serde_json::json!({ "hook": hook }))
 }
 
 /// Returns whether one of her hooks has caused an error.
 pub(super) fn is_refusal(error: &Error) -> bool {
-    error
-        .details
-        .as_ref()
-        .is_some_and(|it| it.get("hook").is_some())
+    std::error::Error::source(error).is_some_and(|cause| cause.is::<HookRefusal>())
 }
