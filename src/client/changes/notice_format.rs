@@ -2,6 +2,8 @@
 //!
 //! Any member can sign any text. This module does not know whose notices count.
 
+use std::fmt;
+
 use git_quorum_forge::Account;
 use serde::{Deserialize, Serialize};
 use toml_edit::DocumentMut;
@@ -18,7 +20,7 @@ const TESTED: &str = "\nTested: ";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Notice<'a> {
     /// No program takes the change further, for this reason.
-    NeedsPerson(&'a str),
+    NeedsPerson(CallReason<'a>),
     /// The signer's earlier calls for a person have ended, for this reason.
     NeedsNoPerson(&'a str),
     /// A reviewer program had no result, for this reason.
@@ -61,6 +63,40 @@ pub(crate) enum Notice<'a> {
     Inherits(InheritedRejection),
     /// The requests up to this number may have had rejections that are lost.
     LacksHistory(u64),
+}
+
+/// Why a member calls for a person.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum CallReason<'a> {
+    /// The author has had all reviews of a day. The signer retracts this call when there are more.
+    DailyLimit { author: &'a str, limit: u32 },
+    /// A reason that only people read.
+    Other(&'a str),
+}
+
+impl<'a> CallReason<'a> {
+    /// Parses a reason. The whole text must match, because other reasons quote what programs wrote.
+    fn parse(text: &'a str) -> Self {
+        if let Some((author, rest)) = text.split_once(' ')
+            && let Some(rest) = rest.strip_prefix("has had the ")
+            && let Some(limit) = rest.strip_suffix(" reviews of a day")
+            && let Ok(limit) = limit.parse()
+        {
+            return Self::DailyLimit { author, limit };
+        }
+        Self::Other(text)
+    }
+}
+
+impl fmt::Display for CallReason<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::DailyLimit { author, limit } => {
+                write!(f, "{author} has had the {limit} reviews of a day")
+            }
+            Self::Other(text) => f.write_str(text),
+        }
+    }
 }
 
 /// A rejection that stood when its ledger was replaced. Ledgers hold the names of its fields.
@@ -220,7 +256,7 @@ impl<'a> Notice<'a> {
         let kind = NoticeKind::of(text)?;
         let rest = text.strip_prefix(kind.label())?;
         Some(match kind {
-            NoticeKind::NeedsPerson => Self::NeedsPerson(rest),
+            NoticeKind::NeedsPerson => Self::NeedsPerson(CallReason::parse(rest)),
             NoticeKind::NeedsNoPerson => Self::NeedsNoPerson(rest),
             NoticeKind::CouldNotReview => Self::CouldNotReview(rest),
             NoticeKind::CouldNotCheck => Self::parse_could_not_check(rest)?,
@@ -279,8 +315,8 @@ impl<'a> Notice<'a> {
     /// Returns the text of the comment.
     pub fn text(&self) -> String {
         let rest = match self {
-            Self::NeedsPerson(text)
-            | Self::NeedsNoPerson(text)
+            Self::NeedsPerson(reason) => reason.to_string(),
+            Self::NeedsNoPerson(text)
             | Self::CouldNotReview(text)
             | Self::HoldsApproval(text)
             | Self::FromBranch(text) => (*text).to_owned(),

@@ -1,7 +1,7 @@
 //! What a panel says about a change beside its verdicts (`ledger-spec/steps.md`, "Panels").
 //! A notice is a comment, which no rule reads.
 
-use super::notice_format::{Notice, NoticeKind};
+use super::notice_format::{CallReason, Notice, NoticeKind};
 use super::request_versions::{carried_rejections, comments_of_version, equal_proposals};
 use crate::charter::MemberName;
 use crate::client::excerpt::start_of;
@@ -65,14 +65,17 @@ pub(crate) fn may_ask_for_person(tally: &Tally, id: EntryId, member: &MemberName
 /// Returns why a change waits for the owner, and who says so.
 pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
     let (member, why) = call_for_person(tally, id)?;
-    Some(format!("{member}: {}", start_of(why, REASON_CHARS)))
+    Some(format!(
+        "{member}: {}",
+        start_of(&why.to_string(), REASON_CHARS)
+    ))
 }
 
 /// Returns who calls for the owner, and why. A later review ends a call, and its signer can retract it.
 ///
 /// For an approved forge proposal, a later report on a check ends it too. That report answers a
 /// notice about late CI, or is about a new head.
-pub(crate) fn call_for_person(tally: &Tally, id: EntryId) -> Option<(&MemberName, &str)> {
+pub(crate) fn call_for_person(tally: &Tally, id: EntryId) -> Option<(&MemberName, CallReason<'_>)> {
     let dag = tally.dag();
     let equal = equal_proposals(tally, id).into_iter();
     let mut answers = Vec::from_iter(equal.flat_map(|it| tally.opinions(it)).map(|it| it.entry));

@@ -294,7 +294,7 @@ fn remarks(session: &Session, entries: &BTreeMap<EntryId, &Entry>) -> BTreeMap<E
                 Some(Notice::NeedsPerson(why))
                     if may_ask_for_person(tally, proposal.id, &comment.entry.member) =>
                 {
-                    Event::of_proposal(session, latest, EventKind::NeedsPerson, why.to_owned())
+                    Event::of_proposal(session, latest, EventKind::NeedsPerson, why.to_string())
                 }
                 _ => Event::of_proposal(session, latest, EventKind::Commented, comment.start),
             };

@@ -61,7 +61,10 @@ fn every_notice_keeps_its_bytes() {
         inherited.change
     );
     let table = [
-        (Notice::NeedsPerson("why"), "needs the person: why"),
+        (
+            Notice::NeedsPerson(CallReason::Other("why")),
+            "needs the person: why",
+        ),
         (
             Notice::NeedsNoPerson("why"),
             "no longer needs the person: why",
@@ -159,5 +162,17 @@ fn words_that_no_tool_needs_do_not_invalidate_a_notice() {
         ),
     ] {
         assert_eq!(Notice::parse(text), Some(notice));
+    }
+}
+
+#[test]
+fn only_the_whole_reason_is_a_call_for_the_daily_limit() {
+    let (author, limit) = ("ann", 3);
+    let reason = CallReason::DailyLimit { author, limit };
+    let text = "ann has had the 3 reviews of a day";
+    assert_eq!(reason.to_string(), text);
+    assert_eq!(CallReason::parse(text), reason);
+    for quoted in [format!("r1: {text}"), format!("{text}, says r1")] {
+        assert_eq!(CallReason::parse(&quoted), CallReason::Other(&quoted));
     }
 }

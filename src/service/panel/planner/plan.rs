@@ -219,7 +219,7 @@ impl<'a> Planning<'a> {
             self.plan.over_budget.insert(change);
         }
         if !rejecters(self.tally, change).any(|it| charter.is_owner(&it.member)) {
-            self.sign(member, Notice::NeedsPerson(&why.to_string()).on(change));
+            self.sign(member, why.on(change));
         }
     }
 

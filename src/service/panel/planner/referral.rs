@@ -6,8 +6,10 @@ use std::fmt;
 use crate::charter::MemberName;
 use crate::client::changes::findings::Finding;
 use crate::client::changes::guards::Hazard;
+use crate::client::changes::notice_format::{CallReason, Notice};
 use crate::client::changes::request_versions::VERSIONS;
 use crate::id::EntryId;
+use crate::ledger::Statement;
 use crate::wording::with_commas;
 
 /// Why no program takes a change further.
@@ -50,44 +52,32 @@ pub(super) enum Obstacle {
     NoJudgement(Option<String>),
 }
 
-/// Returns whether the reason in a signed notice is a [`Referral::DailyLimit`]. The whole text must
-/// match, because other reasons quote what programs wrote.
-pub(super) fn is_daily_limit(reason: &str) -> bool {
-    matches!(
-        Vec::from_iter(reason.split(' '))[..],
-        [_, "has", "had", "the", _, "reviews", "of", "a", "day"]
-    )
-}
-
-impl fmt::Display for Referral {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Referral {
+    /// Returns the notice that calls the owner to a change.
+    pub fn on(self, change: EntryId) -> Statement {
         const DISPUTED: &str = "the author disputes a finding";
-        match self {
-            Self::KindForPerson(kind) => write!(f, "programs never judge {kind}"),
-            Self::RepeatsRejected(old) => {
-                write!(
-                    f,
-                    "it repeats {}, which the owner has rejected",
-                    old.short()
-                )
-            }
-            Self::Hazard(hazard) => hazard.fmt(f),
-            Self::Unreadable(cause) => f.write_str(cause),
-            Self::NoQuorumWithout(absent) => write!(f, "no quorum without {}", with_commas(absent)),
-            Self::NeedsApprovalOf(owners) => write!(f, "{} must approve it", with_commas(owners)),
+        let words = match self {
             Self::DailyLimit { author, limit } => {
-                write!(f, "{author} has had the {limit} reviews of a day")
+                let author = author.as_str();
+                return Notice::NeedsPerson(CallReason::DailyLimit { author, limit }).on(change);
             }
-            Self::TooManyVersions => write!(f, "{VERSIONS} versions were rejected"),
+            Self::KindForPerson(kind) => format!("programs never judge {kind}"),
+            Self::RepeatsRejected(old) => {
+                format!("it repeats {}, which the owner has rejected", old.short())
+            }
+            Self::Hazard(hazard) => hazard.to_string(),
+            Self::Unreadable(cause) => cause,
+            Self::NoQuorumWithout(absent) => format!("no quorum without {}", with_commas(&absent)),
+            Self::NeedsApprovalOf(owners) => format!("{} must approve it", with_commas(&owners)),
+            Self::TooManyVersions => format!("{VERSIONS} versions were rejected"),
             Self::FindingsDismissed => {
-                f.write_str("the owner has dismissed findings with these words or lines")
+                "the owner has dismissed findings with these words or lines".to_owned()
             }
-            Self::Disputed => f.write_str(DISPUTED),
-            Self::DisputedAgain => write!(f, "{DISPUTED} again"),
-            Self::Unsettled(reviewer, obstacle) => {
-                write!(f, "{DISPUTED}, and {reviewer} {obstacle}")
-            }
-        }
+            Self::Disputed => DISPUTED.to_owned(),
+            Self::DisputedAgain => format!("{DISPUTED} again"),
+            Self::Unsettled(reviewer, obstacle) => format!("{DISPUTED}, and {reviewer} {obstacle}"),
+        };
+        Notice::NeedsPerson(CallReason::Other(&words)).on(change)
     }
 }
 

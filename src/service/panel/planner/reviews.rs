@@ -8,11 +8,11 @@ use super::design::{is_outdated, waits_for_design};
 use super::history::{History, is_rejected_by_owner};
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
-use super::referral::{Referral, is_daily_limit};
+use super::referral::Referral;
 use super::situation::{Guard, OpenChange, budget_holder};
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::forge::inherited_findings::open_findings;
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::notice_format::{CallReason, Notice};
 use crate::client::changes::notices::call_for_person;
 use crate::client::changes::request_versions::{
     VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
@@ -65,8 +65,8 @@ pub(super) fn advance<'a>(
         return;
     }
     if has_budget(planning, change)
-        && let Some((caller, why)) = call_for_person(planning.tally, change.id)
-        && is_daily_limit(why)
+        && let Some((caller, CallReason::DailyLimit { .. })) =
+            call_for_person(planning.tally, change.id)
         && reviewers.contains(&caller)
     {
         let notice = Notice::NeedsNoPerson("the daily limit allows more reviews");

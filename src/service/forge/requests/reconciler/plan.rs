@@ -11,7 +11,7 @@ use super::input::{HeadFacts, Input};
 use super::maintainers::Maintainers;
 use crate::charter::MemberName;
 use crate::client::Error;
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::notice_format::{CallReason, Notice};
 use crate::client::changes::notices::{may_ask_for_person, needs_person};
 use crate::consensus::{Period, ProposalReport};
 use crate::id::{EntryId, Oid};
@@ -245,7 +245,7 @@ impl<'a> Planning<'a> {
             && needs_person(tally, id).is_none()
             && !self.has_planned_comment(voter, id)
         {
-            self.sign(voter, Notice::NeedsPerson(why).on(id));
+            self.sign(voter, Notice::NeedsPerson(CallReason::Other(why)).on(id));
         }
     }
 

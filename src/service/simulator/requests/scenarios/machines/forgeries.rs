@@ -6,7 +6,7 @@ use git_quorum_forge::CheckState::Pending;
 use super::super::super::liar::request_statement;
 use super::super::super::world::World;
 use super::{MACHINES, WAIT, WITNESSES, four_machines};
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::notice_format::{CallReason, Notice};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
 use crate::service::simulator::panel::{minutes, review};
@@ -65,7 +65,7 @@ fn a_call_for_a_person_keeps_no_other_machine_from_reviewing() {
     let copy = world.propose_as(3, number, world.site.main, world.site.head(number));
     for _ in 0..16 {
         let calls = world.all_proposals(number).into_iter();
-        let calls = calls.map(|id| Notice::NeedsPerson("why not").on(id));
+        let calls = calls.map(|id| Notice::NeedsPerson(CallReason::Other("why not")).on(id));
         world.say_on(HONEST, MACHINES[3], calls.collect()).unwrap();
         world.run_for(minutes(1) / 2);
     }
