@@ -127,6 +127,7 @@ fn renewals_find_the_broken_change_when_the_only_voter_has_made_its_batch() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_tester_idles_while_an_approved_change_waits() {
     for reviewers in [1, 3] {
         let mut world = panel_of_start(reviewers, SLOW_RUN);

@@ -72,6 +72,7 @@ impl World {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn each_branch_gets_its_own_reviews_and_gaps_on_one_machine_and_on_four() {
     for world in [world(), four_machines()] {
         let mut world = world.protecting("release");

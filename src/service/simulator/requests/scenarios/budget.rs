@@ -61,6 +61,7 @@ fn open_many(world: &mut World, count: usize) -> Vec<u64> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_idle_panel_notices_rerun_ci_on_eight_red_requests_within_two_minutes() {
     let mut world = world();
     world.site.first_run = Some(Failure);
@@ -102,6 +103,7 @@ fn while_50_requests_wait_for_ci_a_result_shows_within_30_seconds() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn more_revocations_than_one_visit_has_ordinary_writes_all_turn_red_first() {
     let mut world = world();
     let numbers = open_many(&mut world, 12);

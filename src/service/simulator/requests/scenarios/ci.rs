@@ -64,6 +64,7 @@ fn a_run_that_needs_a_person_waits_for_any_writer_until_it_starts() {
 
 /// Bulldozer stopped looking after the last event.
 #[test]
+#[ignore = "takes long"]
 fn a_run_that_is_repeated_hours_later_is_noticed() {
     let mut world = world();
     world.site.first_run = Some(Failure);

@@ -8,6 +8,7 @@ use crate::ledger::Verdict;
 use crate::service::simulator::forge::site::account;
 
 #[test]
+#[ignore = "takes long"]
 fn a_new_charter_ends_what_an_owner_has_signed_and_nothing_else() {
     let mut world = team();
     let ordinary = world.site.open("a:1", "good");

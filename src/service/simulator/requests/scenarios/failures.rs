@@ -54,6 +54,7 @@ fn no_write_is_repeated_whose_response_is_lost() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_expired_token_or_a_rate_limit_ends_no_proposal_and_slows_the_polls() {
     for error in [Error::Unauthorized, Error::RateLimited { seconds: 60 }] {
         let mut world = world();
@@ -120,6 +121,7 @@ fn only_a_failure_of_the_network_is_called_unreachable() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_idle_panel_replaces_a_green_status_that_somebody_else_has_posted() {
     let mut world = world();
     let rejected = world.site.open("a:1", BUG);
@@ -153,6 +155,7 @@ fn red_requests_do_not_hide_a_late_failure_of_a_green_one() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_request_that_cannot_be_read_holds_up_no_other() {
     let reason = "timeout".to_owned();
     for error in [

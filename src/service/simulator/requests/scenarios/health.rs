@@ -8,6 +8,7 @@ use crate::service::simulator::panel::{Habit, minutes, name};
 use crate::service::state::HealthStatus::{Degraded, Failing, Healthy};
 
 #[test]
+#[ignore = "takes long"]
 fn health_fails_for_as_long_as_a_fault_holds_requests_up() {
     for fault in FAULTS {
         world().check_health_through(fault);

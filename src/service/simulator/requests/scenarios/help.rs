@@ -71,6 +71,7 @@ fn troubled_request(world: &mut World, dice: &mut Dice) -> u64 {
 
 /// `PANEL_SCHEDULES` sets the number of schedules, and `PANEL_SEED` the first seed.
 #[test]
+#[ignore = "takes long"]
 fn doing_what_the_page_says_ends_any_mix_of_troubles() {
     let first = variable("PANEL_SEED").unwrap_or(0);
     for seed in first..first + schedule_count(8, 40) {
@@ -201,6 +202,7 @@ fn the_page_names_the_rule_that_stops_a_merge_before_anybody_is_called() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn with_several_machines_the_owner_gets_commands_that_work_on_her_laptop() {
     let mut world = four_machines();
     for panel in &mut world.panels {

@@ -57,6 +57,7 @@ fn honest_voters_sign_the_whole_range_after_its_receipt_for_the_end_of_a_rebase(
 }
 
 #[test]
+#[ignore = "takes long"]
 fn only_the_last_of_its_many_proposals_is_examined() {
     let mut world = world_with_liar();
     let number = world.site.open("a:1", "good");

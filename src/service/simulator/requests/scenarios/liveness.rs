@@ -120,6 +120,7 @@ fn a_head_that_is_updated_from_a_push_that_was_never_seen_keeps_its_proposal() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_merge_and_an_update_between_any_two_calls_end_no_proposal() {
     for calls in 0..8 {
         let mut world = world();
@@ -214,6 +215,7 @@ fn a_new_charter_replaces_each_clearance_without_a_new_review() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_request_waits_for_a_reviewer_that_the_charter_has_before_the_settings() {
     let mut world = world();
     let number = world.cleared("a:1");

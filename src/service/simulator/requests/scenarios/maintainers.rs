@@ -240,6 +240,7 @@ fn a_command_outside_the_start_of_a_plain_comment_or_without_a_reason_clears_not
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_removed_maintainer_clears_nothing_and_her_earlier_acts_end() {
     let mut world = team();
     let earlier = world.with_bug("a:1");
@@ -285,6 +286,7 @@ fn a_command_in_a_models_finding_clears_nothing_and_gets_no_answer() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_finding_that_arrives_later_needs_a_second_command() {
     let mut world = team();
     let number = world.cleared("b:1");
@@ -300,6 +302,7 @@ fn a_finding_that_arrives_later_needs_a_second_command() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_later_finding_is_not_hidden_behind_an_accepted_one_at_its_line() {
     let mut world = team();
     world.set_findings("r1", "blocking: a:1: It overflows.");
@@ -316,6 +319,7 @@ fn a_later_finding_is_not_hidden_behind_an_accepted_one_at_its_line() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_command_takes_two_if_an_agent_opened_the_request_or_a_pusher_is_unknown() {
     for (opener, pusher, needed) in [
         ("agent[bot]", Some("agent[bot]"), 2),

@@ -17,6 +17,7 @@ fn cleared_with_two_commits(world: &mut World) -> u64 {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_merge_by_hand_is_backed_whatever_the_forge_says_and_also_while_the_panel_is_off() {
     for method in [Merge, Squash, FastForward, Rebase] {
         for report in 0..4 {

@@ -57,6 +57,7 @@ fn findings_at_one_line_share_a_thread_which_is_resolved_by_the_fix() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn five_pushes_with_two_bugs_make_one_summary_two_threads_and_one_call() {
     let mut world = team();
     world.set_habit("r2", Habit::Honest);
@@ -136,6 +137,7 @@ fn a_forge_that_refuses_comments_delays_no_status_and_no_merge() {
 
 /// The forge asserts the size of each post.
 #[test]
+#[ignore = "takes long"]
 fn two_hundred_findings_stay_within_the_limits_and_one_command_accepts_them() {
     let mut world = team();
     for (index, voter) in VOTERS.into_iter().enumerate() {

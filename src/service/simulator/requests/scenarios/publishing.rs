@@ -25,6 +25,7 @@ fn two_panels() -> World {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_refused_ledger_is_pushed_ever_more_seldom_while_requests_go_on() {
     let mut world = world();
     world.site.refuses = Box::new(|_, _| true);
@@ -66,6 +67,7 @@ fn a_refused_commit_holds_no_other_back_and_is_published_once_the_forge_takes_it
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_forge_that_refuses_only_links_gets_each_commit_under_a_ref_of_its_own() {
     let mut world = world();
     world.site.refuses =

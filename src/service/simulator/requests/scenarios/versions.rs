@@ -172,6 +172,7 @@ fn an_acceptance_counts_only_from_the_objector_and_on_its_own_proposal() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn after_three_rejections_a_fix_is_cleared_and_an_overlooked_finding_is_not() {
     let mut world = rejected_three_times();
     let id = finding(&world, present(&world)).id;

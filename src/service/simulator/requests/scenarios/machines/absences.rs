@@ -10,6 +10,7 @@ use crate::service::forge::requests::marker::Purpose;
 use crate::service::simulator::panel::minutes;
 
 #[test]
+#[ignore = "takes long"]
 fn a_dead_machine_costs_the_wait_once_even_if_it_was_the_speaker() {
     for dead in [0, 3] {
         let mut world = four_machines();

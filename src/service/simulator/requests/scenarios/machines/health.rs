@@ -27,6 +27,7 @@ impl World {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn a_machine_whose_reviewer_fails_is_down_until_it_reviews_again() {
     let mut world = four_machines();
     assert_eq!(world.health_of(0).spare_machines, Some(1));

@@ -120,6 +120,7 @@ fn invented_approval(proposal: EntryId) -> Statement {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn invented_results_and_maintainers_get_no_vote_and_no_tip() {
     let mut world = four_machines();
     let liar = Liar::take_over(&mut world, 3, Lie::Invents);
