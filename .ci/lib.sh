@@ -27,6 +27,14 @@ tests_for_newer_kernel() {
     fi
 }
 
+# run_tests TARGET... -- FILTER...: runs `cargo test` with the ignored tests, except those that are on
+# demand or need a newer kernel.
+run_tests() {
+    local skipped=(on_demand::)
+    mapfile -t -O 1 skipped < <(tests_for_newer_kernel)
+    cargo test "${everything[@]}" --no-fail-fast "$@" --include-ignored "${skipped[@]/#/--skip=}"
+}
+
 # step TITLE: prints how long the last step took, and begins the next one.
 step() {
     if [ -n "${step_title:-}" ]; then
@@ -35,6 +43,15 @@ step() {
     step_title=$1
     step_began=$SECONDS
     printf '\n== %s (after %d s)\n' "$1" "$SECONDS"
+}
+
+# conclude NAME...: ends the last step, and fails if it gets the names of failed checks.
+conclude() {
+    step "done"
+    if [ $# -gt 0 ]; then
+        echo "$0: these checks failed: $*" >&2
+        return 1
+    fi
 }
 
 logs=$(mktemp -d)
