@@ -120,11 +120,8 @@ fn live(hooks: &str) {
     for (number, line) in WEEK.trim().lines().enumerate() {
         if let Some(line) = line.strip_prefix("! ") {
             plain.works(&format!("{line} && git push"));
-            let refusal = guarded.sh(line);
-            let mut hints = refusal.err.lines().filter(|it| it.contains("NAME"));
-            let hint = hints.next().unwrap_or_else(|| panic!("{refusal:?}"));
-            let command = hint[hint.find("git ").unwrap()..].replace("NAME", &format!("b{number}"));
-            guarded.works(&format!("{command} && git switch main"));
+            let commands = hinted_commands(&guarded.sh(line).err);
+            guarded.works(&commands.replace("NAME", &format!("b{number}")));
             guarded.wait(|| guarded.sh("git push").code == 0);
         } else {
             plain.works(line);
@@ -134,4 +131,18 @@ fn live(hooks: &str) {
     }
     guarded.assert_sound();
     assert_eq!(guarded.sh("test -s \"$RAN\"").code == 0, !hooks.is_empty());
+}
+
+/// Returns the commands with which a refusal gets its commit to `main`.
+fn hinted_commands(refusal: &str) -> String {
+    let command_with = |words: &str| {
+        let line = refusal.lines().find(|it| it.contains(words))?;
+        Some(&line[line.find("git ")?..])
+    };
+    // A new commit is kept on a branch. One that exists elsewhere is proposed after an undo.
+    if let Some(keep) = command_with("NAME") {
+        return format!("{keep} && git switch main");
+    }
+    let steps = ["next: ", "git quorum propose"].map(|it| command_with(it).expect(refusal));
+    steps.join(" && ")
 }
