@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use git_quorum::charter::Charter;
-use git_quorum::id::{Digest, EntryId, Oid};
+use git_quorum::id::{Digest, EntryId};
 use git_quorum::ledger::{Review, Statement, Verdict};
 
 use crate::fixtures::gate::load::{proposing, start, times, trace};
@@ -460,7 +460,7 @@ fn the_gate_never_holds_a_whole_large_file_in_memory() {
         &["mktree"],
         format!("100644 blob {blob}\tlarge\n").as_bytes(),
     );
-    let second: Oid = site
+    let second: git_quorum::id::Oid = site
         .git(
             &desk,
             &["commit-tree", "-m", "x", "-p", &first.to_string(), &tree],
