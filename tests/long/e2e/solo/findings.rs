@@ -347,7 +347,10 @@ fn a_change_that_is_about_to_conflict_costs_no_review() {
     solo.works(
         "git switch -qc second quorum/main && echo second >readme && git commit -qam Second",
     );
-    let waits = format!("waits in line for {}", &first[..12]);
+    let waits = format!(
+        "for {} \"readme\", which changes the same lines",
+        &first[..12]
+    );
     solo.wait(|| {
         solo.sh("git quorum propose --wait --timeout 1")
             .out

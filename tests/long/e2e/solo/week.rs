@@ -1,6 +1,7 @@
 //! Lives one week twice, in a plain clone and in a protected one. Each command has the same result in
 //! both, unless it would put an undecided commit on `main`. Then its hint gets the commit there.
 
+use super::habits::command_in;
 use crate::fixtures::solo::{PANEL, Solo};
 
 /// One command a line. The guard refuses those that begin with `!`.
@@ -135,14 +136,10 @@ fn live(hooks: &str) {
 
 /// Returns the commands with which a refusal gets its commit to `main`.
 fn hinted_commands(refusal: &str) -> String {
-    let command_with = |words: &str| {
-        let line = refusal.lines().find(|it| it.contains(words))?;
-        Some(&line[line.find("git ")?..])
-    };
     // A new commit is kept on a branch. One that exists elsewhere is proposed after an undo.
-    if let Some(keep) = command_with("NAME") {
-        return format!("{keep} && git switch main");
+    if let Some(hint) = refusal.lines().find(|it| it.contains("NAME")) {
+        return format!("{} && git switch main", command_in(hint, "git "));
     }
-    let steps = ["next: ", "git quorum propose"].map(|it| command_with(it).expect(refusal));
-    steps.join(" && ")
+    let undo = command_in(refusal, "next: ").trim_start_matches("next: ");
+    format!("{undo} && {}", command_in(refusal, "git quorum propose"))
 }
