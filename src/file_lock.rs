@@ -22,9 +22,7 @@ pub(crate) fn acquire(
     patience: Duration,
     gives_up: impl Fn() -> bool,
 ) -> Result<(), LockError> {
-    // Where the time cannot be read or set, all holders count as one.
-    let taken_at = || file.metadata().and_then(|it| it.modified()).ok();
-    let mut holder = taken_at();
+    let mut holder = taken_at(file);
     let mut turn_began = Instant::now();
     loop {
         match file.try_lock() {
@@ -35,8 +33,8 @@ pub(crate) fn acquire(
             Err(TryLockError::Error(error)) => return Err(LockError::Io(error)),
             Err(TryLockError::WouldBlock) => {}
         }
-        if taken_at() != holder {
-            holder = taken_at();
+        if taken_at(file) != holder {
+            holder = taken_at(file);
             turn_began = Instant::now();
         }
         let waited = turn_began.elapsed();
@@ -45,4 +43,10 @@ pub(crate) fn acquire(
         }
         std::thread::sleep(RETRY_PAUSE.min(patience));
     }
+}
+
+/// Returns when the last holder took the lock. Where that time cannot be read or set, all holders
+/// count as one.
+fn taken_at(file: &File) -> Option<SystemTime> {
+    file.metadata().ok()?.modified().ok()
 }
