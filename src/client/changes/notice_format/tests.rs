@@ -167,8 +167,10 @@ fn words_that_no_tool_needs_do_not_invalidate_a_notice() {
 
 #[test]
 fn only_the_whole_reason_is_a_call_for_the_daily_limit() {
-    let (author, limit) = ("ann", 3);
-    let reason = CallReason::DailyLimit { author, limit };
+    let reason = CallReason::DailyLimit {
+        author: "ann",
+        limit: 3,
+    };
     let text = "ann has had the 3 reviews of a day";
     assert_eq!(reason.to_string(), text);
     assert_eq!(CallReason::parse(text), reason);
