@@ -1,7 +1,7 @@
 //! What the adapter must see on the mock, as it does on Gitea.
 
 use git_quorum_forge::testing::eventually;
-use git_quorum_forge::{PostKind, ReviewState};
+use git_quorum_forge::{CheckState, PostKind, ReviewState};
 
 use crate::fixtures::requests::hosted::Hosted;
 
@@ -57,4 +57,24 @@ fn the_forge_tells_who_wrote_edited_pushed_and_merged() {
     project.merge(bob, number, "squash");
     assert_eq!(forge.merge_event(number).unwrap().by, Some(bob.account()));
     assert_eq!(forge.account_named("BOB"), Ok(bob.account()));
+}
+
+#[test]
+fn the_forge_tells_who_posted_each_status() {
+    let Hosted {
+        project, ann, bob, ..
+    } = &Hosted::unstarted();
+    let head = project.commit(bob, "a", "a", "one\n");
+    project.post_status(bob, &head, "build", "failure");
+    project.post_status(ann, &head, "build", "success");
+
+    let history = project.connect(ann).status_history(&head).unwrap();
+    let posted = Vec::from_iter(history.into_iter().map(|(by, status)| (by, status.state)));
+    assert_eq!(
+        posted,
+        [
+            (bob.account(), CheckState::Failure),
+            (ann.account(), CheckState::Success)
+        ]
+    );
 }

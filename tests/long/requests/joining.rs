@@ -87,19 +87,11 @@ fn a_panel_grows_to_four_machines_outlives_the_first_and_goes_back_to_one() {
     let hosted = Hosted::new(&["--expect=build", "--check=true"]);
     let solo = &hosted.solo;
     let ledger = ledger_of(&hosted);
-    let clear = |branch| {
-        let (number, head) = hosted.request(branch, branch, "fine\n");
-        hosted
-            .project
-            .post_status(&hosted.bob, &head, "build", "success");
-        hosted.wait_for_status(&head, CheckState::Success);
-        number
-    };
-    hosted.project.merge(&hosted.ann, clear("before"), "squash");
+    let (before, _) = hosted.cleared("before", "before");
+    hosted.project.merge(&hosted.ann, before, "squash");
     let [m2, m3, m4] = ["m2", "m3", "m4"].map(|name| Joiner::new(&hosted, name));
-    hosted
-        .project
-        .merge(&hosted.ann, clear("meanwhile"), "squash");
+    let (meanwhile, _) = hosted.cleared("meanwhile", "meanwhile");
+    hosted.project.merge(&hosted.ann, meanwhile, "squash");
 
     let admit = format!(
         "machines admit {} {} {} --drop-tests",
@@ -211,7 +203,7 @@ fn a_panel_grows_to_four_machines_outlives_the_first_and_goes_back_to_one() {
     m3.wait_for_event(&hosted, "has removed this machine");
     assert_eq!(run(&m3.server.clone, "stop --remove")["edited"], json!([]));
     let before = hosted.project.tip("main");
-    clear("after");
+    hosted.cleared("after", "after");
     // No panel runs with an invalid value, and the correction must still arrive.
     let id = run(&laptop, "charter show")["id"].take();
     let valid = team["settings"].as_str().unwrap();
@@ -298,9 +290,17 @@ fn a_team_that_loses_two_machines_and_the_owners_key_grows_to_four_again_with_it
     let pushed = hosted
         .project
         .commit(&hosted.bob, "vetoed", "file", "other\n");
+    // The first machine has this account, so its pass must not count as CI.
+    hosted
+        .project
+        .post_status(&hosted.ann, &pushed, "by-machine", "success");
     hosted.ci(&pushed, "success");
     hosted.wait_for_words(&pushed, "rejected it in the earlier ledger");
     solo.app.sync();
     hosted.as_owner(&["approve", &format!("#{number}"), "-m", "Now."]);
     hosted.wait_for_status(&pushed, CheckState::Success);
+    solo.app.sync();
+    let shown = solo.app.run(&["show", &format!("#{number}")]).out;
+    assert!(shown.contains("CI passed: build"), "{shown}");
+    assert!(!shown.contains("by-machine"), "{shown}");
 }
