@@ -87,11 +87,11 @@ fn a_panel_grows_to_four_machines_outlives_the_first_and_goes_back_to_one() {
     let hosted = Hosted::new(&["--expect=build", "--check=true"]);
     let solo = &hosted.solo;
     let ledger = ledger_of(&hosted);
-    let (before, _) = hosted.cleared("before", "before");
-    hosted.project.merge(&hosted.ann, before, "squash");
+    let (number, _) = hosted.cleared("before", "before");
+    hosted.project.merge(&hosted.ann, number, "squash");
     let [m2, m3, m4] = ["m2", "m3", "m4"].map(|name| Joiner::new(&hosted, name));
-    let (meanwhile, _) = hosted.cleared("meanwhile", "meanwhile");
-    hosted.project.merge(&hosted.ann, meanwhile, "squash");
+    let (number, _) = hosted.cleared("meanwhile", "meanwhile");
+    hosted.project.merge(&hosted.ann, number, "squash");
 
     let admit = format!(
         "machines admit {} {} {} --drop-tests",
