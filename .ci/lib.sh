@@ -12,7 +12,8 @@ export GIT_QUORUM_MANAGERS=$cache/managers
 export GIT_QUORUM_PYTHON=$cache/python/bin/python
 
 # With the same options in every step, cargo compiles each crate once.
-everything=(--locked --workspace --features mcp)
+features=(--features "ci,mcp")
+everything=(--locked --workspace "${features[@]}")
 
 # The slowest stories of the service, which .ci/run leaves to .ci/full. The simulators and the main
 # stories of `cargo test` cover their subjects in every run.

@@ -8,16 +8,13 @@
     missing_docs
 )]
 
-#[path = "../tests/fixtures/dashboard/client.rs"]
-mod client;
-#[path = "../tests/common/lab.rs"]
-mod lab;
 mod timing;
 mod world;
 
 use std::time::Instant;
 
-use client::Dashboard;
+use testutils::fixtures::dashboard::client::Dashboard;
+
 use timing::{Form, Task, compare, describe_machine, median, show};
 use world::{PROGRAM, Storage, World, text};
 

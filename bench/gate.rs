@@ -7,8 +7,6 @@
     missing_docs
 )]
 
-#[path = "../tests/common/lab.rs"]
-mod lab;
 mod servers;
 mod timing;
 mod world;

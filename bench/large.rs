@@ -8,8 +8,6 @@
     missing_docs
 )]
 
-#[path = "../tests/common/lab.rs"]
-mod lab;
 mod timing;
 mod world;
 

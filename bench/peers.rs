@@ -9,8 +9,6 @@
     missing_docs
 )]
 
-#[path = "../tests/common/lab.rs"]
-mod lab;
 mod timing;
 mod world;
 

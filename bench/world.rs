@@ -12,8 +12,7 @@ use git_quorum::ledger::{LedgerRefs, RefProposal, Statement, Verdict};
 use git_quorum::repo::{Environment, Repo};
 use git_quorum::signer::state::{SignState, SignedRecord};
 use git_quorum::store::{ProposedMove, compute_binding};
-
-use super::lab::{Lab, Made, approve, name, prevote, review, signing_key};
+use testutils::lab::{Lab, Made, approve, name, prevote, review, signing_key};
 
 /// The program to measure.
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_git-quorum");

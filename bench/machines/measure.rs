@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use git_quorum_forge::CheckState;
 
 use super::cluster::Cluster;
-use crate::rng::cases;
+use testutils::rng::cases;
 
 /// Opens a request whose CI passes at once, and returns the time until its status is green.
 fn time_clearance(cluster: &Cluster, branch: &str) -> Duration {

@@ -7,9 +7,9 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use git_quorum::id::ObjectFormat;
+use testutils::forge_lab::files::create_repository;
+use testutils::forge_lab::{ForgeLab, revocation, team, tip};
 
-use crate::forge_lab::files::create_repository;
-use crate::forge_lab::{ForgeLab, revocation, team, tip};
 use crate::timing::{Form, describe_machine, ratio, show};
 use crate::{git, scratch};
 

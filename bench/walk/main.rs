@@ -9,10 +9,6 @@
 
 #[path = "../team/crew.rs"]
 mod crew;
-#[path = "../../tests/common/forge_lab.rs"]
-mod forge_lab;
-#[path = "../../tests/common/lab.rs"]
-mod lab;
 mod length;
 #[allow(dead_code, reason = "the benchmark uses a part of it")]
 #[path = "../../crates/forge/src/mock.rs"]

@@ -10,10 +10,10 @@ use std::time::{Duration, SystemTime};
 use serde_json::{Value, json};
 use ssh_key::private::Ed25519Keypair;
 use ssh_key::{LineEnding, PrivateKey};
+use testutils::forge_lab::PROPOSER;
+use testutils::lab::signing_key;
 
 use crate::crew::{Crew, wait_until};
-use crate::forge_lab::PROPOSER;
-use crate::lab::signing_key;
 use crate::length::{time_in_stat, write_history};
 use crate::mock::{Call, Mock, reply};
 use crate::timing::{Form, describe_machine, ratio, show};

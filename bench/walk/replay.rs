@@ -12,10 +12,10 @@ use git_quorum::repo::Objects;
 use git_quorum::store::{
     ForgeDraft, MergedOnto, describe_head, merged_onto, receipt_for, request_proposal,
 };
+use testutils::forge_lab::files::create_repository;
+use testutils::forge_lab::{ForgeLab, PROPOSER, TITLE, VOTERS, pull_request, team, tip};
+use testutils::lab::Lab;
 
-use crate::forge_lab::files::create_repository;
-use crate::forge_lab::{ForgeLab, PROPOSER, TITLE, VOTERS, pull_request, team, tip};
-use crate::lab::Lab;
 use crate::{git, scratch};
 
 /// How many of the last merges are replayed.

@@ -58,7 +58,7 @@ pub fn check(input: &[u8]) {
 }
 
 /// Does the same, but runs the expensive checks for a part of the inputs only. So a search covers
-/// more ledgers. `tests/fuzz_corpus.rs` runs all checks on what a search keeps.
+/// more ledgers. `tests/core/fuzz_corpus.rs` runs all checks on what a search keeps.
 pub fn check_in_shares(input: &[u8]) {
     if let Some(world) = World::of(input) {
         world.check(Shares::of(input));

@@ -1,5 +1,5 @@
 //! Checks what must hold for any input, with one file for each target. Knows nothing of the fuzzer:
-//! the fuzz targets and `tests/fuzz_corpus.rs` share this module.
+//! the fuzz targets and `tests/core/fuzz_corpus.rs` share this module.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
 pub mod answer;
@@ -15,7 +15,7 @@ pub mod proof;
 pub mod seeds;
 pub mod snapshot;
 pub mod sshsig;
-#[path = "../../tests/common/told.rs"]
+#[path = "../../crates/testutils/src/told.rs"]
 pub mod told;
 
 /// Checks an input. Panics if something does not hold.

@@ -1,5 +1,5 @@
 ------------------------------- MODULE Traces -------------------------------
-(* Behaviours of Slot.tla, with the verdict on every vote in every state. tests/model_traces.rs   *)
+(* Behaviours of Slot.tla, with the verdict on every vote in every state. tests/search/model_traces.rs   *)
 (* replays them with the program. Votes come in any order here, also out of turn. An honest       *)
 (* member's verdict is that on an entry that builds on the whole ledger.                          *)
 EXTENDS Slot

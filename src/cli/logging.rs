@@ -135,7 +135,7 @@ mod tests {
             ("git_quorum::store::push", LevelFilter::INFO),
             ("git_quorum::repo::process::git", LevelFilter::DEBUG),
             ("git_quorum::repo::refs::hold", LevelFilter::OFF),
-            ("ssh_agent_client_rs", LevelFilter::OFF),
+            ("hyper_util", LevelFilter::OFF),
         ] {
             assert_eq!(filter.level(target), level, "{target}");
         }

@@ -32,6 +32,21 @@ pub fn reply<V: Serialize, T: Into<Text>>(
     }
 }
 
+/// Adds a note if this program is a debug build, which must not guard a real repository.
+pub fn warn_of_debug_build(result: CommandResult) -> CommandResult {
+    if !cfg!(debug_assertions) {
+        return result;
+    }
+    let note =
+        "This program is a debug build, which obeys switches for tests. For a real repository, \
+                use the one from `cargo install --locked --path .`, and install the hooks with it."
+            .to_owned();
+    match result {
+        Ok(reply) => Ok(reply.with_notes([note])),
+        Err(failure) => Err(failure.with_notes([note])),
+    }
+}
+
 /// The `refusal` argument of [`reply`] for commands whose outcome is always `Yes`.
 pub fn never<V>(_: &V) -> String {
     String::new()

@@ -10,7 +10,7 @@ pub(crate) mod health;
 pub(crate) mod own_machine;
 pub(crate) mod panel;
 pub(crate) mod restore;
-#[cfg(test)]
+#[cfg(all(test, feature = "ci"))]
 mod simulator;
 pub(crate) mod state;
 pub(crate) mod takeover;

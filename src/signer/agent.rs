@@ -1,14 +1,15 @@
 //! Signs with a key that an ssh-agent holds. The private key never enters this process.
 
 use std::io;
+use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
-use ssh_agent_client_rs::{Client, Error as AgentError, Identity};
 use ssh_key::{Algorithm, Signature};
 
+use super::agent_protocol::{self, AgentError};
 use super::{SignerError, fingerprint, ssh_public};
 
 /// How long to wait for an answer of the agent. The agent may ask its user to confirm.
@@ -48,14 +49,10 @@ impl AgentKey {
     }
 
     fn is_held(&self) -> Result<bool, SignerError> {
-        match self.connect()?.list_all_identities() {
-            Ok(identities) => Ok(identities.iter().any(|identity| self.is_same_key(identity))),
+        match agent_protocol::holds(self.connect()?, &ssh_public(self.public)) {
             // A locked agent answers with a failure or with an empty list.
-            Err(AgentError::RemoteFailure) => Ok(false),
-            Err(AgentError::AgentCommunicationError(source)) => Err(self.unreachable(source)),
-            // The client cannot parse some other key in the agent. That must not keep this key from
-            // being used. If the agent does not hold it, the first signature fails.
-            Err(_) => Ok(true),
+            Err(AgentError::Refused) => Ok(false),
+            answer => answer.map_err(|error| self.failed(error)),
         }
     }
 
@@ -89,7 +86,7 @@ impl AgentKey {
     pub(super) fn sign(&self, data: &[u8]) -> Result<[u8; 64], SignerError> {
         let data = data.to_owned();
         self.with_timeout(move |key| {
-            let reply = key.connect()?.sign(ssh_public(key.public), &data);
+            let reply = agent_protocol::sign(key.connect()?, &ssh_public(key.public), &data);
             key.raw(&reply.map_err(|error| key.failed(error))?)
         })
     }
@@ -105,36 +102,27 @@ impl AgentKey {
             .map_err(|_| self.bad_answer(format!("its length is {}", bytes.len())))
     }
 
-    fn connect(&self) -> Result<Client, SignerError> {
+    fn connect(&self) -> Result<UnixStream, SignerError> {
         self.open_socket()
             .map_err(|source| self.unreachable(source))
     }
 
-    fn open_socket(&self) -> io::Result<Client> {
-        let stream = std::os::unix::net::UnixStream::connect(&self.socket)?;
+    fn open_socket(&self) -> io::Result<UnixStream> {
+        let stream = UnixStream::connect(&self.socket)?;
         // This ends the thread of a conversation that nobody waits for any more.
         let limit = Some(self.timeout * 2);
         stream.set_read_timeout(limit)?;
         stream.set_write_timeout(limit)?;
-        Ok(Client::with_read_write(Box::new(stream)))
-    }
-
-    /// Whether an identity of the agent is this key. A certificate for the key does not count: an
-    /// agent that holds only the certificate refuses to sign with the key alone.
-    fn is_same_key(&self, identity: &Identity<'_>) -> bool {
-        match identity {
-            Identity::PublicKey(key) => key.key_data() == ssh_public(self.public).key_data(),
-            Identity::Certificate(_) => false,
-        }
+        Ok(stream)
     }
 
     fn failed(&self, error: AgentError) -> SignerError {
         match error {
-            AgentError::RemoteFailure => SignerError::AgentRefused {
+            AgentError::Refused => SignerError::AgentRefused {
                 socket: self.socket.clone(),
                 key: fingerprint(self.public),
             },
-            AgentError::AgentCommunicationError(source) => self.unreachable(source),
+            AgentError::Connection(source) => self.unreachable(source),
             other => self.bad_answer(other.to_string()),
         }
     }

@@ -4,6 +4,7 @@
 //! not read the environment of the process: sockets, paths and passphrases are values.
 
 mod agent;
+mod agent_protocol;
 mod auditor;
 mod error;
 mod key_comment;

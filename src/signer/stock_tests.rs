@@ -424,9 +424,11 @@ fn a_bad_signature_from_a_false_agent_is_refused() {
     let over_other_data = key.sign(MESSAGE).to_bytes();
     // The first listing holds a key blob that no client can parse: it must not keep us from ours.
     let unparsable = [
-        &[12, 0, 0, 0, 1][..],
+        &[12, 0, 0, 0, 2][..],
         &string(&string(b"nonsense")),
         &string(b"c"),
+        &string(&ssh_public(public).to_bytes().unwrap()),
+        &string(b"ours"),
     ]
     .concat();
     let replies = vec![

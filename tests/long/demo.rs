@@ -1,11 +1,11 @@
-//! The long stories that go with `tests/demo.rs`.
+//! The long stories that go with `tests/program/demo.rs`.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::fixtures::demo::{demo, entries, told};
-use crate::test_dir::TestDir;
+use testutils::fixtures::demo::{demo, entries, told};
+use testutils::test_dir::TestDir;
 
 #[test]
 fn the_commands_that_a_kept_demo_suggests_work() {
@@ -74,7 +74,7 @@ fn the_demo_needs_no_usable_tmpdir_and_no_optional_program() {
     let bin = place.path().join("bin");
     std::fs::create_dir(&bin).unwrap();
     for name in ["kill", "ps", "python3", "ssh", "ssh-add", "ssh-keygen"] {
-        crate::world::write_program(&bin.join(name), "#!/bin/sh\nexit 127\n");
+        testutils::world::write_program(&bin.join(name), "#!/bin/sh\nexit 127\n");
     }
     let path = format!("{}:{}", bin.display(), std::env::var("PATH").unwrap());
     let mut command = demo(place.path(), &["--panel", "--json"]);

@@ -5,11 +5,10 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
-
-use crate::formats::Formats;
-use crate::lab::charter;
-use crate::server;
-use crate::server::*;
+use testutils::formats::Formats;
+use testutils::lab::charter;
+use testutils::server;
+use testutils::server::*;
 
 /// A server with the gate, and a ledger with one decision that has landed.
 fn sound() -> Site {
@@ -197,7 +196,7 @@ fn a_required_check_that_cannot_run_is_a_finding_with_a_remedy() {
     // The program that the hooks call is gone, so the server refuses every push.
     let program = site.path("program");
     let content = std::fs::read(env!("CARGO_BIN_EXE_git-quorum")).unwrap();
-    crate::world::write_program(&program, content);
+    testutils::world::write_program(&program, content);
     site.shell(&site.server(), "../program install --server");
     assert_eq!(examine(&site).code, 0);
     std::fs::remove_file(&program).unwrap();

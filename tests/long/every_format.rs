@@ -8,9 +8,8 @@ use std::path::Path;
 use std::process::Output;
 
 use serde_json::json;
-
-use crate::world::formats::{Formats, RefFormat};
-use crate::world::{Seat, Team, World};
+use testutils::formats::{Formats, RefFormat};
+use testutils::world::{Seat, Team, World};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -7,9 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use serde_json::Value;
-
-use crate::world::formats::Formats;
-use crate::world::{Seat, Team, World};
+use testutils::formats::Formats;
+use testutils::world::{Seat, Team, World};
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

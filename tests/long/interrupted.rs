@@ -1,10 +1,12 @@
-//! The long stories that go with `tests/interrupted.rs`.
+//! The long stories that go with `tests/program/interrupted.rs`.
 #![cfg(target_os = "linux")]
 
 use std::process::Stdio;
 use std::time::Instant;
 
-use crate::fixtures::interrupted::{LIMIT, SIGNALS, alice, interrupt, is_idle, signal, wait_until};
+use testutils::fixtures::interrupted::{
+    LIMIT, SIGNALS, alice, interrupt, is_idle, signal, wait_until,
+};
 
 #[test]
 fn a_signal_ends_a_command_that_waits_for_another_one_of_its_member() {

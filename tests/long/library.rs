@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 use git_quorum::ledger::{Comment, Statement};
 use git_quorum::store::{Trust, despite_damage, load};
 use git_quorum::{Context, EntryId, Repo, Session, next};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// The size of a block of a layer, in bytes.
 const BLOCK: usize = 4096;

@@ -1,9 +1,9 @@
-//! The long stories that go with `tests/readme.rs`.
+//! The long stories that go with `tests/program/readme.rs`.
 
 use std::path::Path;
 
-use crate::session::{Step, page, run, run_steps, steps};
-use crate::test_dir::TestDir;
+use testutils::session::{Step, page, run, run_steps, steps};
+use testutils::test_dir::TestDir;
 
 /// Runs the story of a charter to copy, in a directory that has its files as this repository does.
 fn run_story(name: &str) {

@@ -20,15 +20,15 @@ use git_quorum::charter::{Charter, CharterRules, ProposedCharter, Threshold};
 use git_quorum::id::{Digest, EntryId};
 use git_quorum::ledger::{CharterProposal, Statement};
 use serde_json::{Value, json};
+use testutils::lab::*;
+use testutils::ledger_form::{LedgerVector, expected};
+use testutils::rng::{Rng, cases};
+use testutils::test_dir::TestDir;
+use testutils::verifier::{VERIFIER, check, printed, python};
+use testutils::world::{Seat, Team, World, id};
+use testutils::{ledger_form, random_ledgers};
 
-use crate::lab::*;
-use crate::ledger_form::{LedgerVector, expected};
-use crate::rng::{Rng, cases};
 use crate::second_verifier_rules::{BROKEN_IN_VERSION_4, BROKEN_WALKS};
-use crate::test_dir::TestDir;
-use crate::verifier::{VERIFIER, check, printed, python};
-use crate::world::{Seat, Team, World, id};
-use crate::{ledger_form, random_ledgers};
 
 const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/ledger-spec/vectors");
 

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use crate::session::{Step, page, run, steps};
-use crate::test_dir::TestDir;
+use testutils::session::{Step, page, run, steps};
+use testutils::test_dir::TestDir;
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use self::text::{PANEL_HEALTH, Setting};
 use crate::cli::panel_health::{self, WithPanel};
-use crate::cli::reply::reply;
+use crate::cli::reply::{reply, warn_of_debug_build};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, confining, environment, shell};
 use crate::client::setup::doctor::{conclude, doctor};
@@ -107,12 +107,12 @@ pub fn run(args: DoctorArgs) -> CommandResult {
     if answer.view.is_sound() {
         answer.next = next_step(&answer.view, setting);
     }
-    reply(
+    let result = reply(
         WithPanel::answer(answer, panel),
         |it| text::report(it, setting, args.all),
         |it| text::verdict(&it.view, setting),
-    )
-    .map_err(Failure::shown_as_result)
+    );
+    warn_of_debug_build(result).map_err(Failure::shown_as_result)
 }
 
 /// Returns the step after a run without problems: to start the panel, or to test the rest.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use super::prime::AGENTS_LINE;
 use crate::charter::RefName;
-use crate::cli::reply::{never, reply};
+use crate::cli::reply::{never, reply, warn_of_debug_build};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::setup::install::{Install, Installed, install, install_gate};
@@ -92,8 +92,11 @@ pub fn run(args: InstallArgs) -> CommandResult {
         let remote = args.remote;
         install(&repo, &Install::Clone { program, remote })?
     };
+    if args.server {
+        return warn_of_debug_build(reply(answer, render, never));
+    }
     // `start` has set up the help, and has written its own line for agents.
-    if args.server || has_service(&repo) {
+    if has_service(&repo) {
         return reply(answer, render, never);
     }
     let line = format!("For agents, add this line to AGENTS.md:\n  {AGENTS_LINE}\n");

@@ -8,6 +8,8 @@ pub(super) const FILE_BYTES: usize = 1 << 20;
 /// How many values the aliases of one file may stand for, and how many bytes all its texts may have.
 const REPEATED_VALUES: usize = 100_000;
 const TEXT_BYTES: usize = 4 << 20;
+/// The most values in a file.
+const VALUES: usize = 250_000;
 
 /// The message of the parser may repeat a long key.
 const REASON_CHARACTERS: usize = 200;
@@ -19,6 +21,7 @@ pub(super) fn parse(text: &str) -> Result<Vec<Value>, String> {
     }
     let options = serde_saphyr::options! {
         budget: serde_saphyr::budget! {
+            max_nodes: VALUES,
             max_total_scalar_bytes: TEXT_BYTES,
             // Many jobs may share one anchor.
             enforce_alias_anchor_ratio: false,

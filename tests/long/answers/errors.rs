@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/answers/errors.rs`.
+//! The long stories that go with `tests/program/answers/errors.rs`.
 
 use insta::assert_snapshot;
-
-use crate::fixtures::answers::stage::Stage;
-use crate::fixtures::answers::story::team;
+use testutils::fixtures::answers::stage::Stage;
+use testutils::fixtures::answers::story::team;
 
 #[test]
 fn a_value_that_no_decision_backs_fails_verification() {

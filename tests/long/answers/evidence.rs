@@ -1,14 +1,13 @@
-//! The long stories that go with `tests/answers/evidence.rs`.
+//! The long stories that go with `tests/program/answers/evidence.rs`.
 
 use git_quorum::audit::dsse::Envelope;
 use git_quorum::id::EntryId;
 use git_quorum::ledger::Verdict;
 use insta::assert_snapshot;
 use serde_json::Value;
-
-use crate::fixtures::answers::stage::Stage;
-use crate::fixtures::answers::story::team;
-use crate::lab::{approve, review};
+use testutils::fixtures::answers::stage::Stage;
+use testutils::fixtures::answers::story::team;
+use testutils::lab::{approve, review};
 
 #[test]
 fn two_copies_are_compared_lane_by_lane() {

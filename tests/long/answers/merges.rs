@@ -1,10 +1,9 @@
 //! The output for auditors and owners about a branch that a forge merges.
 
 use insta::assert_snapshot;
-
-use crate::fixtures::answers::stage::Stage;
-use crate::fixtures::evidence::merges::scene::{add_four_gaps, merge, publish, report};
-use crate::forge_lab::{ForgeLab, OWNER};
+use testutils::fixtures::answers::stage::Stage;
+use testutils::fixtures::evidence::merges::scene::{add_four_gaps, merge, publish, report};
+use testutils::forge_lab::{ForgeLab, OWNER};
 
 #[test]
 fn gaps_are_shown_listed_and_acknowledged() {

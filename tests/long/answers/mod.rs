@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/answers/`.
+//! The long stories that go with `tests/program/answers/`.
 
 mod errors;
 mod evidence;

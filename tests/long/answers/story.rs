@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/answers/story.rs`.
+//! The long stories that go with `tests/program/answers/story.rs`.
 
 use insta::assert_snapshot;
-
-use crate::fixtures::answers::stage::Stage;
-use crate::fixtures::answers::story::team;
+use testutils::fixtures::answers::stage::Stage;
+use testutils::fixtures::answers::story::team;
 
 #[test]
 fn a_revision_is_proposed_compared_and_watched() {

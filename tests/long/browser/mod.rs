@@ -9,9 +9,9 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use git_quorum::cli::html_page;
+use testutils::test_dir::TestDir;
 
 use self::large_report::{id, report};
-use crate::test_dir::TestDir;
 
 /// What the members of these reports write, wherever they may write.
 const HOSTILE: &str =

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::fixtures::clone::desk::{Git, MAIN, install, observer};
-use crate::world::{Seat, Team, id};
+use testutils::fixtures::clone::desk::{Git, MAIN, install, observer};
+use testutils::world::{Seat, Team, id};
 
-with_each_git!(
+testutils::with_each_git!(
     decided_commits_come_with_a_plain_pull,
     a_clone_that_was_away_skips_several_decisions,
     a_fresh_clone_and_a_stale_clone_can_create_a_protected_branch,

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use crate::fixtures::clone::desk::{Git, MAIN, install, observer};
-use crate::world::Seat;
+use testutils::fixtures::clone::desk::{Git, MAIN, install, observer};
+use testutils::world::Seat;
 
-with_each_git!(
+testutils::with_each_git!(
     hooks_of_others_get_all_that_git_sends,
     hooks_of_others_can_refuse,
     the_scripts_run_in_every_shell
@@ -41,7 +41,7 @@ fn hooks_of_others_get_all_that_git_sends(git: &Git) {
         } else {
             for (name, path) in &hooks {
                 let hook = seat.dir.join(".git/hooks").join(name);
-                crate::world::write_program(&hook, std::fs::read(path).unwrap());
+                testutils::world::write_program(&hook, std::fs::read(path).unwrap());
             }
         }
         let seat = seat
@@ -128,12 +128,12 @@ fn hooks_of_others_can_refuse(git: &Git) {
             .ok
     );
     recorder(&desk, "pre-merge-commit", "exit 3");
-    crate::fixtures::clone::desk::executable(&other, false);
-    crate::fixtures::clone::desk::executable(&push, false);
+    testutils::fixtures::clone::desk::executable(&other, false);
+    testutils::fixtures::clone::desk::executable(&push, false);
     desk.git(&["branch", "-f", "topic", "HEAD"]);
     desk.git(&["push", "-q", "origin", "topic"]);
     // A merge on another branch reaches the other hook.
-    crate::fixtures::clone::desk::executable(&other, true);
+    testutils::fixtures::clone::desk::executable(&other, true);
     desk.git(&["checkout", "-q", "-b", "side", "HEAD~1"]);
     desk.commit("side.txt", "side");
     let merged = desk.try_git(&["merge", "--no-ff", "main"]);

@@ -6,11 +6,10 @@ use std::path::Path;
 
 use git_quorum::repo::{Environment, Repo};
 use git_quorum::store::load_with_incoming;
+use testutils::fixtures::clone::desk::{Git, MAIN, Ran, executable, install_program, observer};
+use testutils::world::{Seat, Team, id};
 
-use crate::fixtures::clone::desk::{Git, MAIN, Ran, executable, install_program, observer};
-use crate::world::{Seat, Team, id};
-
-with_each_git!(
+testutils::with_each_git!(
     without_the_program_protected_refs_stay_and_others_move,
     without_a_ledger_protected_refs_stay_and_others_move,
     a_bad_lane_does_not_hold_up_other_lanes,

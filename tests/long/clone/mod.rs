@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/clone/`.
+//! The long stories that go with `tests/program/clone/`.
 #![cfg(unix)]
 
 mod allowed;

@@ -1,10 +1,10 @@
 //! A refusal in a clone names one next step, and following it loses nothing.
 
-use crate::fixtures::clone::desk::{Git, MAIN};
-use crate::fixtures::hints::typed;
-use crate::world::{Seat, Team};
+use testutils::fixtures::clone::desk::{Git, MAIN};
+use testutils::fixtures::hints::typed;
+use testutils::world::{Seat, Team};
 
-with_each_git!(
+testutils::with_each_git!(
     a_refused_merge_is_undone_and_uncommitted_work_stays,
     a_refused_commit_is_kept_on_a_branch_and_proposed,
 );

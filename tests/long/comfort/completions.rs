@@ -1,9 +1,9 @@
-//! The long stories that go with `tests/comfort/completions.rs`.
+//! The long stories that go with `tests/program/comfort/completions.rs`.
 
 use std::path::Path;
 
-use crate::fixtures::comfort::{finished, install, with_path};
-use crate::world::World;
+use testutils::fixtures::comfort::{finished, install, with_path};
+use testutils::world::World;
 
 /// The beginnings of command lines, and a word that must be among the completions of each.
 const LINES: &[(&str, &str)] = &[

@@ -1,6 +1,6 @@
 //! Long lists are cut, and the log is the same in every clone.
 
-use crate::world::Team;
+use testutils::world::Team;
 
 #[test]
 fn the_log_is_filtered_cut_and_drawn() {
@@ -90,7 +90,7 @@ fn concurrent_entries_are_listed_in_the_same_order_in_every_clone() {
             .ok(&["review", &id, "--abstain", "--local"]);
     }
     [bob, carol, bob].iter().for_each(|seat| drop(seat.sync()));
-    let members = |seat: &crate::world::Seat| {
+    let members = |seat: &testutils::world::Seat| {
         let log = seat.ok(&["log", "-n", "2"]);
         [0, 1].map(|row| log["entries"][row]["member"].as_str().unwrap().to_owned())
     };

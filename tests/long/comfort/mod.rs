@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/comfort/`.
+//! The long stories that go with `tests/program/comfort/`.
 #![cfg(unix)]
 
 mod completions;
@@ -7,3 +7,5 @@ mod observer;
 mod pages;
 mod people;
 mod progress;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_git-quorum");

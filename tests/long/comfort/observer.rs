@@ -1,6 +1,6 @@
 //! A merge bot has no key. It can land and wait, and signs nothing.
 
-use crate::world::Team;
+use testutils::world::Team;
 
 #[test]
 fn a_clone_without_a_member_can_land_and_wait() {

@@ -1,10 +1,12 @@
-//! The long stories that go with `tests/comfort/pages.rs`.
+//! The long stories that go with `tests/program/comfort/pages.rs`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::fixtures::comfort::{PROGRAM, finished, install, with_path};
-use crate::world::{Seat, World, write_program};
+use testutils::fixtures::comfort::{finished, install, with_path};
+use testutils::world::{Seat, World, write_program};
+
+use super::PROGRAM;
 
 fn seat(world: &std::sync::Arc<World>) -> Seat {
     world.git(&world.path(""), &["init", "-q", "seat"]);

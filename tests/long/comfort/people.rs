@@ -4,9 +4,10 @@ use std::fs::File;
 use std::process::Stdio;
 
 use serde_json::Value;
+use testutils::fixtures::comfort::finished;
+use testutils::world::{Seat, World, script_args};
 
-use crate::fixtures::comfort::{PROGRAM, finished};
-use crate::world::{Seat, World, script_args};
+use super::PROGRAM;
 
 /// Founds a ledger of alice, bob and a robot at a terminal, where somebody types this. Returns what
 /// the terminal shows.

@@ -1,7 +1,9 @@
 //! Progress appears only at a terminal and only after a while. It disappears at the end.
 
-use crate::fixtures::comfort::{PROGRAM, finished};
-use crate::world::{Seat, Team, script_args};
+use testutils::fixtures::comfort::finished;
+use testutils::world::{Seat, Team, script_args};
+
+use super::PROGRAM;
 
 /// Runs a command at a terminal, and returns its standard error. `delay` is the value of Git's
 /// variable that says how soon progress appears.

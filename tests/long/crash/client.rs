@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/crash/client.rs`.
+//! The long stories that go with `tests/program/crash/client.rs`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -6,14 +6,13 @@ use std::process::Command;
 
 use git_quorum::ledger::Verdict;
 use serde_json::{Value, json};
-
-use crate::aftermath::{
+use testutils::aftermath::{
     assert_no_evidence, assert_published, assert_sound, assert_whole, faulty, signed, text,
 };
-use crate::fixtures::crash::client::{crash, keygen, proposed, review};
-use crate::fixtures::crash::harness::{FOUR, Mode, Snapshot, crash_everywhere};
-use crate::lab::{name, review as review_of};
-use crate::world::{Seat, Team, World};
+use testutils::fixtures::crash::client::{crash, keygen, proposed, review};
+use testutils::fixtures::crash::harness::{FOUR, Mode, Snapshot, crash_everywhere};
+use testutils::lab::{name, review as review_of};
+use testutils::world::{Seat, Team, World};
 
 /// A proposal that bob's next sync decides.
 pub fn nearly_decided() -> (Team, String) {
@@ -112,7 +111,7 @@ pub fn join_a_fork(mode: Mode) -> BTreeSet<String> {
         assert!(signed(&other).starts_with(&before));
         let loaded = team.world.load(&team.server);
         assert_eq!(
-            loaded.tally.dag().tips(&crate::lab::name("bob")).len(),
+            loaded.tally.dag().tips(&testutils::lab::name("bob")).len(),
             1,
             "the fork is joined"
         );

@@ -6,10 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
-
-use crate::aftermath::{assert_published, assert_sound, install, signed};
-use crate::fixtures::crash::harness::FOUR;
-use crate::world::{Seat, Team};
+use testutils::aftermath::{assert_published, assert_sound, install, signed};
+use testutils::fixtures::crash::harness::FOUR;
+use testutils::world::{Seat, Team};
 
 fn run(program: &str, args: &[&str]) -> bool {
     Command::new(program)
@@ -196,7 +195,7 @@ fn a_fetch_onto_a_full_disk_fails_and_keeps_the_known_entries() {
         .collect();
     let proposal = alice.propose(&noise[..50]);
     alice.commit("noise", &noise);
-    let large = crate::world::id(&alice.ok(&["propose", "-m", "large", "--keep-commits"]));
+    let large = testutils::world::id(&alice.ok(&["propose", "-m", "large", "--keep-commits"]));
     disk.fill_but(20);
     let run = bob.run(&["sync", "--json"]);
     assert!(
@@ -269,7 +268,7 @@ fn a_limit_on_file_sizes_is_reported_and_nothing_is_lost() {
             .args(["review", &proposal, "--abstain", "-m", &text])
             .output()
             .unwrap();
-        let said = crate::aftermath::text(&output);
+        let said = testutils::aftermath::text(&output);
         if !output.status.success() {
             failures += 1;
             let told = ["File too large", "couldn't write", "unable to write"]

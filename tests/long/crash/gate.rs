@@ -7,13 +7,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
-use super::client::nearly_decided;
-use crate::aftermath::{
+use testutils::aftermath::{
     assert_published, assert_sound, faulty, install, locks_in, refs_of, settle, signed, text,
 };
-use crate::fixtures::crash::harness::{Mode, crash_by, crash_in, one_line};
-use crate::test_dir::send_signal;
-use crate::world::{Seat, Team};
+use testutils::fixtures::crash::harness::{Mode, crash_by, crash_in, one_line};
+use testutils::test_dir::send_signal;
+use testutils::world::{Seat, Team};
+
+use super::client::nearly_decided;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_git-quorum");
 

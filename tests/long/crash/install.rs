@@ -5,9 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::aftermath::locks_in;
-use crate::fixtures::crash::harness::{FOUR, Mode, crash_everywhere, one_line};
-use crate::world::{Seat, Team};
+use testutils::aftermath::locks_in;
+use testutils::fixtures::crash::harness::{FOUR, Mode, crash_everywhere, one_line};
+use testutils::world::{Seat, Team};
 
 /// Creates bob's clone with hooks of other programs.
 fn clone() -> Team {

@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/crash/`.
+//! The long stories that go with `tests/program/crash/`.
 #![cfg(unix)]
 
 mod client;

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use testutils::fixtures::crash::harness::Mode;
+use testutils::test_dir::TestDir;
+
 use super::{client, gate, install, state};
 use crate::e2e::solo::moves;
-use crate::fixtures::crash::harness::Mode;
-use crate::test_dir::TestDir;
 
 fn sources(directory: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(directory)

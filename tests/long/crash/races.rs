@@ -8,16 +8,16 @@ use std::time::{Duration, Instant};
 use git_quorum::id::EntryId;
 use git_quorum::ledger::Statement;
 use serde_json::{Value, json};
+use testutils::aftermath::{
+    assert_no_evidence, assert_published, assert_sound, install, refs_of, signed, text,
+};
+use testutils::fixtures::crash::harness::{FOUR, one_line};
+use testutils::lab::{approve, name, prevote};
+use testutils::server::{MAIN, Site, parts};
+use testutils::world::{Seat, Team, World};
 
 use super::client::nearly_decided;
 use super::gate::{Hook, arm, wait_until};
-use crate::aftermath::{
-    assert_no_evidence, assert_published, assert_sound, install, refs_of, signed, text,
-};
-use crate::fixtures::crash::harness::{FOUR, one_line};
-use crate::lab::{approve, name, prevote};
-use crate::server::{MAIN, Site, parts};
-use crate::world::{Seat, Team, World};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_git-quorum");
 
@@ -619,7 +619,7 @@ fn a_lock_left_in_a_clone_is_named_and_what_was_signed_is_published_afterwards()
     let signed_then = signed(bob);
     assert_eq!(signed_then.len(), 3, "it was signed and remembered");
     let locked = bob.no(4, "LOCKED", &["sync"]);
-    let locks = crate::aftermath::locks_in(&bob.dir);
+    let locks = testutils::aftermath::locks_in(&bob.dir);
     let named = |lock: &&PathBuf| {
         locked["message"]
             .as_str()

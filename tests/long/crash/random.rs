@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use crate::aftermath::{
+use testutils::aftermath::{
     assert_no_evidence, assert_published, assert_sound, install, kill_after, remove_locks, settle,
 };
-use crate::fixtures::crash::harness::FOUR;
-use crate::rng::{Rng, cases};
-use crate::world::Team;
+use testutils::fixtures::crash::harness::FOUR;
+use testutils::rng::{Rng, cases};
+use testutils::world::Team;
 
 /// Kills commands at times that the seed chooses. `GIT_QUORUM_KILLS` sets the number of kills, and
 /// `GIT_QUORUM_KILLS_SEED` the seed.

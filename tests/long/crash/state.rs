@@ -5,11 +5,10 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use serde_json::Value;
-
-use crate::aftermath::assert_sound;
-use crate::fixtures::crash::harness::{FOUR, Mode, crash_everywhere};
-use crate::fixtures::solo::REVIEWER;
-use crate::world::{Seat, Team};
+use testutils::aftermath::assert_sound;
+use testutils::fixtures::crash::harness::{FOUR, Mode, crash_everywhere};
+use testutils::fixtures::solo::REVIEWER;
+use testutils::world::{Seat, Team};
 
 fn verdicts(seat: &Seat) -> Vec<PathBuf> {
     let mut find = Command::new("find");

@@ -1,8 +1,7 @@
 //! `git quorum audit`: the report is complete, shows the exceptions, and is safe in every format.
 
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// A title that could do harm in HTML, Markdown and spreadsheets.
 const HOSTILE: &str =

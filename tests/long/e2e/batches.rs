@@ -10,9 +10,9 @@ use git_quorum::store::{
     compute_binding, merge_parts,
 };
 use serde_json::json;
+use testutils::world::{Seat, Team, id};
 
 use super::queue::files_on_main;
-use crate::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -185,7 +185,7 @@ impl<'a> Honest<'a> {
     fn find(&self, batch: RefProposal) -> Result<(), BindingError> {
         let (world, server) = (&self.team.world, &self.team.server);
         let lane = world.load(server).tally;
-        let before = lane.dag().tips(&crate::lab::name("dave"))[0];
+        let before = lane.dag().tips(&testutils::lab::name("dave"))[0];
         let before = lane.dag().entry(before).oid;
         let (id, oid) = self.propose(batch);
         self.team.place("dave", oid);

@@ -1,8 +1,7 @@
-//! The long stories that go with `tests/e2e/branches.rs`.
+//! The long stories that go with `tests/program/e2e/branches.rs`.
 
 use serde_json::Value;
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// A member that decides alone. `release/1` starts at the first commit, and `main` has gone on.
 fn with_release() -> Team {

@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/e2e/bypass.rs`.
+//! The long stories that go with `tests/program/e2e/bypass.rs`.
 
 use serde_json::{Value, json};
-
-use crate::fixtures::bypass::{slip, team};
-use crate::world::{Seat, Team, id};
+use testutils::fixtures::bypass::{slip, team};
+use testutils::world::{Seat, Team, id};
 
 const WARNING: &str = "NOBODY DECIDED";
 

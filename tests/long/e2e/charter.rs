@@ -1,8 +1,7 @@
 //! Tests the commands that change one part of the charter, and certificates of decisions.
 
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

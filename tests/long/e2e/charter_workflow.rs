@@ -1,6 +1,6 @@
-//! The long stories that go with `tests/e2e/charter_workflow.rs`.
+//! The long stories that go with `tests/program/e2e/charter_workflow.rs`.
 
-use crate::world::Team;
+use testutils::world::Team;
 
 #[test]
 fn a_team_of_any_size_can_hold_its_first_check() {

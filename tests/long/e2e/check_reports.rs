@@ -2,8 +2,7 @@
 
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 fn last_judgement(seat: &Seat, proposal: &str) -> Value {
     let shown = seat.ok(&["show", proposal]);

@@ -2,10 +2,10 @@
 
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
+use testutils::fixtures::checks::reports;
+use testutils::world::{Seat, Team, id};
 
 use super::conditions::{condition, guarded, propose};
-use crate::fixtures::checks::reports;
-use crate::world::{Seat, Team, id};
 
 fn check<'a>(proposal: &'a str, more: &[&'a str]) -> Vec<&'a str> {
     [&["check", proposal, "--name", "unit"], more].concat()

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use git_quorum::ledger::{RefProposal, Statement};
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team, World, id};
+use testutils::world::{Seat, Team, World, id};
 
 const MEMBERS: [&str; 5] = ["alice", "bob", "carol", "dave", "robot"];
 

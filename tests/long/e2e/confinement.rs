@@ -1,10 +1,9 @@
-//! The long stories that go with `tests/e2e/confinement.rs`.
+//! The long stories that go with `tests/program/e2e/confinement.rs`.
 
 use serde_json::Value;
-
-use crate::fixtures::checks::reports;
-use crate::fixtures::confinement::{team, watch, with_landlock};
-use crate::world::{Seat, Team, id};
+use testutils::fixtures::checks::reports;
+use testutils::fixtures::confinement::{team, watch, with_landlock};
+use testutils::world::{Seat, Team, id};
 
 fn finding(seat: &Seat) -> Value {
     let diagnosis = seat.ok(&["doctor"]);

@@ -1,14 +1,13 @@
-//! The long stories that go with `tests/e2e/daily.rs`.
+//! The long stories that go with `tests/program/e2e/daily.rs`.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-
-use crate::fixtures::daily::{FOUR, Watching};
-use crate::test_dir::send_signal;
-use crate::world::{Seat, Team, id};
+use testutils::fixtures::daily::{FOUR, Watching};
+use testutils::test_dir::send_signal;
+use testutils::world::{Seat, Team, id};
 
 fn commands(agenda: &Value) -> Vec<&str> {
     let tasks = agenda["tasks"]["shown"].as_array().unwrap().iter();

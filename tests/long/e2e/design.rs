@@ -5,11 +5,10 @@ use std::process::Stdio;
 use git_quorum::charter::Charter;
 use git_quorum::ledger::{AnswerProposal, Ask, Statement};
 use serde_json::Value;
-
-use crate::forge_lab::files::write_ledger;
-use crate::formats::Formats;
-use crate::lab::{Lab, approve, charter, name, prevote};
-use crate::world::{Team, World, id};
+use testutils::forge_lab::files::write_ledger;
+use testutils::formats::Formats;
+use testutils::lab::{Lab, approve, charter, name, prevote};
+use testutils::world::{Team, World, id};
 
 #[test]
 fn members_review_a_design_decision_like_any_proposal() {

@@ -1,7 +1,8 @@
 //! `not_author` holds for whoever proposed the same change before.
 
+use testutils::world::id;
+
 use super::conditions::{condition, guarded, propose};
-use crate::world::id;
 
 #[test]
 fn an_author_cannot_approve_her_code_in_the_proposal_of_another_member() {

@@ -1,6 +1,6 @@
 //! Tests which changes keep their approvals under format 3, after decisions about the same files.
 
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// Files with their contents. Each character is a line, and an empty text deletes the file.
 type Files<'a> = &'a [(&'a str, &'a str)];

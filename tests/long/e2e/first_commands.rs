@@ -3,8 +3,8 @@
 //! The newcomer knows only what the output says. She types the command after `next:`, or else the
 //! first hinted command whose capital words she can fill in.
 
-use crate::fixtures::hints::typed;
-use crate::world::{Seat, Team, World};
+use testutils::fixtures::hints::typed;
+use testutils::world::{Seat, Team, World};
 
 /// The most hints that she follows for one command.
 const MAX_STEPS: usize = 3;

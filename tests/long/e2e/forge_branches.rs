@@ -5,9 +5,8 @@ use std::path::{Path, PathBuf};
 
 use git_quorum::ledger::{Precommit, Statement};
 use serde_json::json;
-
-use crate::lab::{agree, prevote};
-use crate::world::{Seat, Team, id};
+use testutils::lab::{agree, prevote};
+use testutils::world::{Seat, Team, id};
 
 /// Where the ledger lives.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

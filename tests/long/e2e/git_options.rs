@@ -1,9 +1,9 @@
-//! The long stories that go with `tests/e2e/git_options.rs`.
+//! The long stories that go with `tests/program/e2e/git_options.rs`.
 
 use std::path::Path;
 
-use crate::fixtures::git_options::{empty, git, shown, team};
-use crate::world::Seat;
+use testutils::fixtures::git_options::{empty, git, shown, team};
+use testutils::world::Seat;
 
 #[test]
 fn a_command_answers_for_the_repository_that_git_would_use() {

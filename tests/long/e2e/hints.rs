@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/e2e/hints.rs`.
+//! The long stories that go with `tests/program/e2e/hints.rs`.
 
 use serde_json::Value;
-
-use crate::fixtures::hints::{FOUR, follow, says, typed};
-use crate::world::{Seat, Team, id};
+use testutils::fixtures::hints::{FOUR, follow, says, typed};
+use testutils::world::{Seat, Team, id};
 
 #[test]
 fn the_doctor_says_how_git_fetch_brings_the_lanes_without_a_refspec() {

@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/e2e/inbox.rs`.
+//! The long stories that go with `tests/program/e2e/inbox.rs`.
 
 use serde_json::json;
-
-use crate::fixtures::inbox::{FOUR, after, look, tasks};
-use crate::world::{Team, id};
+use testutils::fixtures::inbox::{FOUR, after, look, tasks};
+use testutils::world::{Team, id};
 
 #[test]
 fn waiting_votes_lands_and_renews_and_none_of_that_wakes_a_member() {

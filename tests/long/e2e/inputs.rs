@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/e2e/inputs.rs`.
+//! The long stories that go with `tests/program/e2e/inputs.rs`.
 
 use std::fs;
 use std::fs::File;
@@ -6,8 +6,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use serde_json::json;
-
-use crate::world::{Seat, Team};
+use testutils::world::{Seat, Team};
 
 /// Writes a text as PowerShell's `>` does: UTF-16 with a mark, and line ends of Windows.
 fn save_as_powershell(seat: &Seat, name: &str, text: &str) -> PathBuf {

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 const LINEAR: [&str; 2] = ["--history", "linear"];
 

@@ -6,8 +6,7 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 use serde_json::Value;
-
-use crate::world::{Seat, Team};
+use testutils::world::{Seat, Team};
 
 /// A running `watch --land`, and the kinds of its events.
 struct Watching(Child, Receiver<Value>);

@@ -3,9 +3,8 @@
 use git_quorum::id::Digest;
 use git_quorum::ledger::{Payload, RefProposal, Review, Statement, Verdict, encode, limits, parse};
 use serde_json::json;
-
-use crate::lab::{approve, prevote};
-use crate::world::{Seat, Team, id};
+use testutils::lab::{approve, prevote};
+use testutils::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 const HOSTILE: &str = "a\u{202e}b\u{2066}c\u{200b}d\u{2028}e\u{e0041}f\u{feff}g";
@@ -45,7 +44,7 @@ fn assert_work_goes_on(team: &Team) {
 
 fn entry_of_dave(team: &Team) -> String {
     let dave = team.world.load(&team.server);
-    let tip = dave.tally.dag().tips(&crate::lab::name("dave"))[0];
+    let tip = dave.tally.dag().tips(&testutils::lab::name("dave"))[0];
     let oid = dave.tally.dag().entry(tip).oid.to_string();
     team.world.git(&team.server, &["cat-file", "commit", &oid]) + "\n"
 }
@@ -121,11 +120,11 @@ fn a_malformed_lane_does_not_stop_the_other_members() {
     );
     assert_told(&team, "BAD_LANE");
     // An entry of another ledger, and refs with names that no member can have.
-    let mut other = crate::lab::Lab::in_format(world.format(), &["dave"]);
+    let mut other = testutils::lab::Lab::in_format(world.format(), &["dave"]);
     let genesis = other.ledger;
     other.say(
         "dave",
-        vec![crate::lab::propose_in(world.format(), genesis, 1)],
+        vec![testutils::lab::propose_in(world.format(), genesis, 1)],
     );
     for made in &other.made {
         team.place("dave", world.store(server, "commit", &made.raw));
@@ -262,7 +261,7 @@ fn hostile_texts_are_shown_escaped() {
         state: Digest::new([1; 32]),
         text: format!("{HOSTILE}\n\t{HOSTILE}"),
         title: HOSTILE.to_owned(),
-        to: Some(crate::lab::oid_in(world.format(), 9)),
+        to: Some(testutils::lab::oid_in(world.format(), 9)),
         touches: vec![],
     })];
     let (lie, oid) = world.forge(server, "dave", &[], said);
@@ -352,7 +351,7 @@ fn due_votes_that_exceed_one_entry_go_into_several() {
     let mut say = |statements: Vec<Statement>| {
         let dag = loaded.tally.dag();
         let tip = dag
-            .tips(&crate::lab::name("alice"))
+            .tips(&testutils::lab::name("alice"))
             .first()
             .map_or(dag.find(ledger).unwrap(), |tip| *tip);
         let (id, oid, seq) = (
@@ -360,7 +359,7 @@ fn due_votes_that_exceed_one_entry_go_into_several() {
             dag.entry(tip).oid,
             dag.entry(tip).seq + 1,
         );
-        let member = crate::lab::name("alice");
+        let member = testutils::lab::name("alice");
         let payload = Payload {
             charter: ledger,
             ledger,
@@ -371,7 +370,7 @@ fn due_votes_that_exceed_one_entry_go_into_several() {
             v: git_quorum::charter::Version::LATEST.number,
         };
         let unsigned = encode(&payload, &[oid], 1_700_000_000).unwrap();
-        let raw = crate::lab::sign(&unsigned, "alice");
+        let raw = testutils::lab::sign(&unsigned, "alice");
         let oid = loaded.objects().write_commit(&raw).unwrap();
         loaded.tally.insert(parse(&raw).unwrap(), oid).unwrap();
         (unsigned.id, oid)
@@ -379,7 +378,8 @@ fn due_votes_that_exceed_one_entry_go_into_several() {
     let format = team.world.format();
     let proposals: Vec<_> = (0..MANY)
         .map(|n| {
-            let Statement::Propose(mut proposal) = crate::lab::propose_in(format, ledger, 1) else {
+            let Statement::Propose(mut proposal) = testutils::lab::propose_in(format, ledger, 1)
+            else {
                 panic!()
             };
             proposal.name = format!("refs/heads/b{n}").parse().unwrap();

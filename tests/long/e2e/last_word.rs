@@ -1,9 +1,9 @@
-//! The long stories that go with `tests/e2e/last_word.rs`.
+//! The long stories that go with `tests/program/e2e/last_word.rs`.
 
 use serde_json::{Value, json};
+use testutils::world::{Seat, Team};
 
 use super::conditions::{condition, guarded, propose};
-use crate::world::{Seat, Team};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -1,6 +1,6 @@
 //! Tests the one commit that `propose` makes under linear history.
 
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// A member that decides alone. `--no-approve` keeps a proposal open.
 fn alone() -> Team {

@@ -1,8 +1,9 @@
 //! `-v` and `GIT_QUORUM_LOG` log to standard error, without secrets.
 
+use testutils::world::Team;
+
 use super::conditions::guarded;
 use super::rate_limits::Host;
-use crate::world::Team;
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -46,7 +47,7 @@ fn the_log_has_no_secret_of_an_address_a_setting_a_variable_or_an_argument() {
     alice.git(&["config", "http.extraHeader", "X-Token: hunter2"]);
     alice.commit("greeting", "hello");
     let (data, mut log) = alice.noted(&["-vvv", "propose", "-m", "hello", "--remote", &url]);
-    let proposal = crate::world::id(&data);
+    let proposal = testutils::world::id(&data);
     let run = [
         "-vvv",
         "check",

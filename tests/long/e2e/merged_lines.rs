@@ -4,10 +4,9 @@
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement};
 use serde_json::json;
-
-use crate::forgery::{merge_like, tests_pass};
-use crate::lab::prevote;
-use crate::world::{Seat, Team, id};
+use testutils::forgery::{merge_like, tests_pass};
+use testutils::lab::prevote;
+use testutils::world::{Seat, Team, id};
 
 const THREE: [&str; 3] = ["alice", "bob", "carol"];
 const FILE: &str = "src/list";

@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/e2e/`.
+//! The long stories that go with `tests/program/e2e/`.
 #![cfg(unix)]
 
 mod audit;

@@ -2,22 +2,19 @@
 //! members push.
 
 use serde_json::json;
-
-use crate::world::Team;
+use testutils::world::Team;
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
-impl Team {
-    /// Makes a ref on the server, with the server's main as its value.
-    fn put(&self, name: &str) {
-        self.world
-            .git(&self.server, &["update-ref", name, "refs/heads/main"]);
-    }
+/// Makes a ref on the server, with the server's main as its value.
+fn put_ref(team: &Team, name: &str) {
+    team.world
+        .git(&team.server, &["update-ref", name, "refs/heads/main"]);
+}
 
-    fn refs(&self) -> String {
-        let args = ["for-each-ref", "--format=%(refname) %(objectname)"];
-        self.world.git(&self.server, &args)
-    }
+fn server_refs(team: &Team) -> String {
+    let args = ["for-each-ref", "--format=%(refname) %(objectname)"];
+    team.world.git(&team.server, &args)
 }
 
 #[test]
@@ -25,7 +22,7 @@ fn a_vote_reaches_its_own_lane_and_the_misleading_ref_is_named() {
     let team = Team::new(&MEMBERS);
     let lane = team.ledger_ref("lane/bob");
     for place in ["refs/heads/", "refs/tags/", "refs/remotes/", "refs/"] {
-        team.put(&format!("{place}{lane}"));
+        put_ref(&team, &format!("{place}{lane}"));
     }
     let main = team.world.git(&team.server, &["rev-parse", "main"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -39,7 +36,11 @@ fn a_vote_reaches_its_own_lane_and_the_misleading_ref_is_named() {
         "{shown}"
     );
     let caught = format!("refs/heads/{lane} {main}");
-    assert!(team.refs().contains(&caught), "{}", team.refs());
+    assert!(
+        server_refs(&team).contains(&caught),
+        "{}",
+        server_refs(&team)
+    );
 
     let (_, noted) = bob.noted(&["sync"]);
     let remove = format!("git push origin --delete refs/heads/{lane}");
@@ -56,7 +57,7 @@ fn a_vote_reaches_its_own_lane_and_the_misleading_ref_is_named() {
     let (_, noted) = bob.noted(&["sync"]);
     assert_eq!(noted, "");
     // The real lane was there all the time.
-    assert!(team.refs().contains(&lane));
+    assert!(server_refs(&team).contains(&lane));
 }
 
 #[test]
@@ -64,7 +65,7 @@ fn a_branch_is_created_by_its_decision_beside_a_misleading_ref() {
     let team = Team::protecting(&MEMBERS, "refs/heads/release/*");
     let release = "refs/heads/release/1";
     let caught = format!("refs/heads/{release}");
-    team.put(&caught);
+    put_ref(&team, &caught);
     let alice = &team.seats[0];
     let commit = alice.commit("one", "one");
     let proposed = alice.ok(&["propose", "--onto", release, "-m", "Release one"]);
@@ -75,7 +76,7 @@ fn a_branch_is_created_by_its_decision_beside_a_misleading_ref() {
     team.settle(id);
     let landed = alice.ok(&["land", id]);
     assert_eq!(landed["landed"][0]["ref"], json!(release));
-    let refs = team.refs();
+    let refs = server_refs(&team);
     assert!(refs.contains(&format!("{release} {commit}")), "{refs}");
     assert!(!refs.contains(&format!("{caught} {commit}")), "{refs}");
     let verified = alice.ok(&["verify", "--backed"]);
@@ -100,10 +101,14 @@ fn a_branch_is_created_by_its_decision_beside_a_misleading_ref() {
             .map(str::to_owned)
             .collect::<Vec<_>>()
     };
-    assert_eq!(main_refs(&team.refs()), main_refs(&refs), "nothing moved");
+    assert_eq!(
+        main_refs(&server_refs(&team)),
+        main_refs(&refs),
+        "nothing moved"
+    );
     alice.git(&["push", "-q", "origin", "--delete", &caught]);
     alice.ok(&["land", id]);
-    assert!(!team.refs().contains(release));
+    assert!(!server_refs(&team).contains(release));
 }
 
 #[test]
@@ -157,7 +162,7 @@ fn the_printed_diff_shows_the_proposal_whatever_tags_others_push() {
     let to = team.seats[0].git(&["rev-parse", "HEAD"]);
     // Git prefers a tag with the name of a short id. These tags lead to an old commit.
     for digits in [7, 12] {
-        team.put(&format!("refs/tags/{}", &to[..digits]));
+        put_ref(&team, &format!("refs/tags/{}", &to[..digits]));
     }
     let bob = &team.seats[1];
     bob.sync();

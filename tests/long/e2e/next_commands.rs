@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use crate::fixtures::hints::typed;
-use crate::test_dir::TestDir;
-use crate::world::{Seat, Team, id};
+use testutils::fixtures::hints::typed;
+use testutils::test_dir::TestDir;
+use testutils::world::{Seat, Team, id};
 
 /// What a user writes for the words in capitals.
 const FILLED: [(&str, &str); 5] = [

@@ -1,8 +1,7 @@
 //! Tests what `propose` does about overrides and objections.
 
 use serde_json::json;
-
-use crate::world::{Team, id};
+use testutils::world::{Team, id};
 
 #[test]
 fn only_a_holder_proposes_with_an_override_and_a_stacked_change_keeps_it() {

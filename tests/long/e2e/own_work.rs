@@ -1,8 +1,7 @@
 //! Tests that `checkout` keeps the way back, and that `withdraw` keeps its reason.
 
 use serde_json::Value;
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 fn check_out(seat: &Seat, proposal: &str) -> Value {
     serde_json::from_str(&seat.run(&["checkout", proposal, "--json"]).out).unwrap()

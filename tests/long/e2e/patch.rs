@@ -3,8 +3,7 @@
 use std::process::{Command, Stdio};
 
 use serde_json::json;
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// A team in which only Alice has a seat, so that no proposal is decided.
 fn lone_author() -> Team {

@@ -5,8 +5,8 @@ use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use crate::fixtures::daily::Watching;
-use crate::world::{Seat, Team};
+use testutils::fixtures::daily::Watching;
+use testutils::world::{Seat, Team};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

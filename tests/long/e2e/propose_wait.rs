@@ -6,8 +6,7 @@ use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-
-use crate::world::{Run, Seat, Team, World, id};
+use testutils::world::{Run, Seat, Team, World, id};
 
 const WAIT: [&str; 4] = ["propose", "--wait", "--timeout", "0"];
 

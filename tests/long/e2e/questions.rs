@@ -1,8 +1,7 @@
 //! Tests questions and answers, and that nobody approves a charter without having seen it.
 
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// A team that has asked where it keeps recipes.
 fn asked() -> Team {

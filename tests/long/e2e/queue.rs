@@ -1,11 +1,10 @@
-//! The long stories that go with `tests/e2e/queue.rs`.
+//! The long stories that go with `tests/program/e2e/queue.rs`.
 
 use git_quorum::id::Oid;
 use git_quorum::ledger::{RefProposal, Statement};
 use git_quorum::store::RenewalCommit;
 use serde_json::json;
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/e2e/quoting.rs`.
+//! The long stories that go with `tests/program/e2e/quoting.rs`.
 
 use serde_json::json;
-
-use crate::fixtures::quoting::{FORGED, ID, NAME, ROWS, TEXT, TITLE, assert_not_forged};
-use crate::world::{Seat, Team, id};
+use testutils::fixtures::quoting::{FORGED, ID, NAME, ROWS, TEXT, TITLE, assert_not_forged};
+use testutils::world::{Seat, Team, id};
 
 /// Proposes a file whose name, author and subject are hostile, and lets the members judge it.
 fn hostile_proposal(team: &Team) -> String {

@@ -5,7 +5,7 @@ use std::net::{TcpListener, TcpStream};
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
 
-use crate::world::{Seat, Team, World};
+use testutils::world::{Seat, Team, World};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -2,8 +2,7 @@
 //! gate. A new charter protects the tag by a pattern. A clone also has work that has not landed.
 
 use serde_json::json;
-
-use crate::world::{Seat, Team};
+use testutils::world::{Seat, Team};
 
 /// Lets the members approve, sync and land what the first one proposed.
 fn decide(team: &Team, proposal: &str) {

@@ -3,8 +3,9 @@
 
 use std::fs;
 
+use testutils::world::{Seat, Team, id};
+
 use super::rate_limits::Host;
-use crate::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

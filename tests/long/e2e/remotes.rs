@@ -1,8 +1,7 @@
-//! The long stories that go with `tests/e2e/remotes.rs`.
+//! The long stories that go with `tests/program/e2e/remotes.rs`.
 
 use serde_json::Value;
-
-use crate::world::{Run, Seat, Team};
+use testutils::world::{Run, Seat, Team};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -3,8 +3,7 @@
 use git_quorum::id::EntryId;
 use git_quorum::ledger::{RefProposal, Statement};
 use serde_json::json;
-
-use crate::world::{Team, id};
+use testutils::world::{Team, id};
 
 const THREE: [&str; 3] = ["alice", "bob", "carol"];
 

@@ -5,8 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::json;
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -58,7 +57,7 @@ fn a_member_works_in_two_clones_at_once() {
         assert_eq!(other.state(&proposal), "decided");
         let loaded = team.world.load(&team.server);
         assert_eq!(
-            loaded.tally.dag().tips(&crate::lab::name("bob")).len(),
+            loaded.tally.dag().tips(&testutils::lab::name("bob")).len(),
             1,
             "the fork is joined"
         );

@@ -1,8 +1,7 @@
 //! What the ledger shows about reviewers, and spot checks.
 
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

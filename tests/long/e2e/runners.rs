@@ -1,7 +1,7 @@
 //! Commands that start through `quorum.runner`. A script stands in for Docker.
 
-use crate::fixtures::checks::reports;
-use crate::world::Team;
+use testutils::fixtures::checks::reports;
+use testutils::world::Team;
 
 /// Takes the options of `docker run`. It needs the user's context, and passes on only the variables
 /// of `-e`. It hides the clone's objects, as a container does.

@@ -1,8 +1,8 @@
-//! The long stories that go with `tests/e2e/running.rs`.
+//! The long stories that go with `tests/program/e2e/running.rs`.
 
-use crate::fixtures::checks::reports;
-use crate::fixtures::running::{FOUR, team, watch};
-use crate::world::{Seat, Team, id};
+use testutils::fixtures::checks::reports;
+use testutils::fixtures::running::{FOUR, team, watch};
+use testutils::world::{Seat, Team, id};
 
 #[test]
 fn only_as_many_holders_run_as_are_needed_until_one_stays_silent() {

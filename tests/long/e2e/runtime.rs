@@ -1,9 +1,9 @@
-//! The long stories that go with `tests/e2e/runtime.rs`.
+//! The long stories that go with `tests/program/e2e/runtime.rs`.
 
 use std::time::{Duration, Instant};
 
-use crate::fixtures::runtime::{FOUR, tasks, text};
-use crate::world::{Seat, Team, id};
+use testutils::fixtures::runtime::{FOUR, tasks, text};
+use testutils::world::{Seat, Team, id};
 
 fn propose(seat: &Seat, file: &str, text: &str) -> String {
     seat.git(&["fetch", "-q", "origin"]);

@@ -2,8 +2,7 @@
 //! killed and starts again. The key never contradicts itself, and work continues.
 
 use serde_json::json;
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

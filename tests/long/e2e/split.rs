@@ -3,9 +3,8 @@
 use git_quorum::consensus::State;
 use git_quorum::ledger::Verdict;
 use serde_json::{Value, json};
-
-use crate::lab::{approve, prevote, review};
-use crate::world::{Team, id};
+use testutils::lab::{approve, prevote, review};
+use testutils::world::{Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -202,7 +201,7 @@ fn the_charter_changes_while_a_slot_is_open() {
     let seen = team.seats[0].git(&["rev-parse", &team.ledger_ref("remote/origin/dave")]);
     let loaded = team.world.load(&team.server);
     let dag = loaded.tally.dag();
-    let tip = dag.entry(dag.tips(&crate::lab::name("dave"))[0]).id;
+    let tip = dag.entry(dag.tips(&testutils::lab::name("dave"))[0]).id;
     let said = vec![review(open.parse().unwrap(), Verdict::Reject)];
     let charter = dag
         .lineage(loaded.tally.charter_in_force())

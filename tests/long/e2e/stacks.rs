@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// Commits a file on what is checked out, and proposes that.
 fn go_on(seat: &Seat, file: &str, options: &[&str]) -> Value {

@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/e2e/story.rs`.
+//! The long stories that go with `tests/program/e2e/story.rs`.
 
 use serde_json::json;
-
-use crate::fixtures::story::tell;
-use crate::world::{Daemon, Seat, Team, World, id};
+use testutils::fixtures::story::tell;
+use testutils::world::{Daemon, Seat, Team, World, id};
 
 #[test]
 fn the_whole_story_over_a_daemon() {

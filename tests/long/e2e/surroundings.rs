@@ -1,11 +1,11 @@
-//! The long stories that go with `tests/e2e/surroundings.rs`.
+//! The long stories that go with `tests/program/e2e/surroundings.rs`.
 
 use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value, json};
+use testutils::world::{Seat, Team, World, id};
 
 use super::story::Look;
-use crate::world::{Seat, Team, World, id};
 
 #[test]
 fn the_error_names_what_a_repository_lacks() {
@@ -187,7 +187,7 @@ fn verify_tells_a_local_branch_from_the_one_of_the_server() {
     alice.git(&["checkout", "-q", "--detach", "origin/main"]);
     let middle = alice.commit("one", "one");
     alice.commit("two", "two");
-    let proposal = crate::world::id(&alice.ok(&["propose", "-m", "two commits"]));
+    let proposal = testutils::world::id(&alice.ok(&["propose", "-m", "two commits"]));
     team.seats[1..]
         .iter()
         .for_each(|seat| drop(seat.approve(&proposal)));

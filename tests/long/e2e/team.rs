@@ -1,13 +1,12 @@
-//! The long stories that go with `tests/e2e/team.rs`.
+//! The long stories that go with `tests/program/e2e/team.rs`.
 
 use std::fs;
 use std::path::Path;
 
 use serde_json::{Value, json};
-
-use crate::fixtures::hints::follow;
-use crate::fixtures::team::{NEW, app, seats};
-use crate::world::{Seat, id};
+use testutils::fixtures::hints::follow;
+use testutils::fixtures::team::{NEW, app, seats};
+use testutils::world::{Seat, id};
 
 const REMOVE: [&str; 5] = ["team", "remove", "bob", "--as", "alice"];
 

@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/e2e/timeouts.rs`.
+//! The long stories that go with `tests/program/e2e/timeouts.rs`.
 #![cfg(target_os = "linux")]
 
 use std::fs;
@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use crate::world::{Seat, Team, script_args};
+use testutils::world::{Seat, Team, script_args};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -83,7 +83,7 @@ fn a_slow_fetch_takes_longer_than_the_timeout() {
     };
     let numbers = (0..2000_u64).map(|n| n.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_string());
     alice.commit("large", &numbers.collect::<String>());
-    let proposal = crate::world::id(&alice.ok(&["propose", "-m", "large"]));
+    let proposal = testutils::world::id(&alice.ok(&["propose", "-m", "large"]));
     let throttle = r#"git upload-pack "$@" | while dd bs=500 count=1 of="$HOME/piece" 2>/dev/null &&
 test -s "$HOME/piece"; do cat "$HOME/piece"; sleep 0.1; done"#;
     serve(bob, "uploadpack", throttle);
@@ -119,7 +119,7 @@ fn a_wait_whose_timeout_cuts_a_push_short_says_so() {
     let team = Team::with_seats(&FOUR, 1);
     let alice = &team.seats[0];
     alice.commit("code", "fine");
-    let proposal = crate::world::id(&alice.ok(&["propose", "--local", "-m", "Code"]));
+    let proposal = testutils::world::id(&alice.ok(&["propose", "--local", "-m", "Code"]));
     team.world
         .script(team.server.join("hooks/pre-receive"), "sleep 100");
     for command in [["wait", proposal.as_str()], ["next", "--wait"]] {

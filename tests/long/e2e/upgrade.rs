@@ -5,8 +5,7 @@ use std::path::Path;
 use git_quorum::charter::{Charter, ProposedCharter, Version};
 use git_quorum::ledger::{CharterProposal, Statement};
 use git_quorum::store::{Trust, load_from_tips};
-
-use crate::world::{Seat, Team, World, id};
+use testutils::world::{Seat, Team, World, id};
 
 /// Lets the first two seats decide a proposal of the first one.
 fn decide(team: &Team, proposal: &str) {
@@ -140,7 +139,7 @@ fn a_vote_of_the_old_version_loses_against_a_machine_that_went_on() {
             assert!(entry.statements.is_empty());
         }
     }
-    assert_eq!(dag.tips(&crate::lab::name("carol")).len(), 1);
+    assert_eq!(dag.tips(&testutils::lab::name("carol")).len(), 1);
     team.sync(1);
     team.assert_honest();
 }

@@ -1,8 +1,7 @@
-//! The long stories that go with `tests/e2e/values.rs`.
+//! The long stories that go with `tests/program/e2e/values.rs`.
 
 use serde_json::json;
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

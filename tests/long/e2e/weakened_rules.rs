@@ -1,8 +1,7 @@
 //! A person without a vote holds a requirement, and agents change the charter.
 
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// Alice decides alone. Sola is a person without a vote, with the role `owner`.
 fn team() -> (Team, Seat) {

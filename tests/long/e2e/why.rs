@@ -6,8 +6,7 @@ use std::fs;
 use git_quorum::audit::{History, arrivals};
 use git_quorum::id::Oid;
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 /// Proposes what is checked out, and lets everybody decide and land it.
 fn decide(team: &Team, title: &str) -> String {

@@ -1,11 +1,11 @@
-//! The long stories that go with `tests/e2e/withdrawn.rs`.
+//! The long stories that go with `tests/program/e2e/withdrawn.rs`.
 
 use git_quorum::ledger::{RefProposal, Withdraw};
 use serde_json::json;
+use testutils::fixtures::checks::reports;
+use testutils::world::{Seat, Team, id};
 
 use super::conditions::{guarded, propose};
-use crate::fixtures::checks::reports;
-use crate::world::{Seat, Team, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -1,7 +1,7 @@
 //! Tests many writers at the same time. None waits for another one, or fails because of another
 //! one.
 
-use crate::world::Team;
+use testutils::world::Team;
 
 const WRITERS: [&str; 8] = ["a", "b", "c", "d", "e", "f", "g", "h"];
 const ENTRIES: usize = 25;
@@ -10,7 +10,7 @@ const ENTRIES: usize = 25;
 fn eight_processes_push_two_hundred_entries_and_none_is_retried() {
     let team = Team::new(&WRITERS);
     let proposal = team.seats[0].ok(&["propose", "-m", "x", "--delete", "--no-approve"]);
-    let proposal = crate::world::id(&proposal);
+    let proposal = testutils::world::id(&proposal);
     team.sync(1);
     let (accepted, tried_so_far) = (team.world.accepted(&team.server), tried(&team));
     std::thread::scope(|scope| {
@@ -36,7 +36,7 @@ fn eight_processes_push_two_hundred_entries_and_none_is_retried() {
     assert_eq!(loaded.tally.dag().entries().len(), all + 2);
     for member in WRITERS {
         assert_eq!(
-            loaded.tally.dag().tips(&crate::lab::name(member)).len(),
+            loaded.tally.dag().tips(&testutils::lab::name(member)).len(),
             1,
             "no lane is forked"
         );
@@ -75,7 +75,7 @@ fn two_processes_of_one_clone_cannot_harm_the_lane() {
         }
     });
     let loaded = team.world.load(&team.server);
-    let tips = loaded.tally.dag().tips(&crate::lab::name("alice"));
+    let tips = loaded.tally.dag().tips(&testutils::lab::name("alice"));
     assert_eq!(tips.len(), 1, "one after the other, without a fork");
     assert_eq!(loaded.tally.dag().entry(tips[0]).seq, 2 + 16);
     alice.git(&["fsck", "--strict", "--no-dangling"]);

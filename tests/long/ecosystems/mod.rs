@@ -10,9 +10,8 @@ use std::fs;
 use std::path::Path;
 
 use serde::Deserialize;
-
-use crate::fixtures::solo::{PANEL, Solo};
-use crate::needs::present;
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::needs::present;
 
 /// The variables of the machine that toolchains and downloads need.
 const INHERITED: [&str; 8] = [

@@ -1,8 +1,7 @@
-//! The long stories that go with `tests/evidence/checkpoint.rs`.
+//! The long stories that go with `tests/program/evidence/checkpoint.rs`.
 
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team};
+use testutils::world::{Seat, Team};
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

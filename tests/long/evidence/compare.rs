@@ -1,14 +1,13 @@
-//! The long stories that go with `tests/evidence/compare.rs`.
+//! The long stories that go with `tests/program/evidence/compare.rs`.
 
 use std::path::{Path, PathBuf};
 
 use git_quorum::id::EntryId;
 use git_quorum::ledger::{Statement, Verdict};
 use serde_json::{Value, json};
-
-use crate::fixtures::evidence::files;
-use crate::lab::{approve, prevote, review};
-use crate::world::{Seat, Team};
+use testutils::fixtures::evidence::files;
+use testutils::lab::{approve, prevote, review};
+use testutils::world::{Seat, Team};
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

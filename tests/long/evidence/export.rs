@@ -1,12 +1,11 @@
-//! The long stories that go with `tests/evidence/export.rs`.
+//! The long stories that go with `tests/program/evidence/export.rs`.
 
 use std::path::{Path, PathBuf};
 
 use git_quorum::id::Digest;
 use serde_json::{Value, json};
-
-use crate::fixtures::evidence::files;
-use crate::world::{Team, id};
+use testutils::fixtures::evidence::files;
+use testutils::world::{Team, id};
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -10,11 +10,11 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, Weak};
 
 use serde_json::Value;
+use testutils::formats::Formats;
+use testutils::verifier::{VERIFIER, printed, python};
+use testutils::world::{Seat, World};
 
 use super::example::{own_sources, replay};
-use crate::verifier::{VERIFIER, printed, python};
-use crate::world::formats::Formats;
-use crate::world::{Seat, World};
 
 /// The steps of the short history.
 const STEPS: usize = 60;

@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/evidence/`.
+//! The long stories that go with `tests/program/evidence/`.
 #![cfg(unix)]
 
 mod checkpoint;

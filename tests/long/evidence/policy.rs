@@ -1,8 +1,7 @@
 //! Evidence under format version 3: cherry-picks, renewals by others, overrides and objections.
 
 use serde_json::{Value, json};
-
-use crate::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, id};
 
 const THREE: [&str; 3] = ["alice", "bob", "carol"];
 

@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
+use testutils::fixtures::evidence::files;
+use testutils::formats::Formats;
+use testutils::world::{Run, Seat, Team, World, assert_clean};
 
 use super::history::{Replayed, replayed};
-use crate::fixtures::evidence::files;
-use crate::world::formats::Formats;
-use crate::world::{Run, Seat, Team, World, assert_clean};
 
 /// Something that must not go unnoticed.
 struct Tampering {
@@ -168,8 +168,8 @@ const TABLE: &[Tampering] = &[
             let genesis = format!("{}/genesis", scene.ledger_refs());
             let raw = scene.git(&["cat-file", "commit", &genesis]) + "\n";
             let (anna, other) = (
-                crate::lab::public_key("anna"),
-                crate::lab::public_key("eve"),
+                testutils::lab::public_key("anna"),
+                testutils::lab::public_key("eve"),
             );
             let altered = raw.replace(&anna.to_string(), &other.to_string());
             assert_ne!(raw, altered);
@@ -248,7 +248,7 @@ const TABLE: &[Tampering] = &[
         what: "a certificate has the charter of somebody else",
         act: |scene| {
             scene.forge_certificate(&|certificate| {
-                let key = crate::lab::public_key("eve").to_string();
+                let key = testutils::lab::public_key("eve").to_string();
                 certificate["charter"]["members"][0]["key"] = json!(key);
             })
         },

@@ -3,10 +3,11 @@
 #[path = "../../../src/service/simulator/truth/log.rs"]
 mod log;
 
+use testutils::fixtures::bypass::slip;
+use testutils::rng::{Rng, cases};
+use testutils::world::{Team, id};
+
 use self::log::Log;
-use crate::fixtures::bypass::slip;
-use crate::rng::{Rng, cases};
-use crate::world::{Team, id};
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use crate::session::{Block, Step, blocks, page, run_steps};
-use crate::test_dir::TestDir;
+use testutils::session::{Block, Step, blocks, page, run_steps};
+use testutils::test_dir::TestDir;
 
 const PAGE: &str = "docs/reference/troubleshooting.md";
 

@@ -4,9 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
-
-use crate::lab::{Lab, propose_in};
-use crate::world::{Seat, Team};
+use testutils::lab::{Lab, propose_in};
+use testutils::world::{Seat, Team};
 
 /// A ledger with one landed decision, and a complete clone.
 struct Site {

@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/false_decisions/`.
+//! The long stories that go with `tests/program/false_decisions/`.
 #![cfg(unix)]
 
 mod clones;

@@ -8,9 +8,8 @@ use git_quorum::consensus::{agreement_statement, pre_authentication_encoding};
 use git_quorum::id::{Digest, EntryId};
 use git_quorum::ledger::{Precommit, RefProposal, Round, Statement, Verdict};
 use serde_json::json;
-
-use crate::lab::{approve, name, prevote, review, signing_key};
-use crate::world::{Seat, Team, id};
+use testutils::lab::{approve, name, prevote, review, signing_key};
+use testutils::world::{Seat, Team, id};
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -4,10 +4,9 @@
 use ed25519_dalek::Signer as _;
 use git_quorum::id::LedgerNonce;
 use git_quorum::ledger::{Precommit, RejectReason, Round, Statement, encode, parse, signed_data};
-
-use crate::fixtures::false_decisions::FOUR;
-use crate::lab::*;
-use crate::world::{Seat, World};
+use testutils::fixtures::false_decisions::FOUR;
+use testutils::lab::*;
+use testutils::world::{Seat, World};
 
 fn twins() -> [Lab; 2] {
     [1, 2].map(|n| Lab::found_with(LedgerNonce::new([n; 16]), "a", charter(&FOUR)))

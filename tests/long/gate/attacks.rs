@@ -1,8 +1,8 @@
-//! The long stories that go with `tests/gate/attacks.rs`.
+//! The long stories that go with `tests/program/gate/attacks.rs`.
 
-use crate::formats::Formats;
-use crate::lab::*;
-use crate::server::*;
+use testutils::formats::Formats;
+use testutils::lab::*;
+use testutils::server::*;
 
 #[test]
 fn no_option_of_git_push_bypasses_the_gate() {

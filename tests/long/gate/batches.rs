@@ -1,10 +1,9 @@
-//! The long stories that go with `tests/gate/batches.rs`.
+//! The long stories that go with `tests/program/gate/batches.rs`.
 
 use git_quorum::id::Oid;
 use git_quorum::ledger::RefProposal;
-
-use crate::fixtures::gate::batches::Waiting;
-use crate::server::*;
+use testutils::fixtures::gate::batches::Waiting;
+use testutils::server::*;
 
 const FALSE_BATCH: &str = "the proposals that it carries is not what its commits say";
 
@@ -88,7 +87,7 @@ fn a_reverted_change_does_not_return_with_another_proposal() {
 #[test]
 fn an_edit_is_not_merged_into_a_file_that_changed_since() {
     let lines = "1\n2\n3\n4\n5\n6\n7\n8\n9\n";
-    let mut site = Site::bare(crate::lab::charter(&FOUR), &[]);
+    let mut site = Site::bare(testutils::lab::charter(&FOUR), &[]);
     let first = site.commit(&[], lines);
     let (main, genesis) = (format!("{first}:{MAIN}"), site.genesis());
     site.accepted(&[&main]);

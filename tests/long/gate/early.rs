@@ -1,12 +1,11 @@
-//! The long stories that go with `tests/gate/early.rs`.
+//! The long stories that go with `tests/program/gate/early.rs`.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use git_quorum::id::Oid;
-
-use crate::lab::*;
-use crate::server::*;
+use testutils::lab::*;
+use testutils::server::*;
 
 /// Every file of the server, with its bytes.
 fn whole(site: &Site) -> BTreeMap<PathBuf, Vec<u8>> {

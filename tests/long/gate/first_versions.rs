@@ -3,9 +3,8 @@
 use git_quorum::charter::Policy;
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement, Withdraw, limits};
-
-use crate::lab::charter;
-use crate::server::*;
+use testutils::lab::charter;
+use testutils::server::*;
 
 fn site() -> (Site, Oid) {
     Site::with(charter(&FOUR).with_policy(Policy::default()).unwrap(), &[])

@@ -6,9 +6,8 @@ use git_quorum::ledger::{
     CharterProposal, ForgeStatement, PullRequest, Receipt, RefProposal, Statement,
 };
 use serde_json::json;
-
-use crate::lab::{charter, edited, in_version_3, name, withdraw};
-use crate::server::*;
+use testutils::lab::{charter, edited, in_version_3, name, withdraw};
+use testutils::server::*;
 
 /// Returns a site of version 3 whose gate lands decisions, and the value of main.
 fn direct_site() -> (Site, Oid) {

@@ -1,7 +1,7 @@
-//! The long stories that go with `tests/gate/forges.rs`.
+//! The long stories that go with `tests/program/gate/forges.rs`.
 
-use crate::fixtures::gate::forges::{hosted, on_server};
-use crate::server::*;
+use testutils::fixtures::gate::forges::{hosted, on_server};
+use testutils::server::*;
 
 #[test]
 fn on_each_forge_main_moves_only_by_entries_that_the_server_holds() {

@@ -1,9 +1,9 @@
-//! The long stories that go with `tests/gate/landing.rs`.
+//! The long stories that go with `tests/program/gate/landing.rs`.
 
-use crate::fixtures::gate::landing::{Landing, check_out};
-use crate::formats::Formats;
-use crate::lab::*;
-use crate::server::*;
+use testutils::fixtures::gate::landing::{Landing, check_out};
+use testutils::formats::Formats;
+use testutils::lab::*;
+use testutils::server::*;
 
 #[test]
 fn a_removed_working_tree_of_the_server_is_forgotten_as_the_refusal_says() {

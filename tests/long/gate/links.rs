@@ -1,8 +1,8 @@
-//! The long stories that go with `tests/gate/links.rs`.
+//! The long stories that go with `tests/program/gate/links.rs`.
 
-use crate::fixtures::gate::links::{link, refused_everywhere};
-use crate::lab::*;
-use crate::server::*;
+use testutils::fixtures::gate::links::{link, refused_everywhere};
+use testutils::lab::*;
+use testutils::server::*;
 
 fn write(site: &Site, name: &str, text: &str) {
     let path = site.server().join(name);

@@ -1,14 +1,13 @@
-//! The long stories that go with `tests/gate/load.rs`.
+//! The long stories that go with `tests/program/gate/load.rs`.
 
 use std::collections::BTreeSet;
 
 use git_quorum::charter::Charter;
 use git_quorum::id::{Digest, EntryId};
 use git_quorum::ledger::{Review, Statement, Verdict};
-
-use crate::fixtures::gate::load::{proposing, start, times, trace};
-use crate::lab::*;
-use crate::server::*;
+use testutils::fixtures::gate::load::{proposing, start, times, trace};
+use testutils::lab::*;
+use testutils::server::*;
 
 /// A charter with this many voting members.
 fn crowd(count: usize) -> (Vec<String>, Charter) {

@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/gate/meanwhile.rs`.
+//! The long stories that go with `tests/program/gate/meanwhile.rs`.
 
 use git_quorum::id::Oid;
-
-use crate::lab::*;
-use crate::server::*;
+use testutils::lab::*;
+use testutils::server::*;
 
 /// A command of a push: the old value that the client expects, the new one, and the ref.
 type Command<'a> = (Option<Oid>, Option<Oid>, &'a str);

@@ -1,8 +1,7 @@
-//! The long stories that go with `tests/gate/merged_lines.rs`.
+//! The long stories that go with `tests/program/gate/merged_lines.rs`.
 
 use git_quorum::lines::{FILE_BYTES, TOTAL_BYTES};
-
-use crate::fixtures::gate::merged_lines::{DIFFERS, Shared};
+use testutils::fixtures::gate::merged_lines::{DIFFERS, Shared};
 
 /// The bytes of a file before its tail.
 const FIVE_LINES: usize = 10;

@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/gate/`.
+//! The long stories that go with `tests/program/gate/`.
 
 mod attacks;
 mod batches;

@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/gate/names.rs`.
+//! The long stories that go with `tests/program/gate/names.rs`.
 
 use git_quorum::id::Oid;
-
-use crate::lab::*;
-use crate::server::*;
+use testutils::lab::*;
+use testutils::server::*;
 
 /// Checks that the gate refuses this name, alone and beside another ref, in atomic and other
 /// pushes. Git sends a deletion only if it sees the ref, so the deletion is sent directly.

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt as _;
 use std::process::Output;
 
-use crate::server::*;
+use testutils::server::*;
 
 /// The group that shares the repository, and two of its members.
 const GROUP: u32 = 54_320;

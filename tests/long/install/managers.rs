@@ -4,9 +4,8 @@
 use std::path::PathBuf;
 
 use Manager::{Husky, Lefthook, PreCommit, Prek};
-
-use crate::fixtures::install::bench::{Bench, Tree, assert_same};
-use crate::needs::present;
+use testutils::fixtures::install::bench::{Bench, Tree, assert_same};
+use testutils::needs::present;
 
 /// A manager of hooks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/install/`.
+//! The long stories that go with `tests/program/install/`.
 #![cfg(unix)]
 
 mod managers;

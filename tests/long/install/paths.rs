@@ -1,7 +1,7 @@
-//! The long stories that go with `tests/install/paths.rs`.
+//! The long stories that go with `tests/program/install/paths.rs`.
 
-use crate::fixtures::install::bench::{Bench, assert_same};
-use crate::fixtures::install::paths::check;
+use testutils::fixtures::install::bench::{Bench, assert_same};
+use testutils::fixtures::install::paths::check;
 
 #[test]
 fn a_tracked_hooks_directory_stays_unchanged_and_its_hooks_still_run() {

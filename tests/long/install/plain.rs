@@ -1,8 +1,8 @@
-//! The long stories that go with `tests/install/plain.rs`.
+//! The long stories that go with `tests/program/install/plain.rs`.
 
-use crate::fixtures::install::bench::{Bench, Tree, assert_same};
-use crate::fixtures::install::plain::check;
-use crate::needs::newer_git;
+use testutils::fixtures::install::bench::{Bench, Tree, assert_same};
+use testutils::fixtures::install::plain::check;
+use testutils::needs::newer_git;
 
 #[test]
 fn existing_hooks_run_with_their_own_names_arguments_and_input() {
@@ -42,7 +42,7 @@ fn links_programs_and_scripts_in_other_languages_run_where_they_are() {
         let binary = std::fs::read("/usr/bin/true")
             .or_else(|_| std::fs::read("/bin/true"))
             .unwrap();
-        crate::world::write_program(&bench.git_dir().join("hooks/pre-push"), binary);
+        testutils::world::write_program(&bench.git_dir().join("hooks/pre-push"), binary);
         check(&bench, &["post-commit"]);
 
         std::fs::remove_file(bench.git_dir().join("hooks/pre-push")).unwrap();

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::fixtures::released::{RELEASES, released};
-use crate::world::World;
+use testutils::fixtures::released::{RELEASES, released};
+use testutils::world::World;
 
 /// The id of no entry.
 const NO_ENTRY: &str = "0000000000000000000000000000000000000000000000000000000000000000";

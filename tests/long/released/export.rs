@@ -1,7 +1,8 @@
 //! Today's program imports a panel that an earlier release has exported.
 
+use testutils::fixtures::solo::Solo;
+
 use super::panel::{extract, in_namespaces};
-use crate::fixtures::solo::Solo;
 
 #[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
@@ -13,6 +14,12 @@ fn an_old_export_is_imported_and_lands_its_open_change_and_a_new_one() {
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn an_export_of_0_5_0_is_imported_and_lands_its_open_change_and_a_new_one() {
     in_namespaces(|| import_and_land("68018691"));
+}
+
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn an_export_of_0_6_0_is_imported_and_lands_its_open_change_and_a_new_one() {
+    in_namespaces(|| import_and_land("adc4772c"));
 }
 
 fn import_and_land(release: &str) {

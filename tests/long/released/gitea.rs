@@ -7,9 +7,8 @@ use std::path::PathBuf;
 use std::process::{Child, Command};
 
 use serde_json::{Value, json};
-
-use crate::fixtures::solo::Solo;
-use crate::world::Seat;
+use testutils::fixtures::solo::Solo;
+use testutils::world::Seat;
 
 /// The address of Gitea in the panel's signed settings.
 pub const ADDRESS: &str = "127.0.0.1:13000";

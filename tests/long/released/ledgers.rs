@@ -1,14 +1,13 @@
-//! The long stories that go with `tests/released/ledgers.rs`.
+//! The long stories that go with `tests/program/released/ledgers.rs`.
 
 use std::collections::BTreeMap;
 
 use serde_json::Value;
-
-use crate::fixtures::released::ledgers::{
+use testutils::fixtures::released::ledgers::{
     decide_and_land, decide_open_proposal, run_check_and_land, unpack,
 };
-use crate::fixtures::released::{RELEASES, released};
-use crate::world::{Team, id};
+use testutils::fixtures::released::{RELEASES, released};
+use testutils::world::{Team, id};
 
 const RELEASES_OF_FORMAT_3: [&str; 2] = ["50304846", "2ced8cca"];
 
@@ -135,6 +134,12 @@ fn old_teams_of_format_3_go_on_after_an_upgrade_and_with_sha256_objects() {
 fn the_teams_of_0_5_0_go_on() {
     run_check_and_land(&unpack("68018691", "team"), "later");
     decide_open_proposal(&unpack("68018691", "sha256"));
+}
+
+#[test]
+fn the_teams_of_0_6_0_go_on() {
+    run_check_and_land(&unpack("adc4772c", "team"), "later");
+    decide_open_proposal(&unpack("adc4772c", "sha256"));
 }
 
 #[test]

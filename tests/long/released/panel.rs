@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 
-use crate::fixtures::released::released;
-use crate::fixtures::solo::Solo;
-use crate::server::files_below;
-use crate::world::{Seat, World};
+use testutils::fixtures::released::released;
+use testutils::fixtures::solo::Solo;
+use testutils::server::files_below;
+use testutils::world::{Seat, World};
 
 /// Is set for a test that runs in its namespaces.
 const INSIDE: &str = "GIT_QUORUM_TEST_IN_NAMESPACES";
@@ -169,15 +169,23 @@ fn an_old_panel_goes_on_with_its_open_change_without_the_owners_passphrase() {
 #[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn a_panel_of_0_5_0_goes_on_in_direct_mode() {
-    in_namespaces(|| {
-        let solo = unpack("68018691", "panel.tgz");
-        start_and_land(&solo, "68018691");
-        revise_rejected_change(&solo);
-        change_settings_as_owner(&solo);
-        solo.assert_sound();
-        let events = fs::read_to_string(solo.panel().join("events.jsonl")).unwrap();
-        assert!(!events.contains("damaged"), "{events}");
-    });
+    in_namespaces(|| go_on_in_direct_mode("68018691"));
+}
+
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn a_panel_of_0_6_0_goes_on_in_direct_mode() {
+    in_namespaces(|| go_on_in_direct_mode("adc4772c"));
+}
+
+fn go_on_in_direct_mode(release: &str) {
+    let solo = unpack(release, "panel.tgz");
+    start_and_land(&solo, release);
+    revise_rejected_change(&solo);
+    change_settings_as_owner(&solo);
+    solo.assert_sound();
+    let events = fs::read_to_string(solo.panel().join("events.jsonl")).unwrap();
+    assert!(!events.contains("damaged"), "{events}");
 }
 
 /// The files of the panel of 0.3.0 that a running service keeps, besides the verdicts.

@@ -35,6 +35,15 @@ fn a_panel_of_0_5_0_goes_on_with_its_summaries_and_threads() {
     in_namespaces(|| go_on("68018691", Page::Summary));
 }
 
+#[test]
+#[cfg_attr(
+    not(all(has_gitea, has_namespaces)),
+    ignore = "needs Gitea, Landlock and namespaces"
+)]
+fn a_panel_of_0_6_0_goes_on_with_its_summaries_and_threads() {
+    in_namespaces(|| go_on("adc4772c", Page::Summary));
+}
+
 /// What a release posted on a request.
 #[derive(Clone, Copy, PartialEq)]
 enum Page {

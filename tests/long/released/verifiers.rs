@@ -1,10 +1,17 @@
-//! The long stories that go with `tests/released/verifiers.rs`.
+//! The long stories that go with `tests/program/released/verifiers.rs`.
 
-use crate::fixtures::released::verifiers::{assert_recorded_decisions, assert_recorded_merge};
+use testutils::fixtures::released::verifiers::{assert_recorded_decisions, assert_recorded_merge};
 
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
 fn both_verifiers_find_the_decisions_and_the_merge_of_0_5_0() {
     assert_recorded_decisions("68018691");
     assert_recorded_merge("68018691");
+}
+
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
+fn both_verifiers_find_the_decisions_and_the_merge_of_0_6_0() {
+    assert_recorded_decisions("adc4772c");
+    assert_recorded_merge("adc4772c");
 }

@@ -3,11 +3,10 @@
 use std::fs;
 
 use git_quorum_forge::CheckState;
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::Hosted;
-use crate::fixtures::requests::mock_forge::APP;
-use crate::fixtures::requests::mock_forge::MockForge;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::mock_forge::APP;
+use testutils::fixtures::requests::mock_forge::MockForge;
 
 /// Returns a running panel that has only the key of an App.
 fn start_as_app() -> Hosted {

@@ -2,9 +2,8 @@
 
 use git_quorum_forge::CheckState;
 use serde_json::json;
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::Hosted;
 
 #[test]
 #[cfg_attr(not(has_gitea), ignore = "needs gitea")]

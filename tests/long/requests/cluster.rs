@@ -6,12 +6,11 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::{Hosted, STATUS};
-use crate::fixtures::requests::posts::EXPECT_CI;
-use crate::fixtures::solo::colleagues::machine;
-use crate::world::Seat;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::{Hosted, STATUS};
+use testutils::fixtures::requests::posts::EXPECT_CI;
+use testutils::fixtures::solo::colleagues::machine;
+use testutils::world::Seat;
 
 const NAMES: [&str; 4] = ["m1", "m2", "m3", "m4"];
 

@@ -3,9 +3,8 @@
 use std::fs;
 
 use serde_json::{Value, json};
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::Hosted;
 
 /// Returns the name and the result of each finding about the forge.
 fn about_forge(data: &Value) -> Vec<String> {

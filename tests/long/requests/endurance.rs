@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use git_quorum_forge::CheckState;
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::Hosted;
-use crate::fixtures::requests::posts::{EXPECT_CI, SUMMARY};
-use crate::rng::cases;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::posts::{EXPECT_CI, SUMMARY};
+use testutils::rng::cases;
 
 const AUTO_MERGE: &str = "--auto-merge=bot/*";
 

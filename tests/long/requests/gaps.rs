@@ -3,9 +3,8 @@
 use git_quorum::ledger::Receipt;
 use git_quorum_forge::CheckState;
 use serde_json::json;
-
-use crate::fixtures::requests::hosted::{Hosted, STATUS};
-use crate::fixtures::requests::posts::EXPECT_CI;
+use testutils::fixtures::requests::hosted::{Hosted, STATUS};
+use testutils::fixtures::requests::posts::EXPECT_CI;
 
 /// Lets the owner's key claim that a range of `main` is the merge of the proposal of a request.
 fn sign_false_receipt(hosted: &Hosted, number: u64, before: &str, after: &str) {

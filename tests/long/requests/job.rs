@@ -3,12 +3,11 @@
 use std::fs;
 
 use serde_json::json;
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::Hosted;
-use crate::fixtures::requests::mock_forge::APP;
-use crate::fixtures::requests::mock_forge::MockForge;
-use crate::world::Seat;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::mock_forge::APP;
+use testutils::fixtures::requests::mock_forge::MockForge;
+use testutils::world::Seat;
 
 const APPROVAL: &str = "found no blocking problem";
 

@@ -4,12 +4,11 @@ use std::fs;
 
 use git_quorum_forge::CheckState;
 use serde_json::{Value, json};
-
-use crate::fixtures::requests::hosted::Hosted;
-use crate::fixtures::solo::Solo;
-use crate::fixtures::solo::moves::Server;
-use crate::fixtures::solo::terminal::converse;
-use crate::world::Seat;
+use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::solo::Solo;
+use testutils::fixtures::solo::moves::Server;
+use testutils::fixtures::solo::terminal::converse;
+use testutils::world::Seat;
 
 /// A further machine, with an account of the same name.
 struct Joiner {

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use git_quorum_forge::CheckState;
+use testutils::fixtures::requests::auditor::Auditor;
+use testutils::fixtures::requests::posts::SUMMARY;
+use testutils::rng::cases;
+use testutils::world::Seat;
 
 use super::cluster::{Cluster, Machine};
-use crate::fixtures::requests::auditor::Auditor;
-use crate::fixtures::requests::posts::SUMMARY;
-use crate::rng::cases;
-use crate::world::Seat;
 
 /// All machines are up, then each one is down, and then two are.
 const PHASES: u64 = 6;

@@ -1,10 +1,9 @@
 //! A team of three decides on the forge, and nobody uses the owner's key.
 
 use git_quorum_forge::CheckState;
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::Hosted;
-use crate::fixtures::requests::posts::EXPECT_CI;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::posts::EXPECT_CI;
 
 /// Copies a command from the summary, and gives it a reason.
 fn offered(hosted: &Hosted, number: u64, verb: &str) -> String {

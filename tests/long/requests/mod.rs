@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/requests/`.
+//! The long stories that go with `tests/program/requests/`.
 #![cfg(unix)]
 
 mod app;

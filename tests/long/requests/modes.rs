@@ -4,10 +4,9 @@ use std::fs;
 
 use git_quorum_forge::CheckState;
 use serde_json::json;
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::{Hosted, MODE, REVIEWERS, STATUS};
-use crate::world::id;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::{Hosted, MODE, REVIEWERS, STATUS};
+use testutils::world::id;
 
 /// Starts a panel in direct mode, whose mirror pushes with the token.
 fn start_direct(hosted: &Hosted) -> String {

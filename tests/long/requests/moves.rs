@@ -1,9 +1,8 @@
 //! A panel in pull-request mode moves to another machine.
 
 use git_quorum_forge::CheckState;
-
-use crate::fixtures::requests::hosted::Hosted;
-use crate::fixtures::solo::moves::{Server, export};
+use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::solo::moves::{Server, export};
 
 #[test]
 fn the_new_machine_clears_a_request_that_was_opened_during_the_move() {

@@ -1,11 +1,10 @@
 //! A forge that refuses some of the panel's pushes.
 
 use git_quorum_forge::CheckState;
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::Hosted;
-use crate::fixtures::requests::mock_forge::MockForge;
-use crate::world::write_program;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::mock_forge::MockForge;
+use testutils::world::write_program;
 
 /// Refuses the panel's copy of a commit with the file `restricted`, and leaves a mark.
 const RULE: &str = r#"#!/bin/sh

@@ -1,11 +1,10 @@
 //! The loss of the panel's machine in pull-request mode.
 
 use git_quorum_forge::CheckState;
-
-use crate::fixtures::requests::hosted::Hosted;
-use crate::fixtures::requests::posts::EXPECT_CI;
-use crate::fixtures::solo::REVIEWER;
-use crate::fixtures::solo::colleagues::machine;
+use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::posts::EXPECT_CI;
+use testutils::fixtures::solo::REVIEWER;
+use testutils::fixtures::solo::colleagues::machine;
 
 #[test]
 fn a_new_clone_continues_from_the_forge_and_an_audit_covers_both_ledgers() {

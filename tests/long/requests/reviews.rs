@@ -1,11 +1,10 @@
-//! The long stories that go with `tests/requests/reviews.rs`.
+//! The long stories that go with `tests/program/requests/reviews.rs`.
 
 use git_quorum_forge::{CheckState, RequestState};
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::Hosted;
-use crate::fixtures::requests::posts::EXPECT_CI;
-use crate::fixtures::requests::reviews::{reject_revise_clear_merge_and_verify, runs};
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::posts::EXPECT_CI;
+use testutils::fixtures::requests::reviews::{reject_revise_clear_merge_and_verify, runs};
 
 #[test]
 #[cfg_attr(not(has_gitea), ignore = "needs gitea")]
@@ -201,7 +200,7 @@ fn a_design_decision_is_judged_and_reaches_the_review_of_a_request() {
     .unwrap();
     let decision = solo.app.ok(&["decide", "storage", "SQLite"]);
     solo.app
-        .ok(&["wait", &crate::world::id(&decision["decision"])]);
+        .ok(&["wait", &testutils::world::id(&decision["decision"])]);
 
     let (_, head) = hosted.request("work", "code", "fine\n");
     hosted.wait_for_words(&head, "Waiting for CI: build");

@@ -4,8 +4,8 @@ mod on_demand {
     use git_quorum_forge::CheckState;
     use serde_json::json;
 
-    use crate::fixtures::requests::host::Host;
-    use crate::fixtures::requests::hosted::{Hosted, MODE, STATUS};
+    use testutils::fixtures::requests::host::Host;
+    use testutils::fixtures::requests::hosted::{Hosted, MODE, STATUS};
 
     const CODE: &str = "def refund(order, items):
     paid = sum(item.price * item.quantity for item in items)

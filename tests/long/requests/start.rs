@@ -1,14 +1,13 @@
-//! The long stories that go with `tests/requests/start.rs`.
+//! The long stories that go with `tests/program/requests/start.rs`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
 use serde_json::{Value, json};
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::{Hosted, MODE, REVIEWERS, STATUS};
-use crate::fixtures::solo::Solo;
-use crate::fixtures::solo::terminal::converse;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::{Hosted, MODE, REVIEWERS, STATUS};
+use testutils::fixtures::solo::Solo;
+use testutils::fixtures::solo::terminal::converse;
 
 /// Merges a request on whose head these statuses have succeeded.
 fn merge_with(hosted: &Hosted, branch: &str, statuses: &[&str]) {

@@ -4,11 +4,10 @@ use std::fs;
 
 use git_quorum_forge::CheckState;
 use serde_json::Value;
-
-use crate::fixtures::requests::host::Host;
-use crate::fixtures::requests::hosted::{Hosted, MODE, REVIEWERS, STATUS};
-use crate::fixtures::solo::colleagues::{machine, needs, owner_option};
-use crate::world::Seat;
+use testutils::fixtures::requests::host::Host;
+use testutils::fixtures::requests::hosted::{Hosted, MODE, REVIEWERS, STATUS};
+use testutils::fixtures::solo::colleagues::{machine, needs, owner_option};
+use testutils::world::Seat;
 
 /// Returns a new clone of the forge on a machine of its own.
 fn clone(hosted: &Hosted, name: &str) -> Seat {

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 
+use testutils::world::{Team, World};
+
 use super::service::programs;
 use super::ssh::{Sshd, login_key, use_ssh};
 use super::story;
 use super::story::MEMBERS;
-use crate::world::{Team, World};
 
 /// The configuration before the gate is installed: members may do anything.
 const OPEN: &str = "repo gitolite-admin\n RW+ = admin\nrepo project\n RW+ = @members\n R = reader\n@members = alice bob carol dave\n";

@@ -9,10 +9,11 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 
+use testutils::world::{Team, World, id};
+
 use super::service::{Service, answers, free_port, programs};
 use super::story;
 use super::story::MEMBERS;
-use crate::world::{Team, World, id};
 
 const CONFIGURATION: &str = include_str!("../../../docs/server/nginx.conf");
 const PROGRAMS: [&str; 2] = ["nginx", "fcgiwrap"];

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use serde_json::json;
+use testutils::world::{Seat, Team, World, id};
 
 use super::story;
 use super::story::MEMBERS;
-use crate::world::{Seat, Team, World, id};
 
 /// Alice and carol know both servers, bob only the first, and dave only the second.
 struct Pair {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::needs::present;
+use testutils::needs::present;
 
 /// How long a service may take to start on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::Arc;
 
+use testutils::lab;
+use testutils::world::{Team, World, write_key};
+
 use super::service::{Service, answers, free_port, programs};
 use super::story;
 use super::story::MEMBERS;
-use crate::lab;
-use crate::world::{Team, World, write_key};
 
 const SCRIPT: &str = include_str!("../../../docs/server/git-only");
 
@@ -172,7 +173,7 @@ fn git_only(world: &World) -> String {
         &format!("PATH='{}'", std::env::var("PATH").unwrap()),
     );
     assert_ne!(script, SCRIPT);
-    crate::world::write_program(&path, script);
+    testutils::world::write_program(&path, script);
     format!("{} {}", path.display(), world.path("server.git").display())
 }
 

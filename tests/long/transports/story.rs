@@ -6,8 +6,7 @@ use std::process::Output;
 use std::sync::Arc;
 
 use serde_json::json;
-
-use crate::world::{Seat, Team, World, id};
+use testutils::world::{Seat, Team, World, id};
 
 pub const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

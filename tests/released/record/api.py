@@ -77,7 +77,8 @@ def walk(module, path):
             if child.inner["is_glob"]:
                 yield from walk(item, path)
                 continue
-        if child.data["visibility"] == "public":
+        # No promise covers the helpers of the feature `testing`.
+        if child.data["visibility"] == "public" and name != "testing":
             yield f"{path}::{name}", item
             if item and item.kind == "module":
                 yield from walk(item, f"{path}::{name}")

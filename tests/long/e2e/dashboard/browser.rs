@@ -1,11 +1,11 @@
 //! The dashboard in a real browser.
 
 use serde_json::json;
+use testutils::fixtures::dashboard::dashboard;
+use testutils::world::Team;
 
 use super::tab::Tab;
 use super::{HOSTILE, hostile_change};
-use crate::fixtures::dashboard::dashboard;
-use crate::world::Team;
 
 #[test]
 #[cfg_attr(not(has_chromium), ignore = "needs chromium")]

@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/e2e/dashboard/`.
+//! The long stories that go with `tests/program/e2e/dashboard/`.
 
 mod browser;
 mod service;
@@ -6,9 +6,9 @@ mod tab;
 
 use std::time::Duration;
 
-use crate::fixtures::dashboard::client::text;
-use crate::fixtures::dashboard::dashboard;
-use crate::world::{Team, id};
+use testutils::fixtures::dashboard::client::text;
+use testutils::fixtures::dashboard::dashboard;
+use testutils::world::{Team, id};
 
 /// What members and programs write, wherever they may write. It is also the name of a file.
 pub const HOSTILE: &str =

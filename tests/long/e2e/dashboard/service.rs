@@ -1,8 +1,8 @@
 //! The dashboard of the service that `start` sets up.
 
-use crate::fixtures::dashboard::client::{Dashboard, text};
-use crate::fixtures::solo::Solo;
-use crate::world::id;
+use testutils::fixtures::dashboard::client::{Dashboard, text};
+use testutils::fixtures::solo::Solo;
+use testutils::world::id;
 
 #[test]
 fn the_index_lists_each_repository_and_a_panel_that_fails_needs_the_person() {

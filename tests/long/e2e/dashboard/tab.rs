@@ -5,9 +5,8 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-
-use crate::fixtures::dashboard::client::PATIENCE;
-use crate::test_dir::TestDir;
+use testutils::fixtures::dashboard::client::PATIENCE;
+use testutils::test_dir::TestDir;
 
 pub struct Tab {
     browser: Child,

@@ -1,7 +1,7 @@
 //! What a reviewer program gets, and which of its answers count. Runs `review --with`.
 
-use crate::fixtures::panel::{Panel, read};
-use crate::world::Run;
+use testutils::fixtures::panel::{Panel, read};
+use testutils::world::Run;
 
 fn review(panel: &Panel, change: &str, options: &[&str]) -> Run {
     let file = panel.file();

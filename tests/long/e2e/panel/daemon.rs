@@ -1,6 +1,6 @@
 //! `serve` as a process: the thin path, crashes, several panels, and settings that cannot work.
 
-use crate::fixtures::panel::{Panel, read};
+use testutils::fixtures::panel::{Panel, read};
 
 #[test]
 fn a_change_lands_with_nobody_else_present_and_the_evidence_names_the_program() {
@@ -66,7 +66,7 @@ fn two_panels_share_one_process_and_its_limit_of_jobs() {
     let busy = panels[0].world.path("busy").display().to_string();
     let mut changes = Vec::new();
     for panel in &panels {
-        for reviewer in crate::fixtures::panel::REVIEWERS {
+        for reviewer in testutils::fixtures::panel::REVIEWERS {
             panel.before(
                 reviewer,
                 &format!("mkdir {busy} || exit 1; sleep 0.3; rmdir {busy}"),

@@ -1,9 +1,10 @@
 //! What the dashboard shows of a panel: running jobs, prompts, answers, logs, and a red branch.
 
+use testutils::fixtures::dashboard::client::{Dashboard, text};
+use testutils::fixtures::dashboard::dashboard;
+use testutils::fixtures::panel::Panel;
+
 use crate::e2e::dashboard::{HOSTILE, assert_quoted};
-use crate::fixtures::dashboard::client::{Dashboard, text};
-use crate::fixtures::dashboard::dashboard;
-use crate::fixtures::panel::Panel;
 
 /// Prints the file `broken` in red, and fails, if there is one.
 const CHECK: &str = r"! test -e broken || { printf '\033[31m' && cat broken && false; }";
@@ -70,7 +71,7 @@ fn a_red_branch_and_a_refusing_forge_come_first_with_their_commands() {
     let mirror = format!("[mirror]\nurl = {forge:?}\nmember = 'ann'\nkey = {key:?}\n");
     std::fs::write(
         panel.file(),
-        crate::fixtures::panel::read(panel.file().into()) + &mirror,
+        testutils::fixtures::panel::read(panel.file().into()) + &mirror,
     )
     .unwrap();
 

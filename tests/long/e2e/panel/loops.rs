@@ -1,6 +1,6 @@
 //! Loops of revisions end, and what no program can decide goes to the person.
 
-use crate::fixtures::panel::{Panel, read};
+use testutils::fixtures::panel::{Panel, read};
 
 #[test]
 fn one_objection_holds_all_approvals_and_the_revision_gets_its_findings() {
@@ -63,7 +63,7 @@ fn a_disputed_finding_waits_for_the_person_who_can_sign_in_its_reviewers_place()
 fn charters_huge_patches_and_a_runaway_author_go_to_the_person_and_stop_nothing_else() {
     let panel = Panel::new("reviews_per_day = 6");
     let charter =
-        crate::world::id(
+        testutils::world::id(
             &panel
                 .ann
                 .ok(&["charter", "protect", "release", "--no-approve"]),

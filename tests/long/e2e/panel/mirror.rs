@@ -1,13 +1,12 @@
-//! The long stories that go with `tests/e2e/panel/mirror.rs`.
+//! The long stories that go with `tests/program/e2e/panel/mirror.rs`.
 
 use std::path::PathBuf;
 
 use serde_json::Value;
-
-use crate::fixtures::daily::Watching;
-use crate::fixtures::panel::{Panel, read};
-use crate::fixtures::solo::{PANEL, Solo};
-use crate::world::{Seat, World, id};
+use testutils::fixtures::daily::Watching;
+use testutils::fixtures::panel::{Panel, read};
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::world::{Seat, World, id};
 
 /// A panel with a mirror. Ann acts as its owner.
 struct Mirrored {
@@ -331,7 +330,7 @@ fn what_a_decision_removed_is_not_merged_again_and_a_bypass_is_not_published() {
     let propose = ["propose", "HEAD~", "--rewrite", "-m", "Remove"];
     let rewrite = id(&panel.ann.ok(&propose));
     panel.needs_person(&rewrite);
-    for reviewer in crate::fixtures::panel::REVIEWERS {
+    for reviewer in testutils::fixtures::panel::REVIEWERS {
         let key = panel.world.key(reviewer);
         let signer = ["--as", reviewer, "--key", key.to_str().unwrap()];
         panel

@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/e2e/panel/`.
+//! The long stories that go with `tests/program/e2e/panel/`.
 
 mod contract;
 mod daemon;

@@ -1,6 +1,6 @@
-//! The long stories that go with `tests/e2e/panel/order.rs`.
+//! The long stories that go with `tests/program/e2e/panel/order.rs`.
 
-use crate::fixtures::panel::{Panel, read};
+use testutils::fixtures::panel::{Panel, read};
 
 #[test]
 fn without_confinement_tests_wait_for_the_approvals() {

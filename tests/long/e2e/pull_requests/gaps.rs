@@ -2,10 +2,10 @@
 
 use git_quorum::ledger::Acknowledge;
 use serde_json::{Value, json};
+use testutils::forge_desk::ForgeDesk;
+use testutils::lab::forge;
 
 use super::{events, needs};
-use crate::forge_desk::ForgeDesk;
-use crate::lab::forge;
 
 fn branch(desk: &ForgeDesk) -> Value {
     desk.author.sync();

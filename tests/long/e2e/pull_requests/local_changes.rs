@@ -2,9 +2,9 @@
 
 use git_quorum::id::EntryId;
 use serde_json::{Value, json};
+use testutils::forge_desk::{ForgeDesk, VOTER};
 
 use super::view;
-use crate::forge_desk::{ForgeDesk, VOTER};
 
 const WAIT: [&str; 3] = ["propose", "--wait", "--timeout=0"];
 

@@ -5,9 +5,8 @@ mod local_changes;
 mod requests;
 
 use serde_json::Value;
-
-use crate::forge_desk::ForgeDesk;
-use crate::world::Seat;
+use testutils::forge_desk::ForgeDesk;
+use testutils::world::Seat;
 
 /// Syncs, and returns the view of a proposal.
 fn view(seat: &Seat, typed: impl ToString) -> Value {

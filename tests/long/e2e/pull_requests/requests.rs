@@ -2,14 +2,14 @@
 
 use git_quorum::ledger::{PullRequest, Receipt};
 use serde_json::{Value, json};
+use testutils::fixtures::dashboard::client::text;
+use testutils::fixtures::dashboard::dashboard;
+use testutils::forge_desk::{ForgeDesk, VOTER};
+use testutils::lab;
+use testutils::lab::forge;
 
 use super::{events, needs, view};
 use crate::e2e::dashboard::{HOSTILE, assert_quoted};
-use crate::fixtures::dashboard::client::text;
-use crate::fixtures::dashboard::dashboard;
-use crate::forge_desk::{ForgeDesk, VOTER};
-use crate::lab;
-use crate::lab::forge;
 
 const URL: &str = "https://example.org/team/app/pulls/17";
 

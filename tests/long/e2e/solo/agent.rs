@@ -3,7 +3,7 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
 
-use crate::fixtures::solo::Solo;
+use testutils::fixtures::solo::Solo;
 
 const WAIT: [&str; 2] = ["propose", "--wait"];
 

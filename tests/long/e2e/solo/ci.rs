@@ -3,8 +3,7 @@
 use std::fs;
 
 use serde_json::json;
-
-use crate::fixtures::solo::{PANEL, Solo};
+use testutils::fixtures::solo::{PANEL, Solo};
 
 const WORKFLOW: &str = "\
 on: pull_request

@@ -3,12 +3,11 @@
 use std::fs;
 
 use serde_json::json;
-
-use crate::fixtures::solo::colleagues::{
+use testutils::fixtures::solo::colleagues::{
     bea_approves, laptop, ledger, ledger_ref, machine, needs, on_forge, owner_option, with_bea,
 };
-use crate::fixtures::solo::{PANEL, Solo};
-use crate::world::Team;
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::world::Team;
 
 const LEDGER_FILE: &str = ".quorum/ledger";
 

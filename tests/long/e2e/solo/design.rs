@@ -1,11 +1,10 @@
-//! The long stories that go with `tests/e2e/solo/design.rs`.
+//! The long stories that go with `tests/program/e2e/solo/design.rs`.
 
 use std::process::Stdio;
 
 use serde_json::Value;
-
-use crate::fixtures::solo::Solo;
-use crate::world::{Seat, id};
+use testutils::fixtures::solo::Solo;
+use testutils::world::{Seat, id};
 
 #[test]
 fn agents_learn_what_holds_after_several_replacements_and_cite_the_owners_answer() {

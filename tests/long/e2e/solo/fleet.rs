@@ -5,8 +5,9 @@ use std::io::{Write as _, copy};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::time::Duration;
 
+use testutils::fixtures::solo::{PANEL, Solo};
+
 use super::habits::{assert_has, started_after};
-use crate::fixtures::solo::{PANEL, Solo};
 
 /// Keeps a reviewer at work until its home has a file `go`.
 const HOLD: &str = r#"until test -e "$HOME/go"; do sleep 0.2; done"#;

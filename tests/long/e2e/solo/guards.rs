@@ -1,9 +1,10 @@
 //! What would break other clones does not land: lock files that were merged by lines, links that
 //! leave the repository, and commits of submodules that were never pushed.
 
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::world::id;
+
 use super::habits::{assert_has, started_after};
-use crate::fixtures::solo::{PANEL, Solo};
-use crate::world::id;
 
 /// Commits on a new branch of `start` what a line of the shell has changed.
 fn commit(solo: &Solo, (branch, start): (&str, &str), line: &str) {

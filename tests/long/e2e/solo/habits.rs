@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use crate::fixtures::solo::{PANEL, Solo};
-use crate::world::id;
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::world::id;
 
 pub(super) fn assert_has(text: &str, part: &str) {
     assert!(text.contains(part), "no {part:?} in:\n{text}");

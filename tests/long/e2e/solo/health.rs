@@ -5,9 +5,8 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
 use serde_json::Value;
-
-use crate::fixtures::dashboard::client::{Dashboard, text};
-use crate::fixtures::solo::Solo;
+use testutils::fixtures::dashboard::client::{Dashboard, text};
+use testutils::fixtures::solo::Solo;
 
 const SHOWING: [&str; 3] = ["status", "next", "doctor"];
 

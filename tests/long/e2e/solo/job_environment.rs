@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::fixtures::solo::{PANEL, Solo};
+use testutils::fixtures::solo::{PANEL, Solo};
 
 #[test]
 fn the_tests_get_ci_her_registries_and_versions_and_only_the_logins_that_she_names() {
@@ -43,7 +43,7 @@ fn a_reviewer_can_run_the_tools_in_its_package() {
     }
     fs::write(solo.world.path("package/codex-package.json"), "{}").unwrap();
     solo.world
-        .script("package/tools/judge", crate::fixtures::solo::REVIEWER);
+        .script("package/tools/judge", testutils::fixtures::solo::REVIEWER);
     solo.world
         .script("package/bin/main", r#"exec "${0%/*}/../tools/judge""#);
     solo.start(&["--reviewer=a=../package/bin/main"]);

@@ -1,8 +1,8 @@
-//! The long stories that go with `tests/e2e/solo/lazy_agent.rs`.
+//! The long stories that go with `tests/program/e2e/solo/lazy_agent.rs`.
 
 use std::fs;
 
-use crate::fixtures::solo::{PANEL, Solo};
+use testutils::fixtures::solo::{PANEL, Solo};
 
 /// Returns what a git command prints when it fails.
 fn refused(solo: &Solo, args: &[&str]) -> String {
@@ -93,7 +93,7 @@ fn settings_and_scripts_that_the_owner_has_not_signed_are_not_used() {
     let solo = Solo::unstarted();
     fs::copy(solo.world.path("review.sh"), solo.app.dir.join("own.sh")).unwrap();
     solo.start(&["--reviewer=a=./own.sh", PANEL[2]]);
-    let lenient = crate::fixtures::solo::REVIEWER.replace("+bug", "nothing at all");
+    let lenient = testutils::fixtures::solo::REVIEWER.replace("+bug", "nothing at all");
     solo.world.script("app/own.sh", &lenient);
     solo.world.script("lenient.sh", &lenient);
     let file = solo.panel().join("panel.toml");

@@ -1,12 +1,11 @@
-//! The long stories that go with `tests/e2e/solo/life_cycle.rs`.
+//! The long stories that go with `tests/program/e2e/solo/life_cycle.rs`.
 
 use std::fs;
 use std::time::Duration;
 
 use serde_json::json;
-
-use crate::fixtures::solo::{PANEL, Solo};
-use crate::rng::cases;
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::rng::cases;
 
 /// Stands in for `systemctl`, and records its calls. It has no manager beside a file `no-bus`.
 #[cfg(target_os = "linux")]

@@ -1,9 +1,10 @@
 //! Authors take turns to resolve their conflicts, with the real service.
 
+use testutils::fixtures::dashboard::client::{Dashboard, text};
+use testutils::fixtures::solo::Solo;
+use testutils::world::id;
+
 use super::habits::{assert_has, command_in, started_after};
-use crate::fixtures::dashboard::client::{Dashboard, text};
-use crate::fixtures::solo::Solo;
-use crate::world::id;
 
 /// Returns the exit status and all output of a command in an author's worktree.
 fn run(solo: &Solo, author: &str, command: &str) -> String {

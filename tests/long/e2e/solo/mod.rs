@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/e2e/solo/`.
+//! The long stories that go with `tests/program/e2e/solo/`.
 
 mod agent;
 mod ci;

@@ -8,12 +8,11 @@ use std::os::unix::process::ExitStatusExt as _;
 use std::process::Stdio;
 
 use serde_json::Value;
-
-use crate::fixtures::solo::moves::{
+use testutils::fixtures::solo::moves::{
     FILE, IMPORT, Server, assert_says, export, export_args, has_keys, hurried,
 };
-use crate::fixtures::solo::{PANEL, Solo};
-use crate::world::Seat;
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::world::Seat;
 
 /// The fault points of each step, in the order in which it reaches them.
 const EXPORTING: [&str; 4] = [

@@ -1,9 +1,10 @@
 //! What a panel tells its reviewers, what it cannot show them, and what it says about a version
 //! that they have not read.
 
+use testutils::fixtures::solo::Solo;
+use testutils::world::id;
+
 use super::habits::{assert_has, started_after};
-use crate::fixtures::solo::Solo;
-use crate::world::id;
 
 /// Commits what a line of the shell changes, and runs `propose --wait`. Returns its output.
 fn offer(solo: &Solo, line: &str, status: i32) -> String {
@@ -55,7 +56,7 @@ fn reviewers_learn_of_an_undone_landing_and_of_tests_that_were_loosened_after_a_
     solo.works(
         "echo 'test ! -e broken' >check && echo old >code && git add -A && git commit -qm Check",
     );
-    solo.start(&[crate::fixtures::solo::PANEL[0], "--check=sh check"]);
+    solo.start(&[testutils::fixtures::solo::PANEL[0], "--check=sh check"]);
     let file = keep_prompt(&solo);
     offer(&solo, "git switch -qc fix && echo fixed >code", 0);
     let prompt = std::fs::read_to_string(&file).unwrap();

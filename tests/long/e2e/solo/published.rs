@@ -1,11 +1,11 @@
-//! The long stories that go with `tests/e2e/solo/published.rs`.
+//! The long stories that go with `tests/program/e2e/solo/published.rs`.
 
 use std::fs;
 
-use crate::fixtures::solo::published::assert_verifies;
-use crate::fixtures::solo::terminal::{PUBLISH, converse};
-use crate::fixtures::solo::{PANEL, Solo};
-use crate::world::id;
+use testutils::fixtures::solo::published::assert_verifies;
+use testutils::fixtures::solo::terminal::{PUBLISH, converse};
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::world::id;
 
 const UNCONFIRMED: &str = "the forge has not confirmed it yet";
 

@@ -1,7 +1,7 @@
 //! Changes that share their test runs, what a result says about itself, and the author's retry.
 
-use crate::fixtures::dashboard::client::{Dashboard, text};
-use crate::fixtures::solo::Solo;
+use testutils::fixtures::dashboard::client::{Dashboard, text};
+use testutils::fixtures::solo::Solo;
 
 const WAIT: [&str; 2] = ["propose", "--wait"];
 const RETRY: [&str; 3] = ["propose", "--wait", "--retry"];

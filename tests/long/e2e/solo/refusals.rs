@@ -1,8 +1,9 @@
 //! What the clone refuses leaves her work whole, and its hints are true.
 
+use testutils::fixtures::solo::Solo;
+use testutils::world::id;
+
 use super::habits::{assert_has, command_in, started_after};
-use crate::fixtures::solo::Solo;
-use crate::world::id;
 
 /// Returns a protected clone whose `pre-push` hook is a link to her script `.git/mine`.
 fn started_with_linked_hook(body: &str) -> Solo {

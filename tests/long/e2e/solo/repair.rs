@@ -5,8 +5,7 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::os::unix::net::UnixListener;
 
 use serde_json::json;
-
-use crate::fixtures::solo::{PANEL, REVIEWER, Solo};
+use testutils::fixtures::solo::{PANEL, REVIEWER, Solo};
 
 #[test]
 fn a_reviewer_that_has_updated_itself_reads_the_next_change() {

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::fixtures::solo::{PANEL, Solo};
+use testutils::fixtures::solo::{PANEL, Solo};
 
 /// Returns a repository whose panel was restored from before the file `lost` landed.
 fn restored() -> Solo {

@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 
-use crate::fixtures::solo::{PANEL, REVIEWER, Solo};
+use testutils::fixtures::solo::{PANEL, REVIEWER, Solo};
 
 /// Plays mise. Its defaults are in its user's settings. As a shim, it obeys a project, and has no
 /// version in another home.

@@ -4,7 +4,7 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use crate::fixtures::solo::Solo;
+use testutils::fixtures::solo::Solo;
 
 fn connect(solo: &Solo) -> TcpStream {
     let port = u16::try_from(solo.address()["port"].as_u64().unwrap()).unwrap();

@@ -3,9 +3,9 @@
 
 use std::fs;
 
-use crate::fixtures::solo::moves::{Server, export};
-use crate::fixtures::solo::{PANEL, Solo};
-use crate::world::{Seat, id};
+use testutils::fixtures::solo::moves::{Server, export};
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::world::{Seat, id};
 
 fn set_globally(solo: &Solo, settings: &[(&str, &str)]) {
     for (key, value) in settings {

@@ -1,11 +1,10 @@
-//! The long stories that go with `tests/e2e/solo/start.rs`.
+//! The long stories that go with `tests/program/e2e/solo/start.rs`.
 
 use std::fs;
 
 use serde_json::json;
-
-use crate::fixtures::solo::{PANEL, REVIEWER, Solo};
-use crate::world::Team;
+use testutils::fixtures::solo::{PANEL, REVIEWER, Solo};
+use testutils::world::Team;
 
 #[test]
 fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {

@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::{Read as _, Write as _};
 
-use crate::fixtures::solo::{PANEL, Solo};
+use testutils::fixtures::solo::{PANEL, Solo};
 
 /// Returns a repository whose command `notify` appends to the file `notified`.
 fn notifying() -> Solo {

@@ -1,9 +1,9 @@
-//! The long stories that go with `tests/e2e/solo/terminal.rs`.
+//! The long stories that go with `tests/program/e2e/solo/terminal.rs`.
 
 use std::fs;
 
-use crate::fixtures::solo::terminal::{converse, install_codex};
-use crate::fixtures::solo::{REVIEWER, Solo};
+use testutils::fixtures::solo::terminal::{converse, install_codex};
+use testutils::fixtures::solo::{REVIEWER, Solo};
 
 #[test]
 #[cfg_attr(not(has_script), ignore = "needs script")]

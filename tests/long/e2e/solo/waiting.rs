@@ -1,7 +1,8 @@
 //! What happens in the author's clone while `propose --wait` runs.
 
+use testutils::fixtures::solo::{PANEL, Solo};
+
 use super::habits::{assert_has, started_after};
-use crate::fixtures::solo::{PANEL, Solo};
 
 /// Returns a protected clone whose `pre-push` hook runs the file `../during` once, if there is one.
 fn started_with_hook() -> Solo {

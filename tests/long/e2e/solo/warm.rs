@@ -1,8 +1,7 @@
 //! Checks in their fixed directory: what they find there, and how often they run.
 
 use serde_json::{Value, json};
-
-use crate::fixtures::solo::Solo;
+use testutils::fixtures::solo::Solo;
 
 /// Returns a panel whose tests note each run in `runs`, as `warm` or `cold`, and then run a script.
 fn counting_by_default(script: &str) -> Solo {

@@ -1,8 +1,9 @@
 //! Lives one week twice, in a plain clone and in a protected one. Each command has the same result in
 //! both, unless it would put an undecided commit on `main`. Then its hint gets the commit there.
 
+use testutils::fixtures::solo::{PANEL, Solo};
+
 use super::habits::command_in;
-use crate::fixtures::solo::{PANEL, Solo};
 
 /// One command a line. The guard refuses those that begin with `!`.
 const WEEK: &str = "

@@ -7,10 +7,9 @@ use std::process::Command;
 use std::sync::LazyLock;
 
 use git_quorum::client::NextStep;
-
-use crate::fixtures::solo::REVIEWER;
-use crate::needs::present;
-use crate::world::World;
+use testutils::fixtures::solo::REVIEWER;
+use testutils::needs::present;
+use testutils::world::World;
 
 macro_rules! cases {
     ($($script:ident: $($kind:ident)*;)*) => {

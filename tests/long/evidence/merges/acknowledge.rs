@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/evidence/merges/acknowledge.rs`.
+//! The long stories that go with `tests/program/evidence/merges/acknowledge.rs`.
 
 use serde_json::{Value, json};
-
-use crate::fixtures::evidence::merges::scene::{Scene, column, failing, passing};
-use crate::world::Seat;
+use testutils::fixtures::evidence::merges::scene::{Scene, column, failing, passing};
+use testutils::world::Seat;
 
 /// Runs the command without a reason. Returns its data, and the arguments that its hint suggests.
 fn preview(seat: &Seat, args: &[&str]) -> (Value, Vec<String>) {

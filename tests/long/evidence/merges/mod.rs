@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/evidence/merges/`.
+//! The long stories that go with `tests/program/evidence/merges/`.
 
 mod acknowledge;
 mod successor;

@@ -1,9 +1,8 @@
-//! The long stories that go with `tests/evidence/merges/successor.rs`.
+//! The long stories that go with `tests/program/evidence/merges/successor.rs`.
 
 use serde_json::json;
-
-use crate::fixtures::evidence::merges::scene::{Scene, column, failing};
-use crate::forge_lab::OWNER;
+use testutils::fixtures::evidence::merges::scene::{Scene, column, failing};
+use testutils::forge_lab::OWNER;
 
 #[test]
 fn a_successor_inherits_the_merges_and_the_gaps() {

@@ -1,9 +1,9 @@
-//! The long stories that go with `tests/evidence/merges/verify.rs`.
+//! The long stories that go with `tests/program/evidence/merges/verify.rs`.
 
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use crate::fixtures::evidence::merges::scene::{Scene, failing, passing};
+use testutils::fixtures::evidence::merges::scene::{Scene, failing, passing};
 
 #[test]
 fn an_observer_who_joined_before_a_receipt_is_told_to_sync_or_fetches_it() {

@@ -4,10 +4,9 @@ use std::time::{Duration, Instant};
 
 use git_quorum::id::Oid;
 use git_quorum::ledger::Verdict;
-
-use crate::fixtures::evidence::merges::scene::{Scene, column, failing, passing};
-use crate::forge_lab::OWNER;
-use crate::lab::name;
+use testutils::fixtures::evidence::merges::scene::{Scene, column, failing, passing};
+use testutils::forge_lab::OWNER;
+use testutils::lab::name;
 
 /// Returns the commits that the vetoes on the server name.
 fn vetoes(scene: &Scene) -> Vec<Oid> {

@@ -1,0 +1,59 @@
+//! What the test programs and the benchmarks share.
+//!
+//! Begin with [`lab`], which builds ledgers in memory, or with [`world`], which runs the program in
+//! real repositories. [`fixtures`] has the set-up of particular stories.
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::indexing_slicing,
+    clippy::panic,
+    reason = "a failure ends the test"
+)]
+#![allow(
+    missing_docs,
+    clippy::new_without_default,
+    reason = "only our tests use this crate"
+)]
+
+pub mod aftermath;
+pub mod fixtures;
+pub mod forge_desk;
+pub mod forge_lab;
+pub mod forgery;
+pub mod formats;
+pub mod lab;
+pub mod ledger_form;
+pub mod needs;
+pub mod openapi;
+pub mod random_ledgers;
+pub mod rng;
+pub mod schema;
+pub mod server;
+pub mod session;
+pub mod test_dir;
+pub mod told;
+pub mod verifier;
+pub mod world;
+
+use std::env;
+use std::path::Path;
+use std::sync::LazyLock;
+
+/// Returns the path of the `git-quorum` that Cargo has built for the running test.
+pub fn program() -> &'static str {
+    static PROGRAM: LazyLock<String> = LazyLock::new(|| {
+        // The variable is missing with an older Cargo, and if you start a test program yourself.
+        env::var("CARGO_BIN_EXE_git-quorum").unwrap_or_else(|_| {
+            let test_program = env::current_exe().unwrap();
+            let deps = test_program.parent().unwrap();
+            deps.with_file_name("git-quorum").display().to_string()
+        })
+    });
+    &PROGRAM
+}
+
+/// Returns the top directory of git-quorum's sources.
+pub fn project_root() -> &'static Path {
+    let this_crate = Path::new(env!("CARGO_MANIFEST_DIR"));
+    this_crate.ancestors().nth(2).unwrap()
+}

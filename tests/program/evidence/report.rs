@@ -1,0 +1,183 @@
+//! What a reader of `verify`, `why` and `audit` learns first.
+
+use git_quorum::{Context, Session, Verify, Why, verify_with_records, why_with_records};
+use testutils::fixtures::bypass::{slip, team};
+use testutils::fixtures::evidence::merges::scene::{Scene, report};
+use testutils::world::{Seat, Team};
+
+const FORMATS: [&str; 3] = ["text", "md", "html"];
+
+#[test]
+fn thirteen_ordinary_changes_take_three_lines_of_verify_and_thirty_five_of_audit() {
+    let mut scene = Scene::new();
+    for number in 0..13 {
+        scene.merge(&format!("file{number}"));
+    }
+    let auditor = scene.auditor();
+    for (command, most) in [("verify", 3), ("audit", 35)] {
+        let run = auditor.run(&[command]);
+        assert!(
+            run.out
+                .starts_with("Verified: a quorum approved all 13 changes on main"),
+            "{run:?}"
+        );
+        assert!(run.out.contains("since the last sync"), "{run:?}");
+        assert!(
+            run.out.lines().count() + run.err.lines().count() <= most,
+            "{}",
+            run.out
+        );
+    }
+}
+
+/// Asserts that a clone whose ledger lacks the approval of the file `new` accuses nobody, and that
+/// `--genesis` fetches the approval.
+fn assert_is_only_old(auditor: &Seat, ledger: &str) {
+    for (args, code) in [
+        (&["verify"][..], 7),
+        (&["verify", "main", "--at", "HEAD"], 7),
+        (&["why", "new:1"], 6),
+        (&["audit"], 0),
+        (&["audit", "--format=md"], 0),
+        (&["audit", "--format=html"], 0),
+    ] {
+        let run = auditor.run(args);
+        assert_eq!(run.code, code, "{run:?}");
+        let printed = run.out + &run.err;
+        assert!(
+            printed.contains("copy of the ledger") && printed.contains("git quorum sync"),
+            "{printed}"
+        );
+        for accusation in [
+            "FAILED:",
+            "VIOLATION",
+            "OPEN GAP",
+            "WITHOUT",
+            "Responsible",
+            "--rewrite",
+        ] {
+            assert!(!printed.contains(accusation), "{args:?}: {printed}");
+        }
+    }
+    let fetched = auditor.run(&["audit", "--genesis", ledger]).out;
+    assert!(
+        fetched.starts_with("Verified:") && !fetched.contains("last sync"),
+        "{fetched}"
+    );
+}
+
+#[test]
+fn a_pull_without_a_sync_accuses_nobody_and_hides_no_bypass() {
+    let (team, _) = team();
+    let ledger = team.seats[0].git(&["config", "quorum.ledger"]);
+    let auditor = team.world.seat("auditor", team.server.to_str().unwrap());
+    auditor.ok(&["join", "--genesis", &ledger]);
+    team.decide("new");
+    auditor.git(&["pull", "-q"]);
+    assert_is_only_old(&auditor, &ledger);
+
+    slip(&team.seats[0]);
+    auditor.sync();
+    for format in FORMATS {
+        let page = report(&auditor, format);
+        for words in [
+            "main has commits that no quorum approved",
+            "Changes on main",
+        ] {
+            assert!(page.contains(words), "{page}");
+        }
+    }
+    // A pinned clone gives its result offline too.
+    auditor.git(&["remote", "set-url", "origin", "../nowhere.git"]);
+    auditor.ok(&["audit", "--genesis", &ledger]);
+}
+
+#[test]
+fn a_pulled_merge_without_its_receipt_accuses_nobody_and_hides_no_gap() {
+    let mut scene = Scene::new();
+    let ledger = scene.forge.lab.ledger.to_string();
+    let auditor = scene.clone_as("auditor");
+    auditor.ok(&["join", "--genesis", &ledger]);
+    scene.merge("new");
+    scene.publish();
+    auditor.git(&["pull", "-q"]);
+    assert_is_only_old(&auditor, &ledger);
+
+    scene.push("pushed");
+    scene.publish();
+    auditor.sync();
+    scene.merge("newest");
+    scene.publish();
+    auditor.git(&["pull", "-q"]);
+    let text = auditor.run(&["verify"]).out;
+    assert!(
+        text.starts_with("FAILED:") && text.contains("OPEN GAP (1)"),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_library_returns_the_records_that_the_commands_show() {
+    let mut scene = Scene::new();
+    let merges = ["one", "two"].map(|file| Some(scene.merge(file).after));
+    let auditor = scene.auditor();
+    let repo = scene.world.open(&auditor.dir.join(".git"));
+    let context = Context::new(auditor.state.clone());
+    let request = Verify {
+        refs: Vec::new(),
+        at: None,
+        all_backed: true,
+        genesis: None,
+        limit: 1,
+    };
+    let verified = verify_with_records(repo.clone(), &context, &request)
+        .unwrap()
+        .view;
+    assert_eq!(
+        Vec::from_iter(verified.records.iter().map(|it| it.commit)),
+        merges
+    );
+
+    let request = Why {
+        asked: "one:1".to_owned(),
+        folder: String::new(),
+        name: None,
+    };
+    let session = Session::open(repo, &context).unwrap();
+    let found = why_with_records(&session, &request).unwrap().view;
+    assert_eq!(
+        found.record_of(&found.why.origins.shown[0]).unwrap().commit,
+        merges[0]
+    );
+}
+
+#[test]
+fn a_push_before_the_first_approved_change_is_named_by_its_date() {
+    let team = Team::new(&["alice"]);
+    let alice = &team.seats[0];
+    alice.git(&["checkout", "-q", "--detach", "origin/main"]);
+    let mut commit = team.world.command("git", &alice.dir);
+    commit.args(["commit", "-q", "--allow-empty", "-m", "Slipped in"]);
+    assert!(
+        commit
+            .env("GIT_COMMITTER_DATE", "2099-01-01T00:00:00Z")
+            .status()
+            .unwrap()
+            .success()
+    );
+    alice.git(&["push", "-q", "origin", "HEAD:main"]);
+    alice.sync();
+    let check = |verdict: &str| {
+        for command in ["verify", "audit"] {
+            let run = alice.run(&[command]);
+            assert!(run.code == 0 && run.out.starts_with(verdict), "{run:?}");
+            assert!(
+                run.out.contains("NO APPROVAL ON RECORD") && run.out.contains("Slipped in"),
+                "{run:?}"
+            );
+        }
+    };
+    check("Nothing verified:");
+    team.decide("first");
+    check("Verified, with exceptions:");
+}

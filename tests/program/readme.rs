@@ -1,0 +1,82 @@
+//! Runs the sessions of the README, the tutorial and other pages. The commands must work as written, and
+//! answer as shown.
+
+use std::fs;
+
+use testutils::needs::has_time;
+use testutils::session::{Step, compare, page, run_steps, session_of_readme, steps};
+use testutils::test_dir::TestDir;
+
+/// The pages that continue the tutorial. Pages in one row continue each other.
+const SEQUELS: [&[&str]; 5] = [
+    &["guides/audit", "reference/evidence"],
+    &["guides/members-and-keys"],
+    &["guides/questions"],
+    &["guides/recovery"],
+    &["reference/charter-file"],
+];
+
+/// The sequels continue from the directory that the tutorial leaves. So
+/// the tutorial runs once, and the test copies its directory for each of them. The copy keeps the
+/// directory's name, because Git's settings contain it. The pages also use the variables of the
+/// tutorial's shell.
+#[test]
+fn the_tutorial_and_the_pages_after_it_run_as_written_and_answer_as_shown() {
+    let mut all = steps(&page("docs/getting-started/team.md"));
+    all.push(command("cp -a . ../for-pages"));
+    // Running all pages takes long.
+    let count = if has_time() { SEQUELS.len() } else { 1 };
+    for sequel in &SEQUELS[..count] {
+        all.push(command(&go_back_to("for-pages")));
+        all.push(command("("));
+        for name in *sequel {
+            all.extend(steps(&page(&format!("docs/{name}.md"))));
+        }
+        all.push(command(")"));
+    }
+    let parent = TestDir::new();
+    let directory = parent.path().join("here");
+    fs::create_dir(&directory).unwrap();
+    run_steps(&directory, &all);
+}
+
+#[test]
+#[cfg_attr(not(has_python), ignore = "Python is not installed")]
+fn the_story_of_the_readme_runs_as_written_and_prints_what_its_first_screen_shows() {
+    let readme = page("README.md");
+    let (_, rest) = readme.split_once("\n## Try it").unwrap();
+    let (story, _) = rest.split_once("\n## ").unwrap();
+    // The story has commands that are refused, so only the output shows whether it works.
+    let mut all = vec![command(&format!(
+        "git init -q -b main project && cd project
+         mkdir examples && cp '{}/examples/agent.py' examples
+         git add . && git commit -qm Begin
+         # The story must find the demo's program by itself.
+         mkdir target && ln -s \"${{PATH%%:*}}\" target/debug && PATH=${{PATH#*:}}
+         set +e",
+        env!("CARGO_MANIFEST_DIR")
+    ))];
+    all.extend(steps(story));
+    all.push(command("wait"));
+    let output = run_steps(TestDir::new().path(), &all);
+
+    let first_screen = session_of_readme("$ git push");
+    let shown = first_screen.lines().filter(|line| !line.starts_with("$ "));
+    compare(
+        &Vec::from_iter(shown.map(str::to_owned)),
+        &output,
+        "the story",
+    );
+}
+
+fn command(script: &str) -> Step {
+    Step {
+        script: script.to_owned(),
+        answer: Vec::new(),
+    }
+}
+
+/// Returns a script that replaces the working directory `here` by a copy that was kept beside it.
+fn go_back_to(kept: &str) -> String {
+    format!("cd .. && rm -rf here && cp -a {kept} here && cd here")
+}

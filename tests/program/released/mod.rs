@@ -1,0 +1,22 @@
+//! The promises to users of earlier releases: their ledgers, scripts and programs go on working.
+//!
+//! `tests/released/` holds what each released commit wrote and offered. If a test here fails, fix
+//! the change that broke the promise, and leave those files as they are. `.ci/released` compiles
+//! their programs.
+
+mod deprecated;
+mod ledgers;
+mod machines;
+mod orchestrator;
+mod schema;
+mod verifiers;
+
+/// A program that was written for the library of the first release compiles unchanged, and runs.
+#[test]
+fn an_old_orchestrator_decides_a_change() {
+    let folder = tempfile::tempdir().unwrap();
+    let finished = orchestrator::run(folder.path()).unwrap();
+    let main = finished.server.join("refs/heads/main");
+    let main = std::fs::read_to_string(main).unwrap();
+    assert_eq!(main.trim(), finished.commit, "{}", finished.decided);
+}
