@@ -1,4 +1,4 @@
-//! The long stories that go with `tests/released/`.
+//! The long stories that go with `tests/program/released/`.
 
 mod commands;
 mod export;
