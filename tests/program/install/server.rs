@@ -1,6 +1,7 @@
 //! Installs the server's gate beside other hooks, and removes it again.
 
 use testutils::fixtures::install::bench::{Bench, assert_same};
+use testutils::world::Team;
 
 /// A bench whose directory is the server.
 fn server() -> Bench {
@@ -247,4 +248,15 @@ fn a_global_hooks_path_is_overridden_only_if_no_other_hook_stops_or_starts() {
     bench.git(&["config", "core.hooksPath", "hooks"]);
     bench.ok(&["install", "--server"]);
     assert!(refuses(&bench));
+}
+
+#[test]
+fn install_and_doctor_say_whether_the_program_is_a_debug_build() {
+    let team = Team::new(&["a"]);
+    let operator = team.seats[0].at(team.server.clone());
+    for args in [&["install", "--server"][..], &["doctor"]] {
+        let (_, notes) = operator.noted(args);
+        let warns = notes.contains("debug build") && notes.contains("cargo install");
+        assert_eq!(warns, cfg!(debug_assertions), "{args:?}: {notes}");
+    }
 }
