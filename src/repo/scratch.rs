@@ -10,6 +10,7 @@ use std::sync::Arc;
 use tempfile::TempDir;
 
 use super::process::git::GitCommand;
+use super::repository::quoted;
 use super::{Repo, RepoError};
 
 impl Repo {
@@ -43,6 +44,18 @@ impl Repo {
             .args(["--quiet", "--bare", "--template=", &path])
             .run()?;
         Ok(directory)
+    }
+
+    /// Returns a command that runs in an empty repository, and sees the objects of this one.
+    pub(super) fn git_beside(&self, empty: &TempDir, name: &'static str) -> GitCommand {
+        let own = self.common_dir.join("objects");
+        let command = self.git_in(empty.path(), name);
+        match self.scratch_objects() {
+            Some(scratch) => command
+                .env("GIT_OBJECT_DIRECTORY", scratch)
+                .env("GIT_ALTERNATE_OBJECT_DIRECTORIES", quoted(&own)),
+            None => command.env("GIT_OBJECT_DIRECTORY", own),
+        }
     }
 
     /// Creates a temporary file that no other process can open, and that is gone when it is closed.

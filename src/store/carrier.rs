@@ -35,9 +35,11 @@ pub struct Carrier<'a> {
     merger: FileMerger<'a>,
     /// What each carried change did, in order.
     carried: Vec<ChangedPaths>,
+    /// The commits of the same changes.
+    parts: Vec<Carried>,
     /// The bytes that their merges have cost.
     cost: usize,
-    /// Whether a merge that could break other clones counts as a conflict.
+    /// Whether a merge that a guard forbids counts as a conflict.
     is_guarded: bool,
 }
 
@@ -57,12 +59,13 @@ impl<'a> Carrier<'a> {
             since: ChangedSince::until(base, (tally, objects)),
             merger: FileMerger::new(objects),
             carried: Vec::new(),
+            parts: Vec::new(),
             cost: 0,
             is_guarded: false,
         }
     }
 
-    /// Leaves to their authors the merges that could break other clones (`ledger-spec/duties.md`,
+    /// Leaves to their authors the merges that no tool should make (`ledger-spec/duties.md`,
     /// "Guards"). The rules permit these merges, so only the maker of a renewal or batch uses this.
     pub(crate) fn guarded(mut self) -> Self {
         self.is_guarded = true;
@@ -78,7 +81,7 @@ impl<'a> Carrier<'a> {
         for change in changes {
             let plan = self.plan(change)?;
             paths.extend(self.unsafe_paths(change, &plan)?);
-            self.apply(plan);
+            self.apply(change, plan);
         }
         Ok(paths)
     }
@@ -122,7 +125,7 @@ impl<'a> Carrier<'a> {
         if !plan.is_permitted() {
             return Ok(false);
         }
-        self.apply(plan);
+        self.apply(change, plan);
         Ok(true)
     }
 
@@ -145,7 +148,7 @@ impl<'a> Carrier<'a> {
         }
         let stored = commit.store_merged(self.objects, &plan.merged_files())?;
         if stored.is_some() {
-            self.apply(plan);
+            self.apply(change, plan);
         }
         Ok(stored)
     }
@@ -174,7 +177,7 @@ impl<'a> Carrier<'a> {
             self.objects.changed_files(Some(before), Some(after))? == plan.files
                 && self.has_results(&plan)?
         };
-        self.apply(plan);
+        self.apply(change, plan);
         Ok(is_same)
     }
 
@@ -211,11 +214,12 @@ impl<'a> Carrier<'a> {
         Ok(true)
     }
 
-    fn apply(&mut self, plan: FilePlan) {
+    fn apply(&mut self, change: &RefProposal, plan: FilePlan) {
         for merged in plan.merged.into_values() {
             self.merger.keep(merged);
         }
         self.carried.push(ChangedPaths::of(plan.files));
+        self.parts.extend(commits_of(change));
         self.cost = plan.cost;
     }
 
@@ -238,6 +242,11 @@ impl<'a> Carrier<'a> {
         Ok(plan)
     }
 
+    /// Returns the value on which the changes go.
+    fn value(&self) -> Option<Oid> {
+        self.tally.ref_change(self.base)?.to
+    }
+
     fn unsafe_paths(
         &self,
         change: &RefProposal,
@@ -245,6 +254,13 @@ impl<'a> Carrier<'a> {
     ) -> Result<Vec<String>, RepoError> {
         let mut paths = self.merged_lock_files(change, plan)?;
         paths.extend(self.links_escaping_by_merge(change, plan)?);
+        if paths.is_empty()
+            && plan.conflicts.is_empty()
+            && let Some(commits) = commits_of(change)
+            && let Some(value) = self.value()
+        {
+            return self.objects.git_conflicts(commits, value, &self.parts);
+        }
         Ok(paths)
     }
 
@@ -276,8 +292,7 @@ impl<'a> Carrier<'a> {
         if !plan.files.iter().any(ChangedFile::concerns_link) {
             return Ok(Vec::new());
         }
-        let value = self.tally.ref_change(self.base).and_then(|it| it.to);
-        let mut before = Links::of(self.objects, value)?;
+        let mut before = Links::of(self.objects, self.value())?;
         for carried in &self.carried {
             before = before.after(self.objects, &carried.files)?;
         }
@@ -286,4 +301,11 @@ impl<'a> Carrier<'a> {
         let new_to_author = merged.newly_escaping(&Links::of(self.objects, change.to)?);
         Ok(new_to_ref.intersection(&new_to_author).cloned().collect())
     }
+}
+
+fn commits_of(change: &RefProposal) -> Option<Carried> {
+    Some(Carried {
+        from: change.from?,
+        to: change.to?,
+    })
 }

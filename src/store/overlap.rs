@@ -29,6 +29,9 @@ pub(crate) fn overlap(
             && let Ok(Some(first)) = merged_onto(objects, merging, ours, &latest)
             && let Ok(Some(second)) = merged_onto(objects, merging, theirs, &latest)
             && lines::merge_as(merging, &latest, &second, &[first.as_slice()]).is_ok()
+            && objects
+                .unmergeable_in(onto, &[path])
+                .is_ok_and(|it| it.is_empty())
         {
             continue;
         }

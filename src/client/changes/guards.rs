@@ -9,7 +9,7 @@ use crate::client::{Code, Error, NextStep, Result};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::quote;
-use crate::repo::{Objects, SubmodulePointer, lock_command};
+use crate::repo::{Carried, Objects, SubmodulePointer, lock_command};
 use crate::store::Carrier;
 
 /// How many characters of a path are named. A status shows only the start of a notice.
@@ -135,8 +135,19 @@ fn refusal(hazard: &Hazard) -> Error {
         .details(serde_json::json!({ "paths": [hazard.path] }))
 }
 
-/// Returns whether a forge would merge a lock file by lines to bring a change onto `value`.
-pub(super) fn needs_lock_file_merge(
+/// Returns the paths that a forge must not merge to bring a change onto `value`.
+pub(crate) fn unsafe_forge_merges(
+    objects: &Objects,
+    change: Carried,
+    value: Oid,
+) -> Result<Vec<String>> {
+    let mut paths = objects.diverged_lock_files([change.from, change.to, value])?;
+    paths.extend(objects.git_conflicts(change, value, &[])?);
+    Ok(paths)
+}
+
+/// Returns whether a proposal has [`unsafe_forge_merges`].
+pub(super) fn needs_merge_by_author(
     objects: &Objects,
     change: &RefProposal,
     value: Oid,
@@ -144,7 +155,26 @@ pub(super) fn needs_lock_file_merge(
     let Some((from, to)) = change.from.zip(change.to) else {
         return Ok(false);
     };
-    Ok(!objects.diverged_lock_files([from, to, value])?.is_empty())
+    Ok(!unsafe_forge_merges(objects, Carried { from, to }, value)?.is_empty())
+}
+
+/// Says what to do about the paths of a conflict that `onto` marks as unmergeable. Git writes no
+/// markers into such a file, so its author could take it for resolved.
+pub(super) fn unmergeable_recipe(
+    objects: &Objects,
+    onto: Oid,
+    paths: &[String],
+) -> Result<Option<String>> {
+    let marked =
+        objects.unmergeable_in(onto, &Vec::from_iter(paths.iter().map(String::as_bytes)))?;
+    if marked.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(format!(
+        ".gitattributes forbids merging {}, so Git keeps one side and writes no markers. After \
+         the merge, generate or edit each such file again.",
+        quote::paths(paths.iter().filter(|it| marked.contains(it.as_bytes())))
+    )))
 }
 
 /// Says what to do about the lock files among the paths of a conflict. `None` if there are none.
@@ -176,11 +206,15 @@ impl Session {
         let parts = merge.renews.iter().chain(&merge.carries);
         let carrier = Carrier::new(tally, self.loaded.objects(), self.charter()?.1, merge.base);
         let paths = carrier.unsafe_merges(parts.filter_map(|part| tally.ref_change(*part)))?;
-        let Some(first) = paths.first() else {
+        if paths.is_empty() {
             return Ok(None);
-        };
-        let cure = lock_file_recipe(&paths)
-            .unwrap_or_else(|| format!("Merged, {}.", HazardKind::EscapingLink.at(first)));
+        }
+        let cure = lock_file_recipe(&paths).unwrap_or_else(|| {
+            format!(
+                "They conflict in {}.",
+                quote::first_few(paths.iter().map(quote::path), 3)
+            )
+        });
         Ok(Some(format!(
             "not run, because its author must merge {} into the change\n{cure}",
             merge.name.short()

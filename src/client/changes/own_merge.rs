@@ -1,6 +1,6 @@
 //! The merge commits that `propose` makes for an author.
 
-use super::guards::lock_file_recipe;
+use super::guards::{lock_file_recipe, unmergeable_recipe};
 use crate::charter::RefName;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
@@ -89,7 +89,8 @@ impl Merger<'_> {
             ),
         };
         let mut message = format!("{own} conflicts in {listed} with {other}.");
-        if let Some(recipe) = lock_file_recipe(paths) {
+        let unmergeable = unmergeable_recipe(session.loaded.objects(), onto, paths)?;
+        for recipe in lock_file_recipe(paths).into_iter().chain(unmergeable) {
             message = format!("{message} {recipe}");
         }
         Ok(Error::new(Code::MergeConflict, message)

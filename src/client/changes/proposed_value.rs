@@ -97,7 +97,7 @@ impl Order<'_> {
                     if is_proposed(writer, &ready.wanted) {
                         break;
                     }
-                    // Git sees conflicts that the charter does not, as in a renamed directory.
+                    // Git sees conflicts that the charter does not, as in a list.
                     let change = bind(session, ready.wanted.clone())?;
                     let fit = session.carrier(latest.base)?.fit(&change)?;
                     return Ok((fit == Fit::Conflicts).then_some(ready));

@@ -2,6 +2,7 @@
 //! rejects, so git-quorum leaves that merge to an author (`ledger-spec/duties.md`, "Guards").
 
 use super::Objects;
+use super::git_conflicts::have_diverged;
 use super::merge::{Ident, MergeOutcome};
 use crate::id::Oid;
 use crate::repo::text::clean_bytes;
@@ -53,9 +54,7 @@ impl Objects {
             if lock_command(&file.path).is_none() {
                 continue;
             }
-            let versions = [file.old, file.new, self.entry_at(third, &file.path)?];
-            let [a, b, c] = versions.map(|version| version.map(|it| it.oid));
-            if a != b && b != c && a != c {
+            if have_diverged([file.old, file.new, self.entry_at(third, &file.path)?]) {
                 paths.push(clean_bytes(&file.path));
             }
         }

@@ -5,9 +5,10 @@
 
 use tempfile::TempDir;
 
+use super::attributes::unmergeable_line;
 use crate::id::Oid;
 use crate::repo::process::git::{self, GitCommand, Output, parse_oid};
-use crate::repo::repository::quoted;
+use crate::repo::text::clean_bytes;
 use crate::repo::{Repo, RepoError};
 
 /// The settings that affect the result of a merge, with git's own defaults. They are pinned, so
@@ -60,7 +61,8 @@ impl Repo {
     ///
     /// Stores it even if one of the commits descends from the other. The result depends only on the
     /// two histories, which every clone has: the merge runs in an empty repository beside the
-    /// objects of this one. So no setting or file attribute of this clone has an effect.
+    /// objects of this one. So no setting or file attribute of this clone has an effect. Of the
+    /// attributes in `ours`, only those count that forbid a merge, and no merge driver runs.
     pub fn merge(
         &self,
         ours: Oid,
@@ -68,12 +70,9 @@ impl Repo {
         message: &str,
         by: &Ident,
     ) -> Result<MergeOutcome, RepoError> {
-        let empty = self.empty_repository()?;
+        let empty = self.repository_for_merge(ours, theirs)?;
         self.copy_sharing_to(&empty)?;
-        let command = self
-            .git_in(empty.path(), "merge-tree")
-            .env("GIT_OBJECT_DIRECTORY", self.common_dir.join("objects"));
-        let output = self.merge_tree(command, ours, theirs)?;
+        let output = self.merge_tree(&empty, ours, theirs)?;
         if !output.status.success() {
             return conflict(&output).map(MergeOutcome::Conflict);
         }
@@ -85,49 +84,62 @@ impl Repo {
 
     /// Returns the paths that conflict when [`Repo::merge`] merges these commits. Stores nothing.
     pub fn merge_conflicts(&self, ours: Oid, theirs: Oid) -> Result<Vec<String>, RepoError> {
-        let (_, output) = self.merge_aside(ours, theirs)?;
-        conflict(&output)
+        let empty = self.repository_for_merge(ours, theirs)?;
+        conflict(
+            &self
+                .with_scratch_objects()?
+                .merge_tree(&empty, ours, theirs)?,
+        )
     }
 
-    /// Merges two commits as [`Repo::merge`] does, also if they conflict. Stores nothing.
+    /// Merges two commits as [`Repo::merge`] does, but without any attribute, and also if they
+    /// conflict. Stores nothing.
     pub fn try_merge(&self, ours: Oid, theirs: Oid) -> Result<TrialMerge, RepoError> {
-        let (repo, output) = self.merge_aside(ours, theirs)?;
-        let mut parts = output.stdout.split(|byte| *byte == 0);
-        let tree = parse_oid("merge-tree", parts.next().unwrap_or_default())?;
-        let paths = parts.take_while(|path| !path.is_empty());
+        self.with_scratch_objects()?.into_trial_merge(ours, theirs)
+    }
+
+    /// The same in a repository that has its directory for temporary objects already.
+    pub(super) fn into_trial_merge(self, ours: Oid, theirs: Oid) -> Result<TrialMerge, RepoError> {
+        let output = self.merge_tree(&self.empty_repository()?, ours, theirs)?;
+        let (tree, conflicts) = parse_merge(&output)?;
+        Ok(TrialMerge {
+            commit: self.trial_commit(tree, &[])?,
+            conflicts,
+            repo: self,
+        })
+    }
+
+    /// Stores a commit of which only the files and the parents matter.
+    pub(super) fn trial_commit(&self, tree: Oid, parents: &[Oid]) -> Result<Oid, RepoError> {
         let nobody = Ident {
             name: "git-quorum".to_owned(),
             email: String::new(),
             seconds: 0,
         };
-        Ok(TrialMerge {
-            commit: repo.commit_tree(tree, &[], "", &nobody)?,
-            conflicts: paths.map(<[u8]>::to_vec).collect(),
-            repo,
-        })
+        self.commit_tree(tree, parents, "", &nobody)
     }
 
-    /// Runs `git merge-tree`. Git writes the merged files, so it gets a temporary directory for
-    /// them. Returns the repository with that directory, and what Git printed.
-    fn merge_aside(&self, ours: Oid, theirs: Oid) -> Result<(Repo, Output), RepoError> {
-        let aside = self.with_scratch_objects()?;
+    /// Creates an empty repository in which Git merges no file that `ours` marks as unmergeable.
+    fn repository_for_merge(&self, ours: Oid, theirs: Oid) -> Result<TempDir, RepoError> {
+        let objects = self.objects()?;
+        let differing = objects.changed_paths(Some(ours), Some(theirs))?;
+        let paths = Vec::from_iter(differing.iter().map(Vec::as_slice));
+        let marked = objects.unmergeable_in(ours, &paths)?;
+        let lines = String::from_iter(marked.iter().map(|path| unmergeable_line(path)));
         let empty = self.empty_repository()?;
-        let own = quoted(&self.common_dir.join("objects"));
-        let mut command = self
-            .git_in(empty.path(), "merge-tree")
-            .env("GIT_ALTERNATE_OBJECT_DIRECTORIES", own);
-        if let Some(directory) = aside.scratch_objects() {
-            command = command.env("GIT_OBJECT_DIRECTORY", directory);
-        }
-        Ok((aside, self.merge_tree(command, ours, theirs)?))
+        let info = empty.path().join("info");
+        std::fs::create_dir_all(&info).map_err(RepoError::io(&info))?;
+        std::fs::write(info.join("attributes"), lines).map_err(RepoError::io(&info))?;
+        Ok(empty)
     }
 
     /// Runs a `git merge-tree` with the pinned settings. Status 1 means a conflict.
-    fn merge_tree(&self, command: GitCommand, ours: Oid, theirs: Oid) -> Result<Output, RepoError> {
-        let output = command
+    fn merge_tree(&self, empty: &TempDir, ours: Oid, theirs: Oid) -> Result<Output, RepoError> {
+        let output = self
+            .git_beside(empty, "merge-tree")
             .without_attributes(self.object_format())
             .configs(&PINNED)
-            .args(["--write-tree", "-z", "--name-only", "--no-messages"])
+            .args(["--write-tree", "-z", "--name-only"])
             .args([ours.to_string(), theirs.to_string()])
             .output()?;
         match output.status.code() {
@@ -182,12 +194,31 @@ fn with_ident(mut command: GitCommand, by: &Ident) -> GitCommand {
     command
 }
 
-/// Returns the paths with conflicts in the output of `git merge-tree`. They follow the tree's id.
 fn conflict(output: &Output) -> Result<Vec<String>, RepoError> {
-    let mut parts = output.stdout.split(|b| *b == 0);
-    parse_oid("merge-tree", parts.next().unwrap_or_default())?;
-    let paths = parts.take_while(|path| !path.is_empty());
-    Ok(paths.map(crate::repo::text::clean_bytes).collect())
+    let (_, paths) = parse_merge(output)?;
+    Ok(paths.iter().map(|path| clean_bytes(path)).collect())
+}
+
+/// Returns the tree and the paths with conflicts in the output of `git merge-tree`.
+fn parse_merge(output: &Output) -> Result<(Oid, Vec<Vec<u8>>), RepoError> {
+    let mut fields = output.stdout.split(|byte| *byte == 0);
+    let tree = parse_oid("merge-tree", fields.next().unwrap_or_default())?;
+    let mut paths = Vec::from_iter(fields.by_ref().take_while(|path| !path.is_empty()));
+    // Some conflicts appear only in a message, such as that of a directory that was split. A
+    // message has a count, that many paths, a type and a text.
+    while let Some(Ok(count)) = fields
+        .next()
+        .map(|it| String::from_utf8_lossy(it).parse::<usize>())
+    {
+        let message = Vec::from_iter(fields.by_ref().take(count + 2));
+        if let [named @ .., kind, _] = message.as_slice()
+            && kind.starts_with(b"CONFLICT")
+            && named.iter().all(|path| !paths.contains(path))
+        {
+            paths.extend(named.first().copied());
+        }
+    }
+    Ok((tree, paths.into_iter().map(<[u8]>::to_vec).collect()))
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //! [`Objects`] is the object database of a repository. Nothing here moves a ref.
 
 pub(super) mod ancestry;
+mod attributes;
 pub(super) mod blame;
 pub(super) mod blobs;
 pub(super) mod bundle;
@@ -13,7 +14,7 @@ mod commits;
 pub(super) mod compare;
 mod database;
 pub(super) mod export;
-mod generated;
+mod git_conflicts;
 pub(super) mod graph;
 pub(crate) mod history;
 mod history_bundle;

@@ -150,6 +150,8 @@ pub(crate) enum NotMerged {
     Paused,
     /// It conflicts with the branch.
     Conflict,
+    /// Git reports a conflict at this path, which the forge may not see.
+    GitConflict { path: String },
     /// The branch has changed this lock file too. `command` brings it up to date.
     LockFileBehind { path: String, command: String },
     /// It adds packages to a lock file.
@@ -165,7 +167,9 @@ impl NotMerged {
     pub fn actor(&self) -> Option<Actor> {
         match self {
             Self::ChangesRequested { .. } | Self::ForeignPush { .. } | Self::UnrecordedPush => None,
-            Self::Conflict | Self::LockFileBehind { .. } => Some(Actor::Author),
+            Self::Conflict | Self::GitConflict { .. } | Self::LockFileBehind { .. } => {
+                Some(Actor::Author)
+            }
             Self::Paused | Self::NewPackages | Self::LostHistory | Self::Refused { .. } => {
                 Some(Actor::Owner)
             }
@@ -192,6 +196,10 @@ impl NotMerged {
                  panel's owner must look at `git quorum audit`, and acknowledge that."
             ),
             Self::Conflict => format!("It conflicts with {branch}, so its author must update it."),
+            Self::GitConflict { path } => format!(
+                "`git merge` reports a conflict with {branch} in `{path}`, even if the forge shows \
+                 none. Its author must merge {branch} in a clone."
+            ),
             Self::LockFileBehind { path, command } => format!(
                 "{branch} has changed the lock file `{path}` too, so the author must update this \
                  branch and run `{command}`. If the author is a bot, ask it to rebase, because it \

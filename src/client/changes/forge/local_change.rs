@@ -2,7 +2,7 @@
 
 use crate::client::changes::branch::Branch;
 use crate::client::changes::draft::{Wanted, bind};
-use crate::client::changes::guards::needs_lock_file_merge;
+use crate::client::changes::guards::needs_merge_by_author;
 use crate::client::changes::propose_request::Target;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
@@ -99,7 +99,7 @@ pub(in crate::client::changes) fn starting_commit(
         because: Vec::new(),
     };
     let change = bind(session, whole)?;
-    if needs_lock_file_merge(objects, &change, value)? {
+    if needs_merge_by_author(objects, &change, value)? {
         return Ok(value);
     }
     match merged_onto(objects, &change, value)? {

@@ -9,7 +9,7 @@ use super::clearance::{forge_state, has_tips, objecting_owners, present_head, pr
 use super::relayed::Relayed;
 use super::request::{RequestStage, RequestView, is_web_address};
 use crate::charter::MemberName;
-use crate::client::changes::guards::needs_lock_file_merge;
+use crate::client::changes::guards::needs_merge_by_author;
 use crate::client::changes::no_result::could_not_check;
 use crate::client::changes::notices::{could_not_review, needs_person};
 use crate::client::changes::objection::failed_version;
@@ -186,7 +186,7 @@ impl Session {
             && (matches!(
                 merged_onto(objects, change, value),
                 Ok(MergedOnto::Conflict(_))
-            ) || matches!(needs_lock_file_merge(objects, change, value), Ok(true)))
+            ) || matches!(needs_merge_by_author(objects, change, value), Ok(true)))
     }
 }
 

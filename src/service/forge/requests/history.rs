@@ -10,6 +10,7 @@ use super::reconciler::{HeadFacts, History};
 use super::settings::RequestSettings;
 use crate::audit::walk::{ReceiptCode, Walk, WalkCache};
 use crate::charter::RefName;
+use crate::client::changes::guards::unsafe_forge_merges;
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::consensus::Period;
@@ -18,7 +19,7 @@ use crate::ledger::{Receipt, RefProposal};
 use crate::project::ci::workflows::{
     Expectation, Occasion, Versions, Workflows, read_workflows, workflow_directory,
 };
-use crate::repo::{ObjectKind, Objects, TreeFile};
+use crate::repo::{Carried, ObjectKind, Objects, TreeFile};
 use crate::reviewer::lock_files::{adds_packages, is_lock_file};
 use crate::store::{
     Trust, brings_merge_commit, check_binding, describe_head, merged_onto, receipt_for,
@@ -284,8 +285,15 @@ impl History for Branch<'_> {
         Ok(receipt.map(|it| it.before))
     }
 
-    fn diverged_lock_files(&self, base: Oid, head: Oid) -> Result<Vec<String>> {
-        Ok(self.objects.diverged_lock_files([base, head, self.value])?)
+    fn unsafe_merges(&self, base: Oid, head: Oid) -> Result<Vec<String>> {
+        unsafe_forge_merges(
+            self.objects,
+            Carried {
+                from: base,
+                to: head,
+            },
+            self.value,
+        )
     }
 
     fn paths_of(&self, proposal: EntryId) -> Result<Vec<String>> {

@@ -276,7 +276,7 @@ impl History for Branch<'_> {
         })
     }
 
-    fn diverged_lock_files(&self, base: Oid, head: Oid) -> Result<Vec<String>> {
+    fn unsafe_merges(&self, base: Oid, head: Oid) -> Result<Vec<String>> {
         let changes_it = |tip| self.git.changed_paths(base, tip).contains(LOCK_FILE);
         if changes_it(head) && changes_it(self.value) {
             return Ok(vec![LOCK_FILE.to_owned()]);

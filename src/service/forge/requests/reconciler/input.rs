@@ -88,8 +88,9 @@ pub(crate) trait History {
     /// Returns whether a proposal adds packages to a lock file.
     fn adds_packages(&self, proposal: EntryId) -> Result<bool>;
 
-    /// Returns the lock files that both a head and the branch have changed since their merge base.
-    fn diverged_lock_files(&self, base: Oid, head: Oid) -> Result<Vec<String>>;
+    /// Returns the paths that only the author may merge, such as a lock file that both a head and
+    /// the branch have changed since their merge base.
+    fn unsafe_merges(&self, base: Oid, head: Oid) -> Result<Vec<String>>;
 }
 
 /// How the head of a request relates to the branch.

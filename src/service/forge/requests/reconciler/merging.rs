@@ -126,14 +126,14 @@ fn obstacle(people: People<'_>, candidate: &Candidate<'_>) -> Result<Option<NotM
     }
     if let Some(path) = input
         .history
-        .diverged_lock_files(candidate.base, seen.head)?
+        .unsafe_merges(candidate.base, seen.head)?
         .first()
     {
-        return Ok(Some(NotMerged::LockFileBehind {
-            path: untrusted::title(path),
-            command: lock_command(path.as_bytes())
-                .unwrap_or_default()
-                .to_string(),
+        let command = lock_command(path.as_bytes()).map(str::to_owned);
+        let path = untrusted::title(path);
+        return Ok(Some(match command {
+            Some(command) => NotMerged::LockFileBehind { path, command },
+            None => NotMerged::GitConflict { path },
         }));
     }
     let mut opinions = input.tally.opinions(id).into_iter();
@@ -177,7 +177,7 @@ fn persons_obstacle(people: People<'_>) -> Option<NotMerged> {
 fn hold(planning: &mut Planning<'_>, candidate: &Candidate<'_>, why: NotMerged) {
     let branch = planning.input.period.name.short();
     let notice = match &why {
-        NotMerged::Conflict => Some(format!(
+        NotMerged::Conflict | NotMerged::GitConflict { .. } => Some(format!(
             "it conflicts with {branch}, so its author must update it"
         )),
         NotMerged::LockFileBehind { command, .. } => Some(format!(
