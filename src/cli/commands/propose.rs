@@ -13,6 +13,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, progress, texts};
 use crate::client::changes::branch_change::{Head, pin_target, stopped_halfway};
+use crate::client::changes::guards::marker_warning;
 use crate::client::changes::origins::Origins;
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
@@ -22,7 +23,9 @@ use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use crate::client::session::author::with_proposer;
-use crate::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions, has_service};
+use crate::client::{
+    Answer, Code, Context, NextStep, Note, Outcome, Session, WriteOptions, has_service,
+};
 use crate::quote;
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
@@ -119,8 +122,8 @@ pub struct ProposeArgs {
     /// Accept that the ref was moved without a decision. Reviewers see that move.
     #[arg(long)]
     ratify: bool,
-    /// Propose a link that leaves the repository, or a submodule that other clones cannot fetch, for
-    /// the owner to allow.
+    /// Propose conflict markers, a link that leaves the repository, or a submodule that other clones
+    /// cannot fetch, for the owner to allow.
     #[arg(long)]
     ask_owner: bool,
     /// Do not approve the proposal at once.
@@ -242,7 +245,15 @@ fn run_and_wait(
     // A stopped panel ends the wait, but nothing shows whether the members of a team are running.
     let mut must_explain = !depends_on_panel && !shell::is_json();
     let started = Instant::now();
+    let mut must_warn = true;
     let mut answer = propose_and_wait(repo, writing, order, owner, |so_far| {
+        // The author should hear of markers while she can still replace the change.
+        if must_warn && !shell::is_json() {
+            must_warn = false;
+            if let Some(warning) = marker_warning(repo, so_far.proposal.from, so_far.proposal.to) {
+                note_if_possible(warning);
+            }
+        }
         let panel = panel_health::read(repo);
         let is_reading = panel
             .as_ref()
@@ -266,6 +277,12 @@ fn run_and_wait(
             _ => ControlFlow::Continue(()),
         }
     })?;
+    if must_warn {
+        let proposal = &answer.view.progress.proposal;
+        answer
+            .notes
+            .extend(marker_warning(repo, proposal.from, proposal.to).map(Note::ToDo));
+    }
     let delivery = await_delivery(repo, &answer.view.progress);
     let panel = panel_health::read(repo);
     if let Some(health) = &panel

@@ -5,11 +5,11 @@ use std::fmt;
 
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, NextStep, Result, has_service};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::quote;
-use crate::repo::{Carried, Objects, SubmodulePointer, lock_command};
+use crate::repo::{Carried, Objects, Repo, SubmodulePointer, lock_command};
 use crate::store::Carrier;
 
 /// How many characters of a path are named. A status shows only the start of a notice.
@@ -26,6 +26,9 @@ pub(crate) struct Hazard {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HazardKind {
     EscapingLink,
+    ConflictMarker {
+        line: usize,
+    },
     /// `.gitmodules` has no address for the submodule.
     NoAddress,
     /// Only the change names the address of the submodule, so a panel does not contact it.
@@ -57,6 +60,10 @@ impl fmt::Display for Hazard {
                 f,
                 "the link {path} leads out of the repository; remove it with `git rm --cached`, \
                  or give it a relative target inside"
+            ),
+            HazardKind::ConflictMarker { line } => write!(
+                f,
+                "{path}:{line} has a conflict marker; resolve that conflict, and remove its markers"
             ),
             HazardKind::NoAddress => write!(
                 f,
@@ -103,11 +110,38 @@ pub(crate) fn inspect(objects: &Objects, from: Option<Oid>, to: Oid) -> Result<I
     if let Some(path) = objects.escaping_links(from, to)?.first() {
         return Ok(Inspection::Hazard(HazardKind::EscapingLink.at(path)));
     }
+    // All files of a new ref would count as added.
+    if let Some(from) = from
+        && let Some(place) = objects.new_conflict_markers(from, to)?.first()
+    {
+        let kind = HazardKind::ConflictMarker { line: place.line };
+        return Ok(Inspection::Hazard(kind.at(&place.path)));
+    }
     let pointers = objects.changed_submodules(from, to)?;
     Ok(match pointers.iter().find(|it| it.address.is_none()) {
         Some(pointer) => Inspection::Hazard(HazardKind::NoAddress.at(&pointer.path)),
         None => Inspection::Submodules(pointers),
     })
+}
+
+/// Warns of the conflict markers in a change, where no panel may hold it.
+pub(crate) fn marker_warning(repo: &Repo, from: Option<Oid>, to: Option<Oid>) -> Option<String> {
+    if has_service(repo) {
+        return None;
+    }
+    // A warning must not fail its command, and reading the patch reports missing commits.
+    let places = repo.objects().ok()?.new_conflict_markers(from?, to?).ok()?;
+    if places.is_empty() {
+        return None;
+    }
+    let named = places
+        .iter()
+        .map(|it| format!("{}:{}", quote::path(&it.path), it.line));
+    Some(format!(
+        "The change adds conflict markers at {}. Unless they are intended, its author should \
+         resolve the conflict and replace the proposal.",
+        quote::first_few(named, 5)
+    ))
 }
 
 /// Fails if the author's clone shows that a panel would leave a change to the owner, and that the
@@ -171,8 +205,8 @@ pub(super) fn unmergeable_recipe(
         return Ok(None);
     }
     Ok(Some(format!(
-        ".gitattributes forbids merging {}, so Git keeps one side and writes no markers. After \
-         the merge, generate or edit each such file again.",
+        ".gitattributes forbids merging {}, so the result is wrong even without conflict markers. \
+         After the merge, generate or edit each such file again.",
         quote::paths(paths.iter().filter(|it| marked.contains(it.as_bytes())))
     )))
 }
@@ -233,6 +267,7 @@ mod tests {
         };
         for kind in [
             EscapingLink,
+            HazardKind::ConflictMarker { line: 100_000 },
             NoAddress,
             NewAddress,
             Unpushed,

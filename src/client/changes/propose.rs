@@ -9,7 +9,7 @@ use super::branch::Branch;
 use super::branch_claim::claim_target;
 use super::draft::Wanted;
 use super::forge::clearance::{forge_state, is_final};
-use super::guards::refuse_hazard;
+use super::guards::{marker_warning, refuse_hazard};
 use super::merged::shown_paths;
 use super::origins::Origins;
 use super::overruling::check_may_override;
@@ -200,8 +200,11 @@ pub fn propose_with(
     propose_stacked(writer)?;
     let mut answer = Proposed::of_change(writer, id, existing)?;
     answer.view.replaces = replaced.map(|replaced| replaced.id).or(old);
+    let proposal = &answer.view.proposal;
+    let warning = marker_warning(&writer.session().repo, proposal.from, proposal.to);
     Ok(answer
         .notes(notes)
+        .notes(warning.map(Note::ToDo))
         .notes(note_on_machines(writer.session())?))
 }
 

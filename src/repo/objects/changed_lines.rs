@@ -1,9 +1,9 @@
-//! Counts the lines of a change, as a measure of how much a reviewer had to read.
+//! Counts the lines of a change, without regard to their order.
 
 use std::collections::HashMap;
 
 use super::change::TreeFile;
-use super::database::{ObjectKind, Objects};
+use super::database::{MAX_BYTES, ObjectKind, Objects};
 use crate::id::Oid;
 use crate::repo::RepoError;
 
@@ -21,6 +21,17 @@ impl Objects {
         Ok(count)
     }
 
+    /// Returns the text of a file. It is empty if the file is absent, binary or too large to read.
+    pub(crate) fn small_text(&self, file: Option<TreeFile>) -> Result<String, RepoError> {
+        if let Some(file) = file
+            && file.is_regular()
+            && self.size_of(file.oid)? > MAX_BYTES
+        {
+            return Ok(String::new());
+        }
+        Ok(String::from_utf8_lossy(&self.text_of(file)?).into_owned())
+    }
+
     /// Returns the bytes of a file of text, and none for anything else.
     fn text_of(&self, file: Option<TreeFile>) -> Result<Vec<u8>, RepoError> {
         let Some(file) = file.filter(|file| file.is_regular()) else {
@@ -32,6 +43,37 @@ impl Objects {
         } else {
             bytes
         })
+    }
+}
+
+/// How often each line occurs. Indentation does not count, and neither do blank lines.
+#[derive(Debug, Default)]
+pub(crate) struct LineCounts(HashMap<String, usize>);
+
+impl LineCounts {
+    pub fn of<'a>(lines: impl IntoIterator<Item = &'a str>) -> Self {
+        let mut counts = HashMap::new();
+        for line in lines {
+            *counts.entry(line.trim().to_owned()).or_default() += 1;
+        }
+        Self(counts)
+    }
+
+    pub fn add(&mut self, other: Self) {
+        for (line, count) in other.0 {
+            *self.0.entry(line).or_default() += count;
+        }
+    }
+
+    /// Removes a line once. Returns `false` if it is missing.
+    pub fn take(&mut self, line: &str) -> bool {
+        match self.0.get_mut(line.trim()) {
+            None | Some(0) => line.trim().is_empty(),
+            Some(count) => {
+                *count -= 1;
+                true
+            }
+        }
     }
 }
 
