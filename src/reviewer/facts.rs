@@ -6,11 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::briefing;
 use crate::charter::wildcard;
 use crate::client::Result;
-use crate::client::changes::successor::replaced_changes;
-use crate::client::changes::test_result::{TestedAs, test_results};
+use crate::client::changes::earlier_failures::{EarlierFailure, earlier_failures};
+use crate::client::changes::test_edits::test_edits;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};
+use crate::ledger::RefProposal;
 use crate::quote;
 use crate::repo::objects::patch::{FileChange, Pathspecs};
 use crate::repo::{Objects, Repo};
@@ -19,6 +20,14 @@ const UNDONE: &str = "Recent commits that this change undoes
 The panel has compared the change with the last commits of its branch. In the files named here, the \
 change takes back what that commit did. Check that the change needs this, and that it brings back no \
 fault which that commit fixed.";
+
+const FAILURES: &str = "Checks that earlier versions failed
+These reports are about earlier versions of this change, the newest first. Check that this version \
+fixes their cause, and does not only hide it.";
+
+const TESTS: &str = "Edits to existing tests
+Many sound changes edit tests. Check that each edit follows from what the change is meant to do. The \
+list goes by the names of files, so it lacks tests inside source files.";
 
 const TEST_SETUP: &str = "Edits to how the tests run
 An earlier version of this change failed a check. Since then, the author has edited these files, which \
@@ -64,8 +73,29 @@ pub(super) fn sections(session: &Session, id: EntryId) -> String {
     };
     // Old commits may be gone, or too large to compare. The review goes on without that fact.
     let undone = undone_commits(&session.repo, from, to).unwrap_or_default();
-    let edits = edits_after_failure(session, id, (from, to)).unwrap_or_default();
-    briefing::section(UNDONE, &undone) + &briefing::section(TEST_SETUP, &edits)
+    let tests = test_edits(session.loaded.objects(), change.from, change.to).unwrap_or_default();
+    let failures = earlier_failures(&session.loaded.tally, id);
+    let setup = match failures.first() {
+        Some(last) => setup_edits_after(session, last, change).unwrap_or_default(),
+        None => String::new(),
+    };
+    [
+        briefing::section(UNDONE, &undone),
+        briefing::section(
+            FAILURES,
+            &String::from_iter(failures.iter().map(failure_lines)),
+        ),
+        briefing::section(
+            TESTS,
+            &String::from_iter(tests.iter().map(|it| format!("The change {it}\n"))),
+        ),
+        briefing::section(TEST_SETUP, &setup),
+    ]
+    .concat()
+}
+
+fn failure_lines(failure: &EarlierFailure<'_>) -> String {
+    format!("The check {failure}: {}\n", failure.report.text.trim_end())
 }
 
 /// Returns a line for each recent commit whose edit of a file the change takes back.
@@ -150,33 +180,27 @@ impl Edit {
     }
 }
 
-/// Returns a line for each file that decides how tests run, and that the change has edited since its
-/// last version that failed a check.
-fn edits_after_failure(session: &Session, id: EntryId, (from, to): (Oid, Oid)) -> Result<String> {
-    let tally = &session.loaded.tally;
+/// Returns a line for each file that decides how tests run, and that the change has edited since a
+/// failure.
+fn setup_edits_after(
+    session: &Session,
+    failure: &EarlierFailure<'_>,
+    change: &RefProposal,
+) -> Result<String> {
     let objects = session.loaded.objects();
-    for old in replaced_changes(tally, id) {
-        let mut failures = test_results(tally, old);
-        // The failure of a batch may be that of another change.
-        failures.retain(|it| !it.passed && it.tested != TestedAs::InBatch);
-        let (Some(failure), Some(failed)) = (failures.first(), tally.ref_change(old)) else {
-            continue;
-        };
-        let steps = session.charter()?.1.workflow().steps.iter();
-        let commands = Vec::from_iter(steps.filter_map(|it| it.run.as_deref()));
-        let since = BTreeSet::from_iter(objects.changed_paths(failed.to, Some(to))?);
-        let mut text = String::new();
-        // Only the paths of the change count, because the branch may have edited others.
-        for bytes in objects.changed_paths(Some(from), Some(to))? {
-            let path = String::from_utf8_lossy(&bytes);
-            if since.contains(&bytes) && is_test_setup(&path, &commands) {
-                let path = quote::path(&*path);
-                text += &format!("{path}, after the check {} failed\n", failure.check);
-            }
+    let steps = session.charter()?.1.workflow().steps.iter();
+    let commands = Vec::from_iter(steps.filter_map(|it| it.run.as_deref()));
+    let since = BTreeSet::from_iter(objects.changed_paths(failure.proposed.to, change.to)?);
+    let mut text = String::new();
+    // Only the paths of the change count, because the branch may have edited others.
+    for bytes in objects.changed_paths(change.from, change.to)? {
+        let path = String::from_utf8_lossy(&bytes);
+        if since.contains(&bytes) && is_test_setup(&path, &commands) {
+            let path = quote::path(&*path);
+            text += &format!("{path}, after the check {} failed\n", failure.report.name);
         }
-        return Ok(text);
     }
-    Ok(String::new())
+    Ok(text)
 }
 
 /// Returns whether a well-known tool reads a file to run tests, or the command of a check names it.

@@ -14,6 +14,7 @@ pub mod comment;
 pub(crate) mod comments;
 pub mod diff;
 pub(crate) mod draft;
+pub(crate) mod earlier_failures;
 mod file_sizes;
 pub(crate) mod finding_likeness;
 pub(crate) mod finding_state;
@@ -67,6 +68,8 @@ pub(crate) mod stacking;
 pub mod status;
 pub(crate) mod stopped;
 pub(crate) mod successor;
+pub(crate) mod test_edits;
+mod test_files;
 pub(crate) mod test_result;
 pub(crate) mod withdrawn;
 
