@@ -100,6 +100,33 @@ impl Head {
         Ok((view.is_under_way() || view.state.is_lost()).then_some(view.change_id))
     }
 
+    /// Returns whether `propose --wait` would go on with a change from here.
+    pub(super) fn continues(&self, session: &Session, change: &ProposalView) -> Result<bool> {
+        let request = Propose {
+            onto: None,
+            target: Target::Commit(self.tip.to_string()),
+            replaces: None,
+            title: None,
+            text: None,
+            because: Vec::new(),
+            ratify: false,
+            approve: true,
+        };
+        match Search::new(session, &change.proposer, self, &request)?.known_change() {
+            Err(error) if error.code == Code::NothingToPropose => Ok(false),
+            found => Ok(found?.is_some_and(|it| it.change_id == change.change_id)),
+        }
+    }
+
+    /// Returns the step that checks it out.
+    pub fn switch_step(&self) -> NextStep {
+        let branch = self.name.strip_prefix(BRANCHES);
+        NextStep::SwitchBack {
+            to: branch.map_or_else(|| self.tip.to_string(), str::to_owned),
+            detach: branch.is_none(),
+        }
+    }
+
     /// Returns what was last proposed from here, also under an earlier name or before the branch was made.
     fn record(&self, session: &Session) -> Result<Option<BranchRecord>> {
         let files = StackFiles::of(session);
@@ -159,7 +186,7 @@ pub(crate) fn propose_branch(
     head: &Head,
     (request, options): (&Propose, &ProposeOptions),
 ) -> Result<EntryId> {
-    let search = Search::new(writer, head, request)?;
+    let search = Search::new(writer.session(), writer.member(), head, request)?;
     let mut request = request.clone();
     let own = match request.replaces {
         Some(_) => None,
@@ -220,12 +247,16 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    fn new(writer: &'a Writer, head: &'a Head, request: &'a Propose) -> Result<Self> {
-        let session = writer.session();
+    fn new(
+        session: &'a Session,
+        member: &'a MemberName,
+        head: &'a Head,
+        request: &'a Propose,
+    ) -> Result<Self> {
         let landed = Vec::from_iter(session.protected_branches()?.into_values());
         Ok(Self {
             session,
-            member: writer.member(),
+            member,
             head,
             request,
             record: head.record(session)?,
@@ -235,10 +266,7 @@ impl<'a> Search<'a> {
 
     /// Returns the change that the branch goes on with. `None` if it begins a new one.
     fn own_change(&self) -> Result<Option<ProposalView>> {
-        let mut found = self.recorded_change()?;
-        if found.is_none() {
-            found = self.contained_change()?;
-        }
+        let found = self.known_change()?;
         if let (Some(view), Some(onto)) = (&found, &self.request.onto)
             && view.subject.ref_name() != Some(&choose_ref(self.session, Some(onto))?)
         {
@@ -251,6 +279,13 @@ impl<'a> Search<'a> {
             return self.session.change_view(view.change_id).map(Some);
         }
         Ok(found)
+    }
+
+    fn known_change(&self) -> Result<Option<ProposalView>> {
+        match self.recorded_change()? {
+            None => self.contained_change(),
+            recorded => Ok(recorded),
+        }
     }
 
     /// Returns the change that was last proposed from here, unless the author has turned to other

@@ -71,6 +71,7 @@ pub(crate) mod successor;
 pub(crate) mod test_edits;
 mod test_files;
 pub(crate) mod test_result;
+mod way_to_change;
 pub(crate) mod withdrawn;
 
 // A released path.

@@ -10,6 +10,9 @@ use crate::charter::{MemberName, RefName};
 use crate::client::{Bounded, Result, Session, has_service};
 use crate::id::EntryId;
 
+/// How the name of a branch begins on which an agent takes over a change.
+pub(super) const TAKEN_OVER: &str = "change-";
+
 /// The origins of changes, by their change ids.
 #[derive(Default)]
 pub(crate) struct Origins(BTreeMap<EntryId, Origin>);
@@ -23,7 +26,15 @@ impl Origins {
         }
         let (head, here) = (repo.head()?, repo.worktree_git_dir().canonicalize().ok());
         let files = StackFiles::of(session);
-        for record in files.branches()? {
+        let mut records = files.branches()?;
+        // A change that was taken over has two records, and the last one here counts.
+        records.sort_by_cached_key(|it| {
+            (
+                it.worktree.as_ref().is_some_and(|path| path.exists()),
+                RefName::shorten(&it.name).starts_with(TAKEN_OVER),
+            )
+        });
+        for record in records {
             let is_other = record.worktree != here && record.worktree.is_some_and(|it| it.exists());
             let origin = Origin {
                 branch: RefName::shorten(&record.name).to_owned(),

@@ -1,7 +1,6 @@
 //! The step that takes a proposal further, as its status shows it to one member.
 
 use super::branch::Branch;
-use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
 use crate::charter::{MemberName, RefName};
@@ -25,7 +24,7 @@ impl Session {
     }
 
     /// Leads the author in a clone of `start` to `propose --wait`, if the change is checked out.
-    /// After a conflict it first leads back to the change's branch.
+    /// Otherwise a step that would act on other work gives way to one that leads to the change.
     pub(crate) fn for_own_branch(
         &self,
         step: NextStep,
@@ -48,13 +47,19 @@ impl Session {
                 own => own,
             };
         }
-        let is_merge = matches!(step.clone().on_own_branch(), NextStep::CatchUp { .. });
-        if (is_merge || step == NextStep::ProposeAndWait)
-            && let Ok(Some(to)) = self.branch_left(proposal)
-        {
-            return NextStep::SwitchBack { to, detach: false };
+        let acts_on_head = step == NextStep::ProposeAndWait
+            || matches!(
+                step.clone().on_own_branch(),
+                NextStep::CatchUp { .. } | NextStep::FixAndPropose
+            );
+        if !acts_on_head {
+            return step;
         }
-        step
+        match self.way_to(proposal) {
+            Ok(way) => way.unwrap_or(step),
+            // Advice must not fail its command, and this step harms nothing.
+            Err(_) => NextStep::Show(proposal.change_id),
+        }
     }
 
     /// Chooses between a merge and a rebase of the branch at `tip`, as `propose` does.
@@ -64,18 +69,6 @@ impl Session {
             None => None,
         };
         Ok(NextStep::CatchUp { onto, after })
-    }
-
-    /// Returns the short name of a change's branch, if this working tree has left it and can go back.
-    fn branch_left(&self, proposal: &ProposalView) -> Result<Option<String>> {
-        let origins = Origins::of(self)?;
-        let Some(branch) = origins.branch(proposal.change_id) else {
-            return Ok(None);
-        };
-        let name = format!("refs/heads/{branch}");
-        let is_free =
-            self.repo.read(&name)?.is_some() && !self.repo.checked_out()?.contains_key(&name);
-        Ok(is_free.then(|| branch.to_owned()))
     }
 
     fn usual_step(&self, proposal: &ProposalView, member: Option<&MemberName>) -> Option<NextStep> {

@@ -99,6 +99,12 @@ pub(crate) fn propose_and_wait(
                 repetitions += 1;
                 continue;
             }
+            Err(mut error) if !is_checked_out => {
+                error.next = error
+                    .next
+                    .map(|step| Box::new(away_from_head(*step, head.as_ref())));
+                return Err(error);
+            }
             proposed => proposed?,
         };
         if let Some(owner) = owner.take() {
@@ -135,10 +141,22 @@ pub(crate) fn propose_and_wait(
         }
         // The author's next branch begins there.
         answer = answer.notes(session.follow_landings()?);
-        let tags = tags_left(&session, answer.view.id, head)?;
+        let tags = tags_left(&session, answer.view.id, head.as_ref())?;
         answer = answer.notes(tags);
     }
+    if !is_checked_out {
+        answer.next = answer.next.map(|step| away_from_head(step, head.as_ref()));
+    }
     Ok(answer)
+}
+
+/// Replaces a step that would act on `HEAD`, after something else was proposed.
+fn away_from_head(step: NextStep, proposed: Option<&Head>) -> NextStep {
+    match (step, proposed) {
+        (NextStep::ProposeAndWait, _) => NextStep::Do("run the same command again".to_owned()),
+        (NextStep::FixAndPropose | NextStep::CatchUp { .. }, Some(head)) => head.switch_step(),
+        (step, _) => step,
+    }
 }
 
 /// Returns the repository in which to propose when so much time is left.
@@ -319,7 +337,7 @@ fn newer_commits(
 }
 
 /// Names the tags on the commits that a landing has replaced.
-fn tags_left(session: &Session, change: EntryId, head: Option<Head>) -> Result<Vec<Note>> {
+fn tags_left(session: &Session, change: EntryId, head: Option<&Head>) -> Result<Vec<Note>> {
     let mut notes = Vec::new();
     if let (Some(landed), Some(head)) = (session.decided_value(change), head)
         && landed != head.tip
