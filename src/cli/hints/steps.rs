@@ -36,8 +36,8 @@ pub fn step(next: &NextStep) -> Hint {
                     format!("git rebase --onto {onto} {after}"),
                     "finish the rebase",
                 ),
-                // Without `--ff`, the setting `merge.ff = only` would refuse the merge.
-                None => (format!("git merge --ff {onto}"), "commit"),
+                // Without `--no-ff`, the setting `merge.ff = only` would refuse the merge.
+                None => (format!("git merge --no-ff {onto}"), "commit"),
             };
             let then = format!("resolve any conflicts, {end}, and run: {PROPOSE_AND_WAIT}");
             Hint::both(format!("{command}; {then}"), command)
@@ -598,7 +598,7 @@ fn merge_by_hand(commit: Oid, onto: Oid, option: &str) -> Hint {
 /// Merges a commit with the value that a ref will have, in the working tree.
 fn merge_command(commit: Oid, onto: Oid) -> String {
     // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
-    format!("git switch --detach {commit}; git merge --ff {onto}")
+    format!("git switch --detach {commit}; git merge --no-ff {onto}")
 }
 
 /// The command that proposes something in place of a rejected, stale or superseded proposal.

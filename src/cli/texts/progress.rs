@@ -117,8 +117,9 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
             lines.push(super::line::DO_NOT_MERGE.to_owned());
         }
         Stage::Outdated if view.status.line.is_some() => {
+            let conflict = progress.conflict.as_deref().unwrap_or("conflicts");
             lines.push(format!(
-                "{id} conflicts, and it is your turn to resolve that"
+                "{id} {conflict}, and it is your turn to resolve that"
             ));
         }
         Stage::Pending => {
@@ -221,7 +222,7 @@ fn failure_lines(progress: &Progress, id: EntryId) -> Vec<String> {
     if let Some(base) = progress.branch_lacks {
         lines.push(format!(
             "your branch lacks that commit, so it may pass there; to get the tested files: \
-             git merge --ff {}",
+             git merge --no-ff {}",
             base.short()
         ));
     }

@@ -75,18 +75,7 @@ impl Merger<'_> {
         let other = match subjects.as_slice() {
             [] => name.to_owned(),
             [only] => format!("{} on {name}", quoted(only)),
-            [first, second] => {
-                format!(
-                    "{} on {name}, and perhaps with {}",
-                    quoted(first),
-                    quoted(second)
-                )
-            }
-            [first, later @ ..] => format!(
-                "{} on {name}, and perhaps with {} later commits",
-                quoted(first),
-                later.len()
-            ),
+            [first, ..] => format!("{name}, since {} landed", quoted(first)),
         };
         let mut message = format!("{own} conflicts in {listed} with {other}.");
         let unmergeable = unmergeable_recipe(session.loaded.objects(), onto, paths)?;

@@ -88,6 +88,9 @@ pub(crate) struct Progress {
     /// Whether a tool may propose the same commits again without asking.
     #[serde(skip)]
     pub is_repeatable: bool,
+    /// Where it conflicts when its turn has come, in words that follow its id.
+    #[serde(skip)]
+    pub conflict: Option<String>,
     /// The rejections and the failed checks that stop it.
     pub complaints: Vec<Complaint>,
     /// The latest result of each check, and what it is about.
@@ -144,6 +147,7 @@ impl Progress {
         let mut progress = Self {
             stage,
             reason,
+            conflict: None,
             complaints: Vec::new(),
             results: test_results(&session.loaded.tally, deciding.id),
             branch_lacks: None,
@@ -168,6 +172,9 @@ impl Progress {
                 progress.reason = Some(why_stale(&session.loaded.tally, deciding.id));
             }
             _ => progress.complaints = complaints(session, deciding)?,
+        }
+        if stage == Stage::Outdated && deciding.status.line.is_some() {
+            progress.conflict = session.lost_proposal(deciding, true).obstacle();
         }
         if stage == Stage::FailedCheck && built_on.is_none() {
             progress.branch_lacks = lacking_base(session, deciding, &progress.results)?;
