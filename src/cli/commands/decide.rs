@@ -31,7 +31,8 @@ const HOW_TO_WAIT: &str =
 /// It says how to build on an open change, and how to wait for one.
 ///
 /// If a design decision has arrived since this worktree last looked, the command records nothing,
-/// prints that decision, and exits with 4. Otherwise it returns at once, and others see yours as
+/// prints that decision, and exits with 4. With a panel, your second attempt is recorded unless
+/// somebody has taken its topic. The command returns at once, and others see your decision as
 /// pending. Reviewers judge it, and a quorum decides it. From then on, reviewers reject changes that
 /// contradict it.
 ///
@@ -171,6 +172,9 @@ fn fetch_list(scope: &DesignScope, options: &WriteOptions) -> Result<Answer<Desi
 }
 
 fn refusal(view: &DesignRecorded) -> String {
+    if view.topic_is_taken {
+        return "Not recorded: somebody has taken this topic. Nothing was overwritten.".to_owned();
+    }
     let what = match view.unseen.shown.len() + view.unseen.more {
         1 => "another decision",
         _ => "other decisions",
@@ -204,7 +208,14 @@ fn recorded_text(view: &DesignRecorded) -> Text {
     if let Some(old) = decision.replaces {
         text += &format!(", in place of {}", old.short());
     }
-    Text::from(text)
+    let mut lines = vec![Text::from(text)];
+    if !view.also_arrived.shown.is_empty() {
+        lines.push(Text::from(
+            "Others have decided this meanwhile, so follow it too:",
+        ));
+        lines.extend(texts::design::list(&view.also_arrived));
+    }
+    Text::lines(lines)
 }
 
 fn list_text(list: &DesignList) -> Text {

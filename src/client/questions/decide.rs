@@ -51,12 +51,40 @@ pub(crate) struct DesignRecorded {
     /// The design decisions that arrived since this working tree last looked. If there are any,
     /// nothing was recorded.
     pub unseen: Bounded<DesignDecisionView>,
+    /// Whether one of those is on the same topic.
+    pub topic_is_taken: bool,
+    /// The design decisions that arrived without keeping this one from being recorded.
+    pub also_arrived: Bounded<DesignDecisionView>,
     /// The code of other agents. Absent if the design decision was recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub work: Option<ParallelWork>,
 }
 
-/// Records a design decision and pushes it, unless one has arrived that is not among those `seen`.
+/// Which design decisions of others stop an attempt, if its agent has not seen them.
+#[derive(Clone, Copy)]
+struct Attempt<'a> {
+    topic: &'a MemberName,
+    yields_to_other_topics: bool,
+}
+
+impl<'a> Attempt<'a> {
+    /// An agent is interrupted only once where reviewers will compare its decision with the others.
+    fn new(writer: &Writer, seen: &SeenDesign, topic: &'a MemberName) -> Result<Self> {
+        let session = writer.session();
+        let has_reviewers =
+            has_service(&session.repo) || !session.charter()?.1.votes(writer.member());
+        Ok(Self {
+            topic,
+            yields_to_other_topics: !(has_reviewers && seen.was_interrupted),
+        })
+    }
+
+    fn yields_to(self, other: &DesignDecision<'_>) -> bool {
+        self.yields_to_other_topics || other.topic() == self.topic
+    }
+}
+
+/// Records a design decision and pushes it, unless it yields to one that is not among those `seen`.
 ///
 /// Read `seen` before you open the writer. Opening waits for other calls that sign with the same
 /// key, and one of them may run in this working tree.
@@ -70,8 +98,9 @@ pub(crate) fn decide(
     check_not_reserved(&session.loaded.tally, &request.topic)?;
     let design = Design::of(&session.loaded.tally);
     let unseen = seen.unseen(&design);
-    if !unseen.is_empty() {
-        return not_recorded(session, &unseen);
+    let attempt = Attempt::new(writer, &seen, &request.topic)?;
+    if unseen.iter().any(|it| attempt.yields_to(it)) {
+        return not_recorded(session, attempt.topic, &unseen);
     }
     let on_topic = design.on_topic(&request.topic);
     let latest = on_topic.iter().rfind(|it| it.state.is_current());
@@ -81,10 +110,10 @@ pub(crate) fn decide(
             return recorded(writer, seen, id, true);
         }
         // An earlier call may have ended before its push.
-        return complete(writer, seen, id, true);
+        return complete(writer, seen, attempt, id, true);
     }
     let id = sign(writer, request, &mut seen)?;
-    complete(writer, seen, id, false)
+    complete(writer, seen, attempt, id, false)
 }
 
 /// Signs a design decision or a repeal, if the earlier ones allow that. Pushes nothing.
@@ -119,14 +148,15 @@ pub(super) fn sign(
 fn complete(
     writer: &mut Writer,
     mut seen: SeenDesign,
+    attempt: Attempt<'_>,
     id: EntryId,
     existing: bool,
 ) -> Result<Answer<DesignRecorded>> {
-    match publish(writer, id) {
+    match publish(writer, attempt, id) {
         Ok(true) => recorded(writer, seen, id, existing),
         Ok(false) => {
             let session = writer.session();
-            not_recorded(session, &rivals(&session.loaded.tally, id))
+            not_recorded(session, attempt.topic, &rivals(&session.loaded.tally, id))
         }
         Err(error) => {
             // The next try must not take it for the design decision of another agent.
@@ -138,9 +168,9 @@ fn complete(
 }
 
 /// Pushes a proposal, and then approves or withdraws it. Returns whether it stays.
-fn publish(writer: &mut Writer, id: EntryId) -> Result<bool> {
+fn publish(writer: &mut Writer, attempt: Attempt<'_>, id: EntryId) -> Result<bool> {
     writer.finish(&[])?;
-    let stays = wins_race(writer, id)?;
+    let stays = wins_race(writer, attempt, id)?;
     if stays {
         approve(writer, id)?;
     } else {
@@ -227,8 +257,8 @@ fn check_may_replace(
     }
     if request.details.trim().is_empty() {
         let message = format!(
-            "{name} has a design decision already, and others may build on it. Replacing it needs \
-             a reason."
+            "{name} has a design decision already, and others may build on it. Nothing was \
+             overwritten. Replacing it needs a reason."
         );
         let next = format!("build on it, or say why not: git quorum decide {name} CHOICE -m WHY");
         return Err(Error::new(Code::BadInput, message).next(NextStep::Do(next)));
@@ -291,11 +321,12 @@ fn find_topic(tally: &Tally, name: &MemberName) -> Option<EntryId> {
 ///
 /// Each fetches after its push, so at least one of two sees the other. The one with the higher id
 /// gives way at once. The other one waits for that, because its rival may have seen nothing.
-fn wins_race(writer: &mut Writer, id: EntryId) -> Result<bool> {
+fn wins_race(writer: &mut Writer, attempt: Attempt<'_>, id: EntryId) -> Result<bool> {
     for _ in 0..POLLS {
         writer.refresh()?;
         let tally = &writer.session().loaded.tally;
-        let rivals = rivals(tally, id);
+        let mut rivals = rivals(tally, id);
+        rivals.retain(|it| attempt.yields_to(it));
         if rivals.is_empty() || tally.is_reviewed(id) || tally.is_decided(id) {
             return Ok(true);
         }
@@ -335,17 +366,26 @@ pub(super) fn find_decision(tally: &Tally, id: EntryId) -> Option<DesignDecision
 
 fn not_recorded(
     session: &Session,
+    topic: &MemberName,
     unseen: &[DesignDecision<'_>],
 ) -> Result<Answer<DesignRecorded>> {
-    SeenDesign::read(&session.repo)?.mark(unseen)?;
+    let mut seen = SeenDesign::read(&session.repo)?;
+    seen.was_interrupted = true;
+    seen.mark(unseen)?;
     let view = DesignRecorded {
         decision: None,
         existing: false,
         unseen: session.design_excerpt(unseen),
+        topic_is_taken: unseen.iter().any(|it| it.topic() == topic),
+        also_arrived: Bounded::default(),
         work: Some(ParallelWork::latest(session)?),
     };
-    let next = "follow what is decided; if your choice is still needed and fits, run the same \
-                command again";
+    let next = if view.topic_is_taken {
+        "follow that decision, and record what it leaves open under another topic; to replace it, \
+         give your reason with -m WHY"
+    } else {
+        "follow what is decided; if your choice is still needed and fits, run the same command again"
+    };
     let answer = Answer::no(Code::RefMoved, view).next(NextStep::Do(next.to_owned()));
     Ok(answer.notes(session.daily_notes(None)))
 }
@@ -360,7 +400,10 @@ fn recorded(
     let Some(decision) = find_decision(&session.loaded.tally, id) else {
         return Err(Error::internal("The design decision is not in the ledger."));
     };
-    seen.mark(&[decision])?;
+    let mut arrived = seen.unseen(&Design::of(&session.loaded.tally));
+    arrived.retain(|it| it.topic() != decision.topic());
+    seen.was_interrupted = false;
+    seen.mark(&[arrived.as_slice(), &[decision]].concat())?;
     let next = if has_service(&session.repo) {
         let words =
             "build on it now, and propose shared code first; a later command reports a rejection";
@@ -372,6 +415,8 @@ fn recorded(
         decision: Some(session.design_view(&decision)),
         existing,
         unseen: Bounded::default(),
+        topic_is_taken: false,
+        also_arrived: session.design_excerpt(&arrived),
         work: None,
     };
     let notes = session.daily_notes(Some(writer.member()));

@@ -13,10 +13,15 @@ use crate::repo::Repo;
 /// The file in the git directory of a working tree. It has one id in each line.
 const FILE: &str = "quorum-design-seen";
 
+/// A further line of that file, for [`SeenDesign::was_interrupted`].
+const INTERRUPTED: &str = "interrupted";
+
 /// The design decisions that were in force or pending when a working tree was shown them.
 pub(crate) struct SeenDesign {
     path: PathBuf,
     ids: BTreeSet<EntryId>,
+    /// Whether `decide` has refused an attempt since it last recorded one. `mark` saves it.
+    pub(super) was_interrupted: bool,
 }
 
 impl SeenDesign {
@@ -29,7 +34,12 @@ impl SeenDesign {
         };
         let text = String::from_utf8_lossy(&bytes);
         let ids = text.lines().filter_map(|it| it.parse().ok()).collect();
-        Ok(Self { path, ids })
+        let was_interrupted = text.lines().any(|it| it == INTERRUPTED);
+        Ok(Self {
+            path,
+            ids,
+            was_interrupted,
+        })
     }
 
     pub fn is_empty(&self) -> bool {
@@ -61,7 +71,10 @@ impl SeenDesign {
     /// Adds these, and writes the file.
     pub(super) fn mark(&mut self, shown: &[DesignDecision<'_>]) -> Result<()> {
         self.ids.extend(shown.iter().map(DesignDecision::id));
-        let lines = String::from_iter(self.ids.iter().map(|id| format!("{id}\n")));
+        let mut lines = String::from_iter(self.ids.iter().map(|id| format!("{id}\n")));
+        if self.was_interrupted {
+            lines += &format!("{INTERRUPTED}\n");
+        }
         replace(&self.path, lines.as_bytes())
     }
 }
