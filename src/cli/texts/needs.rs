@@ -96,6 +96,7 @@ pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
         NeedKind::Unavailable => (Role::Plain, format!("{title} cannot review")),
         NeedKind::Budget => (Role::Pending, title),
         NeedKind::Busy => (Role::Plain, title),
+        NeedKind::LoneObjector => (Role::Plain, format!("{title} objects alone")),
         NeedKind::Paused => (Role::Plain, format!("{title} is paused")),
     };
     let reason = quote::line(&need.reason);

@@ -193,8 +193,11 @@ fn tried(view: &Started) -> String {
 fn worth(view: &Started) -> [String; 2] {
     let liars = match view.f {
         0 => "With fewer than four reviewers, each must be honest.".to_owned(),
-        1 => "It holds even if one reviewer lies.".to_owned(),
-        f => format!("It holds even if {f} reviewers lie."),
+        1 => "One lying reviewer cannot get a change in, but can hold each one until you act."
+            .to_owned(),
+        f => format!(
+            "{f} lying reviewers cannot get a change in, but one can hold each until you act."
+        ),
     };
     [
         format!("This keeps your agents from skipping reviews. {liars}"),

@@ -65,6 +65,7 @@ impl<'a> Card<'a> {
             NeedKind::Mirror => (Tone::Attention, "Mirror"),
             NeedKind::Budget => (Tone::Attention, "Budget"),
             NeedKind::Busy => (Tone::Quiet, "Busy"),
+            NeedKind::LoneObjector => (Tone::Quiet, "Objects alone"),
             NeedKind::Paused => (Tone::Quiet, "Paused"),
         };
         let body = html! {

@@ -1,6 +1,7 @@
 //! What needs the owner: the person behind a panel, who holds `override`.
 
 mod change;
+mod lone_objector;
 mod lost_settings;
 mod need;
 mod replaced_design;
@@ -48,6 +49,16 @@ pub(crate) fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Resul
     needs.extend(session.forge_branches()?.iter().filter_map(need_of_branch));
     let paused = session.paused_reviewers();
     needs.extend(paused.iter().map(|name| paused_reviewer(owner, name)));
+    let (_, charter) = session.charter()?;
+    for (name, reason) in lone_objector::lone_objectors(&session.loaded.tally, charter, &paused) {
+        let steps = vec![pause_step(owner, name, false)];
+        needs.push(Need::of(
+            NeedKind::LoneObjector,
+            name.as_str(),
+            &reason,
+            steps,
+        ));
+    }
     Ok(needs)
 }
 

@@ -63,6 +63,8 @@ pub(crate) enum NeedKind {
     Replaced,
     /// A reviewer has no quota, or cannot start.
     Unavailable,
+    /// The owner has set one reviewer's objection aside on several changes.
+    LoneObjector,
     /// A reviewer is paused.
     Paused,
     /// The limit on parallel reviews holds changes up.
@@ -74,7 +76,11 @@ impl Need {
     pub(crate) fn is_notice(&self) -> bool {
         matches!(
             self.kind,
-            NeedKind::Merge | NeedKind::Replaced | NeedKind::Paused | NeedKind::Busy
+            NeedKind::Merge
+                | NeedKind::Replaced
+                | NeedKind::LoneObjector
+                | NeedKind::Paused
+                | NeedKind::Busy
         )
     }
 
