@@ -256,6 +256,7 @@ pub fn plain_facts(record: &ChangeRecord) -> Vec<String> {
         .iter()
         .filter(|it| it.weight == Weight::Fact);
     let mut lines = Vec::from_iter(facts.map(|it| format!("{}: {}", it.kind.label(), it.text)));
+    lines.extend_from_slice(&record.edited_tests);
     if !record.approvers.retracted.is_empty() {
         lines.push(format!(
             "approval retracted by {}",

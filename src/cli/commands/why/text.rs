@@ -332,8 +332,13 @@ fn approvals(record: &ChangeRecord) -> Option<String> {
         names => with_and(names),
     };
     let verb = if quorum.needed == 1 { "was" } else { "were" };
+    let veto = if quorum.objections && quorum.needed < quorum.voters {
+        ", and no open objection"
+    } else {
+        ""
+    };
     let mut parts = vec![format!(
-        "approved by {names} ({} of {} {verb} needed)",
+        "approved by {names} ({} of {} {verb} needed{veto})",
         quorum.needed, quorum.voters
     )];
     parts.extend(records::checks(record));

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::audit::cherry_picks::cherry_picks;
 use crate::client::Result;
+use crate::client::changes::earlier_failures::tests_edited_after_failure;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::repo::objects::history::CommitText;
@@ -31,9 +32,18 @@ pub(crate) trait Commits {
 
     /// Returns a text file, or no bytes if the path has none. `None` if the commit is missing.
     fn text(&self, commit: Oid, path: &str) -> Result<Option<Vec<u8>>>;
+
+    /// Says which existing tests a change has edited after a failed check.
+    fn edited_tests(&self, _: &Tally, _change: EntryId) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 impl Commits for Objects {
+    fn edited_tests(&self, tally: &Tally, change: EntryId) -> Vec<String> {
+        tests_edited_after_failure(tally, self, change)
+    }
+
     fn head(&self, commit: Oid) -> Result<CommitHead> {
         Ok(self.commit_head(commit)?)
     }

@@ -62,6 +62,9 @@ pub struct ChangeRecord {
     pub rejections: Vec<Rejection>,
     /// The checks that the charter asked for. The forge's CI is the check `ci`.
     pub checks: Vec<CheckRecord>,
+    /// The edits of existing tests that followed a failed check, in words. Absent if empty.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub edited_tests: Vec<String>,
     /// What was irregular, the most serious first.
     pub exceptions: Vec<ChangeException>,
     /// The blocking findings that came in with it. Several can be one defect.
@@ -100,6 +103,9 @@ pub struct Quorum {
     pub needed: usize,
     /// How many members could vote.
     pub voters: usize,
+    /// Whether the objection of one voter would have stopped the change. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub objections: bool,
 }
 
 /// What the walk of a forge branch says about a commit.

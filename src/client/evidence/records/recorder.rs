@@ -157,6 +157,7 @@ impl<'a> Recorder<'a> {
         record.quorum = Some(Quorum {
             needed: threshold.q,
             voters: threshold.n,
+            objections: testimony.charter.policy().objections,
         });
         record.title.clone_from(&dossier.title);
         add_author(record, &testimony, observation);
@@ -166,6 +167,7 @@ impl<'a> Recorder<'a> {
         if matches!(record.state, ChangeState::Rejected | ChangeState::Undecided) {
             return Ok(());
         }
+        record.edited_tests = self.commits.edited_tests(self.tally, id);
         let findings = blocking_findings(&testimony);
         record.known_defects = known_defects(&testimony, &findings);
         for defect in &mut record.known_defects {
@@ -207,6 +209,7 @@ impl<'a> Recorder<'a> {
             approvers: Approvers::default(),
             rejections: Vec::new(),
             checks: Vec::new(),
+            edited_tests: Vec::new(),
             exceptions: Vec::new(),
             known_defects: Vec::new(),
             forge: None,
