@@ -212,7 +212,7 @@ fn proposals_text(view: &Overview) -> Text {
     lines.extend(texts::proposal::open(&view.proposals));
     lines.extend(texts::proposal::open(&view.waiting_for_authors));
     lines.extend(view.stacked.iter().map(texts::proposal::lines));
-    lines.extend(texts::proposal::lost(&view.lost));
+    lines.extend(texts::proposal::lost(&view.lost, false));
     Text::lines(lines)
 }
 

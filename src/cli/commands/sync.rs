@@ -68,7 +68,7 @@ fn synced_text(synced: &Synced, is_alone: bool) -> Text {
         lines.push(Text::from(line));
     }
     lines.extend(texts::proposal::open(&synced.proposals));
-    lines.extend(texts::proposal::lost(&synced.lost));
+    lines.extend(texts::proposal::lost(&synced.lost, is_alone));
     lines.extend(synced.waiting.iter().map(waiting_text).map(Text::from));
     if synced.tasks > 1 {
         let more = format!("{} things wait for you: git quorum next", synced.tasks);

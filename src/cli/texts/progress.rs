@@ -219,14 +219,18 @@ fn failure_lines(progress: &Progress, id: EntryId) -> Vec<String> {
     for result in &failures {
         lines.push(format!("{} {}", result.check, result.describe()));
     }
-    if let Some(base) = progress.branch_lacks {
+    if let Some(base) = progress.branch_lacks
+        && progress.is_checked_out
+    {
         lines.push(format!(
             "your branch lacks that commit, so it may pass there; to get the tested files: \
              git merge --no-ff {}",
             base.short()
         ));
     }
-    if progress.may_retry {
+    if progress.may_retry && !progress.is_checked_out {
+        lines.push("if a test is flaky, run the same command again with --retry".into());
+    } else if progress.may_retry {
         lines
             .push("if a test is flaky, run it once more: git quorum propose --wait --retry".into());
     } else if progress.is_retry_used {

@@ -281,14 +281,20 @@ pub fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
 }
 
 /// The user's rejected, stale and superseded proposals, in a line each: which, why, and what to do.
-pub fn lost(lost: &Bounded<LostProposal>) -> Vec<Text> {
-    let mut texts: Vec<_> = lost.shown.iter().map(lost_line).collect();
+///
+/// If agents share the member, what to do depends on the worktree, and only `next` knows it.
+pub fn lost(lost: &Bounded<LostProposal>, is_shared: bool) -> Vec<Text> {
+    let mut texts: Vec<_> = lost
+        .shown
+        .iter()
+        .map(|it| lost_line(it, is_shared))
+        .collect();
     let what = "more that are rejected, stale or superseded: git quorum status --all";
     texts.extend(Text::left_out(lost.more, what));
     texts
 }
 
-fn lost_line(lost: &LostProposal) -> Text {
+fn lost_line(lost: &LostProposal, is_shared: bool) -> Text {
     let id = lost.change_id.short();
     if lost.waits_in_line() {
         let advice = super::line::DO_NOT_MERGE;
@@ -310,9 +316,11 @@ fn lost_line(lost: &LostProposal) -> Text {
     let obstacle = lost
         .obstacle()
         .map_or(String::new(), |words| format!(", and {words}"));
-    let again = lost.repeat.map_or(String::new(), |repeat| {
-        format!("{}, or ", repeat_advice(repeat))
-    });
+    let again = match lost.repeat {
+        None => String::new(),
+        Some(_) if is_shared => "see git quorum next, or ".to_owned(),
+        Some(repeat) => format!("{}, or ", repeat_advice(repeat)),
+    };
     let text = format!(
         " \"{}\" {why}{obstacle}: {again}{}",
         lost.title,

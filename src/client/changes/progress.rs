@@ -88,6 +88,9 @@ pub(crate) struct Progress {
     /// Whether a tool may propose the same commits again without asking.
     #[serde(skip)]
     pub is_repeatable: bool,
+    /// Whether advice may act on `HEAD`. Not if its author has proposed something else.
+    #[serde(skip)]
+    pub is_checked_out: bool,
     /// Where it conflicts when its turn has come, in words that follow its id.
     #[serde(skip)]
     pub conflict: Option<String>,
@@ -147,6 +150,7 @@ impl Progress {
         let mut progress = Self {
             stage,
             reason,
+            is_checked_out: true,
             conflict: None,
             complaints: Vec::new(),
             results: test_results(&session.loaded.tally, deciding.id),

@@ -145,6 +145,7 @@ pub(crate) fn propose_and_wait(
         answer = answer.notes(tags);
     }
     if !is_checked_out {
+        answer.view.progress.is_checked_out = false;
         answer.next = answer.next.map(|step| away_from_head(step, head.as_ref()));
     }
     Ok(answer)
