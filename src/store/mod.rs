@@ -16,6 +16,8 @@ mod fetch;
 mod file_merge;
 mod file_plan;
 mod forge_proposal;
+#[cfg(test)]
+mod git_merge_tests;
 mod incoming;
 mod inherited;
 mod kept;

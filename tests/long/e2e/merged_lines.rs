@@ -10,6 +10,7 @@ use testutils::world::{Seat, Team, id};
 
 const THREE: [&str; 3] = ["alice", "bob", "carol"];
 const FILE: &str = "src/list";
+const GENERATED: &str = "src/index";
 const LOCK_FILE: &str = "src/Cargo.lock";
 
 /// Twenty numbered lines, of which these are replaced.
@@ -41,7 +42,9 @@ impl Day {
         let [alice, bob, _] = day.seats();
         std::fs::create_dir(alice.dir.join("src")).unwrap();
         std::fs::write(alice.dir.join(LOCK_FILE), text(&[])).unwrap();
-        alice.git(&["add", LOCK_FILE]);
+        std::fs::write(alice.dir.join(GENERATED), text(&[])).unwrap();
+        std::fs::write(alice.dir.join("src/.gitattributes"), "index -merge\n").unwrap();
+        alice.git(&["add", "src"]);
         alice.commit(FILE, &text(&[]));
         alice.git(&["push", "-q", "origin", "HEAD:main"]);
         let first = propose(&alice, &[(1, "first")]);
@@ -193,11 +196,16 @@ fn groups_of_three_and_five_lose_no_line() {
 
 #[test]
 fn neither_a_batch_nor_a_renewal_merges_a_lock_file() {
-    let day = Day::of_files(&[
-        (LOCK_FILE, EDITS[1]),
-        (LOCK_FILE, EDITS[3]),
-        (FILE, EDITS[2]),
-    ]);
+    assert_one_of_two_edits_lands(LOCK_FILE);
+}
+
+#[test]
+fn neither_a_batch_nor_a_renewal_merges_a_file_that_git_must_not_merge() {
+    assert_one_of_two_edits_lands(GENERATED);
+}
+
+fn assert_one_of_two_edits_lands(file: &str) {
+    let day = Day::of_files(&[(file, EDITS[1]), (file, EDITS[3]), (FILE, EDITS[2])]);
     let [_, bob, _] = day.seats();
     day.pass(&day.batch());
     assert_eq!(day.on_main(), text(&[EDITS[0], EDITS[2]]));
@@ -434,4 +442,20 @@ fn a_report_is_not_signed_for_a_renewal_that_nobody_tested() {
     assert_eq!(task["proposal"], renewal);
     assert!(task["command"].to_string().contains(&day.waiting[0][..12]));
     assert_eq!(carol.state(&renewal), "open");
+}
+
+#[test]
+fn a_team_is_warned_of_conflict_markers() {
+    let team = Team::new(&THREE);
+    let [alice, bob] = [&team.seats[0], &team.seats[1]];
+    alice.commit("notes", "mine\n>>>>>>> main\n");
+    let change = id(&alice.ok(&["propose", "-m", "Notes"]));
+    bob.sync();
+    for run in [
+        alice.run(&["propose", "-m", "Notes"]),
+        alice.run(&["propose", "--wait", "--timeout=0"]),
+        bob.run(&["show", &change]),
+    ] {
+        assert!(run.err.contains("conflict markers at notes:2"), "{run:?}");
+    }
 }

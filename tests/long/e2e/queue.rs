@@ -202,7 +202,7 @@ fn the_queue_names_eight_conflicts_of_a_change_and_counts_the_others() {
 /// Git's merge stops where one side renames a directory and the other one adds a file to it. Both
 /// changes were approved, and they share no path.
 #[test]
-fn a_new_file_lands_although_its_directory_was_renamed() {
+fn a_new_file_conflicts_with_the_move_of_its_directory() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
@@ -232,17 +232,19 @@ fn a_new_file_lands_although_its_directory_was_renamed() {
         for seat in [alice, carol, dave] {
             seat.approve(proposal);
         }
+        team.settle(&renamed);
     }
     for _ in 0..40 {
         team.sync(1);
         alice.ok(&["land"]);
-        if bob.state(&added) == "landed" && bob.state(&renamed) == "landed" {
+        if bob.state(&added) == "superseded" && bob.state(&renamed) == "landed" {
             break;
         }
     }
     let files = ["ls-tree", "-r", "--name-only", "main"];
     let files = team.world.git(&team.server, &files);
-    assert_eq!(files, "new/1\nnew/2\nnew/3\nold/4\nreadme");
+    assert_eq!(files, "new/1\nnew/2\nnew/3\nreadme");
+    assert_eq!(bob.sync()["lost"]["shown"][0]["conflicts"][0], "new/4");
     carol.verify();
 }
 

@@ -259,3 +259,36 @@ fn an_agents_one_command_ends_with_failed_ci_or_with_a_backed_merge() {
     hosted.wait_until_verified();
     assert_eq!(runs(&hosted), [runs_before + 3; 2]);
 }
+
+#[test]
+fn a_test_that_a_request_skips_after_red_ci_is_shown_to_reviewers_and_auditors() {
+    let hosted = Hosted::new(&[EXPECT_CI]);
+    hosted
+        .solo
+        .before_reviews(r#"printf %s "$prompt" >~/prompt"#);
+    let merge = |number, head: &str| {
+        hosted.ci(head, "success");
+        hosted.wait_for_status(head, CheckState::Success);
+        hosted.project.merge(&hosted.bob, number, "squash");
+    };
+    let (base, head) = hosted.request("base", "sum_test.go", "check()\n");
+    merge(base, &head);
+    let (number, red) = hosted.request("work", "code", "fine\n");
+    hosted.ci(&red, "failure");
+    hosted.wait_for_summary(number, "failed");
+    merge(
+        number,
+        &hosted
+            .project
+            .commit(&hosted.bob, "work", "sum_test.go", "t.Skip()\ncheck()\n"),
+    );
+
+    let audit = hosted.wait_until_verified().run(&["audit"]).out;
+    for text in [hosted.solo.last_prompt(), audit] {
+        let words = Vec::from_iter(text.split_whitespace()).join(" ");
+        assert!(
+            words.contains("ci failed on version") && words.contains("adds 1 skip to sum_test.go"),
+            "{text}"
+        );
+    }
+}

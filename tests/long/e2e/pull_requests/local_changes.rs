@@ -138,7 +138,7 @@ fn a_conflict_with_main_ends_the_wait_and_a_merge_resolves_it() {
         "propose-again"
     );
     let refused = desk.author.no(4, "MERGE_CONFLICT", &WAIT);
-    assert_eq!(refused["next"], format!("git merge --ff {main}"));
+    assert_eq!(refused["next"], format!("git merge --no-ff {main}"));
 
     desk.author.git(&[
         "merge",
@@ -220,7 +220,10 @@ fn a_branch_from_before_the_start_must_be_updated() {
         .git(&["switch", "-q", "-c", "old", "origin/main~"]);
     desk.author.commit("greeting", "hello\n");
     let refused = desk.author.no(4, "NOT_DESCENDANT", &WAIT);
-    assert_eq!(refused["next"], format!("git merge --ff {}", desk.main()));
+    assert_eq!(
+        refused["next"],
+        format!("git merge --no-ff {}", desk.main())
+    );
     desk.author
         .git(&["merge", "-q", "-m", "Merge", "origin/main"]);
     pending(&desk);

@@ -247,3 +247,30 @@ fn a_flood_of_design_decisions_ends_at_ten_pending_ones() {
         .no(6, "NOT_DECIDED", &["decide", "more", "A choice"]);
     assert_eq!(solo.app.ok(&["status"])["questions"], 0);
 }
+
+#[test]
+fn six_agents_are_interrupted_once_each_unless_their_topic_is_taken() {
+    let solo = Solo::new();
+    let topics = ["t0", "t1", "t2", "t3", "t4", "t5"];
+    let agents = topics.map(|topic| solo.worktree(topic));
+    let late = solo.worktree("late");
+    let decide = |index: usize| agents[index].run(&["decide", topics[index], "A choice"]);
+    assert_eq!(
+        [0, 1, 2, 3, 4, 5].map(|it| decide(it).code),
+        [0, 4, 4, 4, 4, 4]
+    );
+    let taken = ["decide", "t5", "Another choice", "-m", "Details."];
+    late.no(4, "REF_MOVED", &taken);
+    for index in 1..6 {
+        let second = decide(index);
+        assert_eq!(second.code, 0, "{second:?}");
+        assert_eq!(second.out.matches("A choice").count(), index - 1);
+    }
+    let refused = late.run(&taken);
+    assert!(
+        refused.code == 4 && refused.out.contains("Nothing was overwritten"),
+        "{refused:?}"
+    );
+    // The next design decision of an agent is a first attempt again.
+    agents[1].no(4, "REF_MOVED", &["decide", "further", "A choice"]);
+}

@@ -653,3 +653,25 @@ fn a_dismissed_note_does_not_come_back() {
     solo.write("code", "1\n2\n3\n4\n5\n");
     assert_has(&solo.works("git quorum propose --wait"), "Another typo.");
 }
+
+#[test]
+fn the_owner_is_offered_to_pause_a_reviewer_that_she_has_set_aside_three_times() {
+    let solo = panel_with_one_objector();
+    let key = format!("--key '{}'", solo.owner_key);
+    for file in ["one", "two", "three"] {
+        assert!(!solo.works("git quorum next").contains("pause"));
+        solo.write(file, "bug\n");
+        let change = id(&solo.app.no(6, "OBJECTED", &["propose", "--wait"])["data"]);
+        solo.works(&format!(
+            "git quorum approve {change} --as owner {key} --override -m Wrong"
+        ));
+        solo.wait(|| solo.has(file));
+    }
+    let offer = solo.works("git quorum next");
+    assert_has(&offer, "every change comes to you");
+    solo.works(&format!(
+        "{} {key}",
+        command_in(&offer, "git quorum pause a")
+    ));
+    assert!(!solo.works("git quorum next").contains("objects alone"));
+}

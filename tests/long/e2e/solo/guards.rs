@@ -112,3 +112,41 @@ fn the_commit_of_a_submodule_lands_once_it_is_pushed_to_an_address_that_has_land
     commit(&solo, ("fork", "main"), readdress);
     assert_stops(&solo, "", (9, "the submodule lib has a new address"));
 }
+
+#[test]
+fn a_file_that_git_must_not_merge_goes_back_until_it_is_generated_again() {
+    let solo = Solo::unstarted();
+    solo.works("seq 20 >index && echo 'index -merge' >.gitattributes && git add -A && git commit -qm Index");
+    solo.start(&[PANEL[0], PANEL[2]]);
+    race(&solo, "seq 0 20 >index", "seq 21 >index");
+    assert_stops(&solo, "", (4, ".gitattributes forbids merging index"));
+    solo.works(&format!(
+        "! git merge {} && seq 0 21 >index && git commit -qam Merge",
+        solo.main()
+    ));
+    solo.app.ok(&["propose", "--wait"]);
+    solo.assert_sound();
+}
+
+#[test]
+fn conflict_markers_land_only_if_the_owner_allows_them() {
+    let solo = started_after("true");
+    commit(&solo, ("page", "main"), "echo '<<<<<<< HEAD' >>readme");
+    let hazard = "readme:2 has a conflict marker";
+    assert_stops(&solo, "", (2, hazard));
+    assert_stops(&solo, "--ask-owner", (9, hazard));
+
+    let change = id(&solo.app.ok(&["propose", "--ask-owner", "-m", "page"]));
+    solo.app.ok(&[
+        "approve",
+        &change,
+        "--as=owner",
+        "--key",
+        &solo.owner_key,
+        "-m",
+        "Meant",
+    ]);
+    solo.wait(|| solo.sh("git quorum propose --wait").code == 0);
+    commit(&solo, ("more", "main"), "echo more >>readme");
+    solo.app.ok(&["propose", "--wait"]);
+}

@@ -135,7 +135,7 @@ fn the_upper_change_of_a_stack_joins_the_line_when_the_lower_one_has_landed() {
     resolve_and_land(&solo, "holder", &merge);
     let told = run(&solo, "stack", "propose --wait");
     assert_has(&told, "status 4");
-    assert_has(&told, "with \"first\" on main, and perhaps with \"holder\"");
+    assert_has(&told, "in readme with main, since \"first\" landed");
     let rebase = command_in(&told, "git rebase").split(';').next().unwrap();
     solo.works(&format!("cd ../stack && {rebase} -X theirs"));
     assert_has(&run(&solo, "stack", "propose --wait"), "status 0");
@@ -183,4 +183,64 @@ fn a_branch_with_a_commit_that_a_rewrite_has_removed_joins_no_line() {
     solo.app.no(4, "MERGE_CONFLICT", &["propose", "--wait"]);
     let queue = solo.app.ok(&["queue"]);
     assert_eq!(queue["waiting_for_authors"]["shown"], serde_json::json!([]));
+}
+
+#[test]
+fn a_change_without_a_worktree_is_taken_over_without_the_draft_of_the_reader() {
+    let solo = started_after("true");
+    for (author, file) in [
+        ("first", "readme"),
+        ("holder", "readme"),
+        ("gone", "readme"),
+        ("other", "draft"),
+    ] {
+        solo.works(&format!(
+            "git worktree add -qb {author} ../{author} && cd ../{author} && \
+             echo {author} >{file} && git add -A && git commit -qm {author}"
+        ));
+    }
+    assert_has(&run(&solo, "first", "propose --wait"), "status 0");
+    let merge = await_turn(&solo, "holder");
+    solo.wait(|| run(&solo, "gone", "propose --wait --timeout 0").contains("waits in line for"));
+    solo.works("git worktree remove ../gone");
+    assert_has(&run(&solo, "other", "next"), "git switch gone");
+    solo.works("git branch -D gone");
+    assert_has(&run(&solo, "other", "status"), "git quorum withdraw");
+
+    let told = run(&solo, "other", "next");
+    let taken = solo.sh(&format!(
+        "cd ../other && {} --timeout 0",
+        command_in(&told, "git switch")
+    ));
+    assert_eq!(taken.code, 8, "{taken:?}");
+    assert!(!run(&solo, "first", "next").contains("gone"));
+    resolve_and_land(&solo, "holder", &merge);
+    resolve_and_land(&solo, "other", &await_turn(&solo, "other"));
+    assert_eq!(solo.works("git show quorum/main:readme"), "gone\n");
+    assert!(!solo.has("draft"));
+}
+
+#[test]
+fn the_advice_about_a_rejected_change_leads_to_its_branch_first() {
+    let solo = started_after("true");
+    solo.write("code", "bug\n");
+    solo.write("draft", "half\n");
+    let rejected = solo
+        .app
+        .no(6, "OBJECTED", &["propose", "--wait", "work-code"]);
+    assert_eq!(rejected["next"], "git switch work-code");
+    for command in ["next", "status", "sync"] {
+        let told = solo.works(&format!("git quorum {command}"));
+        assert!(!told.contains("quorum propose"), "{told}");
+        assert_has(&told, "git switch work-code");
+    }
+
+    solo.works("git worktree add -q ../moved work-code");
+    assert_has(&solo.works("git quorum next"), "moved quorum next");
+    let told = solo.works("rm -r ../moved && git quorum next");
+    assert_eq!(solo.sh(command_in(&told, "git switch")).code, 6);
+
+    let told = solo.works("git reset -q --hard work-draft && git quorum next");
+    solo.works(told.split('`').nth(1).unwrap());
+    assert!(!solo.works("git quorum next").contains("code"));
 }

@@ -110,3 +110,54 @@ fn a_finding_of_the_third_version_is_not_shown_as_a_verdict_on_the_fourth() {
     let answer = solo.sh("git quorum propose --wait --json").out;
     assert_has(&answer, "\"earlier_version\"");
 }
+
+#[test]
+fn reviewers_and_auditors_learn_of_a_test_that_was_deleted_after_it_failed() {
+    let solo = Solo::unstarted();
+    solo.works(
+        "mkdir tests && echo 'test ! -e broken' >tests/sum.sh && echo : >tests/old.sh && \
+         git add -A && git commit -qm Tests",
+    );
+    solo.start(&["--reviewer=a=../review.sh", "--check=cat tests/* | sh -ex"]);
+    let file = keep_prompt(&solo);
+    offer(
+        &solo,
+        "git switch -qc work && echo yes >broken && echo true >tests/old.sh",
+        6,
+    );
+    offer(&solo, "rm tests/sum.sh", 0);
+    let prompt = std::fs::read_to_string(&file).unwrap();
+    for words in [
+        "The check tests failed on version",
+        "+ test",
+        "deletes tests/sum.sh",
+        "1 line of tests/old.sh",
+    ] {
+        assert_has(&prompt, words);
+    }
+    offer(&solo, "echo : >tests/old.sh", 0);
+    for command in ["why broken", "audit"] {
+        let report = solo.works(&format!("git quorum {command}"));
+        assert_has(&report, "this version deletes tests/sum.sh");
+        // No edit of this file has followed a failure.
+        assert!(!report.contains("old.sh"), "{report}");
+    }
+}
+
+#[test]
+fn a_resolved_conflict_shows_reviewers_no_markers_and_no_moved_line_as_removed() {
+    let solo = started_after("true");
+    let file = keep_prompt(&solo);
+    offer(&solo, "git switch -qc mine && echo bug >readme", 6);
+    solo.lands("readme");
+    offer(
+        &solo,
+        r"git switch -q mine && ! git merge main && printf 'good\n  fine\n' >readme",
+        0,
+    );
+    let prompt = std::fs::read_to_string(&file).unwrap();
+    assert_has(&prompt, "| -bug\n");
+    for absent in ["<<<<<<<", "-=======", ">>>>>>>", "this version removes"] {
+        assert!(!prompt.contains(absent), "{absent}: {prompt}");
+    }
+}

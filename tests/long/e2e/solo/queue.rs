@@ -85,7 +85,7 @@ fn a_failure_names_the_main_that_was_tested_and_stays_red_when_main_moves() {
     let said = again.out + &again.err;
     let words = format!("on top of main at {main:.7} (a remembered result");
     assert!(
-        said.contains(&words) && said.contains("git merge --ff"),
+        said.contains(&words) && said.contains("git merge --no-ff"),
         "{said}"
     );
 

@@ -50,7 +50,7 @@ fn each_command_gives_the_same_recipe_for_a_conflict() {
     solo.app.no(6, "OBJECTED", &["propose", "--wait"]);
     solo.lands("readme");
     solo.works("git switch -q mine && echo good >readme && git commit -qam Better");
-    let recipe = format!("git merge --ff {}; resolve any conflicts", solo.main());
+    let recipe = format!("git merge --no-ff {}; resolve any conflicts", solo.main());
     for command in ["propose -m Mine", "propose --wait"] {
         let refusal = solo.sh(&format!("git quorum {command}")).err;
         assert_has(
@@ -88,7 +88,7 @@ fn status_and_next_lead_back_to_the_branch_that_conflicts() {
     solo.works("git switch -q mine");
     for command in ["status", "next"] {
         let shown = solo.works(&format!("git quorum {command}"));
-        assert_has(&shown, &format!("git merge --ff {}", solo.main()));
+        assert_has(&shown, &format!("git merge --no-ff {}", solo.main()));
         assert!(!shown.contains("--detach"), "{shown}");
     }
 }
