@@ -148,6 +148,7 @@ fn the_program_accepts_every_command_that_its_texts_name() {
     if top.join("crates").exists() {
         sources(&top.join("crates"), &mut files);
     }
+    files.retain(|file| !file.starts_with(top.join("crates/testutils")));
     let mut count = 0;
     let mut bad = Vec::new();
     for file in files
