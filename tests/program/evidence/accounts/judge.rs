@@ -1,0 +1,265 @@
+//! Runs the program on a history, and compares what it says with the log.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use git_quorum::id::{ObjectFormat, Oid};
+use serde_json::{Value, json};
+use testutils::forge_lab::files::{create_repository, write_ledger, write_ref};
+use testutils::world::World;
+
+use super::history::{History, Statuses};
+use super::ledger::MAIN;
+
+/// The status of each commit, by ref.
+pub type Accounts = BTreeMap<String, BTreeMap<Oid, String>>;
+
+pub struct Trial<'a> {
+    history: &'a History,
+    world: Arc<World>,
+    server: PathBuf,
+    /// The kinds of false statement that were found.
+    pub faults: BTreeSet<String>,
+    /// How many commits have only one true status, and how many there are.
+    pub determined: [usize; 2],
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+impl<'a> Trial<'a> {
+    pub fn new(history: &'a History) -> Self {
+        let world = World::new();
+        let server = world.path("server.git");
+        create_repository(&server, ObjectFormat::Sha1);
+        history.ledger.objects.write_to(&server);
+        for lab in history.ledger.earlier.iter().chain([&history.ledger.lab]) {
+            write_ledger(&server, &lab.tally, lab.made.iter().map(|it| &it.raw));
+        }
+        for (name, value) in &history.refs {
+            write_ref(&server, name, *value);
+        }
+        Self {
+            history,
+            world,
+            server,
+            faults: BTreeSet::new(),
+            determined: [0, 0],
+        }
+    }
+
+    /// Returns whether a command succeeds, and its output.
+    fn run(&self, args: &[&str]) -> (bool, String) {
+        let program = std::env::var("TRUTH_PROGRAM").unwrap_or(testutils::program().to_owned());
+        let mut command = self.world.command(program, &self.server);
+        command
+            .env("GIT_DIR", &self.server)
+            .args(args)
+            .args(["--genesis", &self.history.ledger.lab.ledger.to_string()]);
+        let output = command.output().unwrap();
+        (
+            output.status.success(),
+            String::from_utf8(output.stdout).unwrap(),
+        )
+    }
+
+    fn require(&mut self, holds: bool, fault: &str) {
+        if !holds {
+            self.faults.insert(fault.to_owned());
+        }
+    }
+
+    /// Checks everything. `turn` chooses the format and the commit that are compared.
+    pub fn judge(&mut self, turn: usize) -> Accounts {
+        // An earlier release has no `--commits`, and can be judged by all the rest.
+        let printed = match self.run(&["audit", "--commits", "--format", "json"]) {
+            (true, printed) => printed,
+            (false, _) => self.run(&["audit", "--format", "json"]).1,
+        };
+        let audit: Value = serde_json::from_str(&printed).unwrap();
+        let mut accounts = Accounts::new();
+        for row in list(&audit["commits"]) {
+            let [name, commit, status] =
+                ["ref", "commit", "status"].map(|it| row[it].as_str().unwrap());
+            let earlier = accounts
+                .entry(name.to_owned())
+                .or_default()
+                .insert(commit.parse().unwrap(), status.to_owned());
+            self.require(earlier.is_none(), "a commit has two rows");
+        }
+        self.check_commits(&accounts);
+        self.check_changes(&audit);
+        self.check_verdict(&audit);
+        self.check_format(&audit, ["text", "md", "html", "csv"][turn % 4]);
+        self.check_why(&accounts, turn);
+        accounts
+    }
+
+    /// Returns the commits of a ref's account.
+    fn commits(&self, name: &str) -> BTreeSet<Oid> {
+        let end = self.history.end.filter(|_| name == MAIN);
+        self.history
+            .ledger
+            .contents(end.unwrap_or(self.history.value(name)))
+    }
+
+    /// Returns whether nothing records where the last protection of `main` ended.
+    fn lacks_end(&self) -> bool {
+        self.history.end.is_some() && !self.history.has_starts
+    }
+
+    /// Returns the statuses that the evidence allows for a commit.
+    fn truth(&self, name: &str, commit: Oid) -> Statuses {
+        let history = self.history;
+        let log = &history.logs[name];
+        let mut allowed = log.statuses.get(&commit).cloned().unwrap_or_default();
+        if log.created_with.contains(&commit)
+            && self.commits(MAIN).contains(&commit)
+            && !log.is_tampered_with
+            && !self.lacks_end()
+        {
+            return self.truth(MAIN, commit);
+        }
+        if log.created_with.contains(&commit) || (log.is_tampered_with && name != MAIN) {
+            allowed.extend(
+                history
+                    .logs
+                    .values()
+                    .filter_map(|it| it.statuses.get(&commit))
+                    .flatten(),
+            );
+        }
+        if !history.has_starts && history.acts.contains(&"unprotect") && allowed.contains("bypass")
+        {
+            allowed.insert("unprotected");
+        }
+        allowed
+    }
+
+    fn check_commits(&mut self, accounts: &Accounts) {
+        for name in self.history.logs.keys() {
+            let rows = accounts.get(*name).cloned().unwrap_or_default();
+            let is_whole =
+                rows.keys().eq(&self.commits(name)) || (*name == MAIN && self.lacks_end());
+            self.require(is_whole, "the rows are not the commits of the ref");
+            for (commit, status) in rows {
+                let truth = self.truth(name, commit);
+                self.determined[0] += usize::from(truth.len() == 1);
+                self.determined[1] += 1;
+                self.require(
+                    truth.contains(status.as_str()),
+                    &format!("{name}: {truth:?} is called {status}"),
+                );
+            }
+        }
+    }
+
+    fn check_changes(&mut self, audit: &Value) {
+        let records = [list(&audit["records"]), list(&audit["waiting"])].concat();
+        for decided in &self.history.decided {
+            for id in &decided.changes {
+                let record = records.iter().find(|it| it["proposal"] == json!(id));
+                self.require(record.is_some(), "a decision has no record");
+                let is_landed = record.is_some_and(|it| it["state"] == "landed");
+                if self.commits(decided.name).contains(&decided.to) {
+                    self.require(
+                        is_landed || !decided.has_landed,
+                        "a change on its ref has not landed",
+                    );
+                } else if !decided.has_landed && !self.history.acts.contains(&"reset") {
+                    self.require(!is_landed, "a dropped change has landed");
+                }
+            }
+        }
+        for commit in &self.history.rejected {
+            let is_outside = list(&audit["rejected"])
+                .iter()
+                .any(|it| it["commit"] == json!(commit));
+            let is_found = list(&audit["findings"])
+                .iter()
+                .any(|it| it["kind"] == "rejected-commit" && it["commits"] == json!([commit]));
+            let is_on_main = self.commits(MAIN).contains(commit);
+            self.require(
+                self.lacks_end() || (is_found == is_on_main && is_outside != is_on_main),
+                "a rejected commit is on the wrong side",
+            );
+        }
+    }
+
+    fn check_verdict(&mut self, audit: &Value) {
+        let history = self.history;
+        let (passes, text) = self.run(&["verify"]);
+        let is_plain = text.starts_with("Verified:");
+        self.require(
+            is_plain == (audit["verdict"] == "verified"),
+            "verify and the JSON of audit disagree",
+        );
+        self.require(
+            !is_plain || history.sighted.is_empty(),
+            "Verified, although members saw a bypass",
+        );
+        for name in history.logs.keys() {
+            for commit in self.commits(name) {
+                let truth = self.truth(name, commit);
+                let is_fine = truth.contains("approved") || truth.contains("before-ledger");
+                self.require(
+                    !is_plain || is_fine,
+                    &format!("Verified, although {name} has {truth:?}"),
+                );
+            }
+        }
+        if !history.is_hostile {
+            let accuses = list(&audit["findings"])
+                .iter()
+                .any(|it| it["severity"] == "breach" || it["kind"] == "bypass-by-date");
+            self.require(passes && !accuses, "an honest operator is accused");
+            let is_ordinary = history
+                .acts
+                .iter()
+                .all(|it| !["rebase", "reject", "unprotect"].contains(it));
+            self.require(
+                !is_ordinary || !text.contains("Needs attention"),
+                "an ordinary history needs attention",
+            );
+        }
+    }
+
+    fn check_format(&mut self, audit: &Value, format: &str) {
+        let printed = self.run(&["audit", "--format", format]).1;
+        let letters = |text: &str| {
+            text.replace("&quot;", "")
+                .replace(|c: char| !c.is_alphanumeric(), "")
+        };
+        let page = letters(&printed);
+        for finding in list(&audit["findings"]) {
+            let is_shown = ["label", "text"]
+                .iter()
+                .all(|it| page.contains(&letters(finding[it].as_str().unwrap())));
+            let has_no_row = format == "csv" && list(&audit["decisions"]).is_empty();
+            self.require(is_shown || has_no_row, &format!("{format} lacks a finding"));
+        }
+    }
+
+    fn check_why(&mut self, accounts: &Accounts, turn: usize) {
+        let commits = Vec::from_iter(self.commits(MAIN));
+        if commits.is_empty() || self.history.end.is_some() {
+            return;
+        }
+        let commit = commits[turn % commits.len()];
+        let truth = self.truth(MAIN, commit);
+        let (is_approved, printed) =
+            self.run(&["why", &commit.to_string(), "--ref", MAIN, "--json"]);
+        self.require(
+            truth.iter().any(|it| (*it == "approved") == is_approved),
+            &format!("why is wrong about {truth:?}"),
+        );
+        if let Some(status) = accounts.get(MAIN).and_then(|it| it.get(&commit)) {
+            self.require(
+                printed.contains(&format!("\"status\":\"{status}\"")),
+                "why and audit disagree",
+            );
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! Real commits and signed entries in memory. Knows how to decide, and nothing of what refs hold.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use git_quorum::charter::{Charter, ProposedCharter};
+use git_quorum::consensus::Subject;
+use git_quorum::id::{Digest, EntryId, ObjectFormat, Oid};
+use git_quorum::ledger::{
+    CharterProposal, Comment, GenesisPayload, RefProposal, Statement, Succession,
+};
+use serde_json::{Value, json};
+use testutils::forge_lab::git_objects::{Files, GitObjects};
+use testutils::lab::{self, Lab, NONCE, approve, edited, prevote};
+
+pub const MAIN: &str = "refs/heads/main";
+/// The time of each genesis.
+const CREATED: u64 = 1_700_000_000;
+const FIRST_VOTERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
+
+pub type Refs = BTreeMap<String, Oid>;
+
+pub struct Ledger {
+    pub lab: Lab,
+    pub earlier: Option<Lab>,
+    pub objects: GitObjects,
+    /// The first three decide everything. The last one may lie.
+    pub voters: [&'static str; 4],
+    time: u64,
+}
+
+fn charter(voters: &[&str], protects_main: bool) -> Charter {
+    let patterns = &[MAIN, "refs/heads/release/*", "refs/tags/v*"][usize::from(!protects_main)..];
+    let plain = lab::in_version_3(&lab::charter(voters));
+    edited(&plain, "/protect", json!(patterns))
+}
+
+impl Ledger {
+    pub fn new() -> Self {
+        Self {
+            lab: Lab::found("alice", charter(&FIRST_VOTERS, true)),
+            earlier: None,
+            objects: GitObjects::new(ObjectFormat::Sha1),
+            voters: FIRST_VOTERS,
+            time: CREATED,
+        }
+    }
+
+    /// Lets enough time pass that the next commit and entry are newer than all before.
+    pub fn tick(&mut self) {
+        self.time += 1000;
+        self.lab.time(self.time);
+    }
+
+    /// Stores a commit that adds a file.
+    pub fn commit(&mut self, parent: Option<Oid>, is_backdated: bool) -> Oid {
+        let mut files = parent.map_or(Files::new(), |it| self.objects.files(it));
+        let name = format!("f{}", self.objects.all.len());
+        files.insert(name.clone(), "text\n".to_owned());
+        let time = if is_backdated { CREATED - 1 } else { self.time };
+        self.store(
+            parent.as_slice(),
+            &files,
+            &format!("Ann <ann@example.org> {time}"),
+            &name,
+        )
+    }
+
+    fn store(&mut self, parents: &[Oid], files: &Files, person: &str, message: &str) -> Oid {
+        let tree = self.objects.store_tree(files);
+        let parents = String::from_iter(parents.iter().map(|it| format!("parent {it}\n")));
+        let raw = format!(
+            "tree {tree}\n{parents}author {person} +0000\ncommitter {person} +0000\n\n{message}\n"
+        );
+        self.objects.store("commit", raw.into_bytes())
+    }
+
+    /// Stores the merge that a renewal or a batch makes of a change.
+    pub fn merge(&mut self, id: EntryId, onto: Oid) -> Oid {
+        let RefProposal {
+            from, to, title, ..
+        } = self.change(id);
+        let files = self.objects.merged(from.unwrap(), to.unwrap(), onto);
+        let committer = self.objects.header(onto, "committer ").unwrap();
+        let time: u64 = committer.rsplit(' ').nth(1).unwrap().parse().unwrap();
+        let person = format!("git-quorum <renewal@git-quorum.invalid> {}", time + 1);
+        self.store(
+            &[onto, to.unwrap()],
+            &files,
+            &person,
+            &format!("Merge: {title}\n\nProposal: {id}"),
+        )
+    }
+
+    pub fn contents(&self, value: Option<Oid>) -> BTreeSet<Oid> {
+        let mut found = BTreeSet::new();
+        let mut ahead = Vec::from_iter(value);
+        while let Some(commit) = ahead.pop() {
+            if found.insert(commit) {
+                ahead.extend(self.objects.parents(commit));
+            }
+        }
+        found
+    }
+
+    pub fn change(&self, id: EntryId) -> RefProposal {
+        self.lab.tally.ref_change(id).unwrap().clone()
+    }
+
+    /// Returns the last decision about a ref, or else its root.
+    pub fn base(&self, name: &str) -> EntryId {
+        self.lab
+            .tally
+            .next_slot(&Subject::Ref(name.parse().unwrap()))
+            .unwrap()
+            .base
+    }
+
+    /// Returns a proposal for the next slot, with the digests of `ledger-spec/change.md`.
+    pub fn proposal(&mut self, name: &str, from: Option<Oid>, to: Oid) -> RefProposal {
+        let empty = self.store(&[], &Files::new(), "Nobody <> 0", "Empty");
+        let base = self.base(name);
+        let previous = match self.lab.tally.ref_change(base) {
+            Some(before) if before.to == from => before.state,
+            _ => self.objects.change_digest(empty, from.unwrap_or(empty)),
+        };
+        let change = self.objects.change_digest(from.unwrap_or(empty), to);
+        let state = format!(
+            "git-quorum state v1\n{previous}\n{change}\n{}",
+            self.objects.text(to)
+        );
+        RefProposal {
+            base,
+            because: vec![],
+            carries: vec![],
+            change,
+            from,
+            name: name.parse().unwrap(),
+            renews: None,
+            rewrite: from.is_some_and(|it| !self.contents(Some(to)).contains(&it)),
+            state: Digest::of(state.as_bytes()),
+            text: String::new(),
+            title: "Add files".to_owned(),
+            to: Some(to),
+            touches: vec![],
+        }
+    }
+
+    pub fn propose(&mut self, proposal: RefProposal) -> EntryId {
+        self.lab
+            .say(self.voters[0], vec![Statement::Propose(proposal)])
+    }
+
+    pub fn propose_protection(&mut self, protects_main: bool) -> EntryId {
+        let proposal = CharterProposal {
+            base: self.lab.tally.charter_in_force(),
+            charter: ProposedCharter::Known(Box::new(charter(&self.voters, protects_main))),
+            text: String::new(),
+            title: "Tidy up".to_owned(),
+        };
+        self.lab
+            .say(self.voters[0], vec![Statement::ProposeCharter(proposal)])
+    }
+
+    /// Approves a proposal or its parts, and decides it, in as few entries as possible.
+    pub fn decide(&mut self, id: EntryId) {
+        let charter = self.lab.tally.charter_in_force();
+        let voters = &self.voters[..3];
+        let mut steps = Vec::new();
+        for voter in voters {
+            steps.extend(
+                self.lab
+                    .tally
+                    .parts_or_itself(id)
+                    .into_iter()
+                    .map(|it| (voter, approve(it))),
+            );
+        }
+        steps.extend(voters.iter().rev().map(|voter| (voter, prevote(id, 0))));
+        steps.extend(
+            voters
+                .iter()
+                .map(|voter| (voter, self.lab.precommit(voter, charter, id, 0))),
+        );
+        for of_voter in steps.chunk_by(|a, b| a.0 == b.0) {
+            self.lab.say(
+                of_voter[0].0,
+                of_voter.iter().map(|(_, it)| it.clone()).collect(),
+            );
+        }
+        assert!(self.lab.tally.is_decided(id), "{:?}", self.lab.verdicts(id));
+    }
+
+    pub fn sign_start(&mut self, voter: usize, charter: EntryId, refs: &Refs) {
+        self.comment(
+            voter,
+            "refs stood at",
+            json!({"charter": charter, "digests": [], "refs": refs}),
+        );
+    }
+
+    pub fn sign_sighting(&mut self, voter: usize, name: &str, value: Option<Oid>) {
+        self.comment(
+            voter,
+            "saw an undecided value",
+            json!({"after": self.base(name), "ref": name, "value": value}),
+        );
+    }
+
+    fn comment(&mut self, voter: usize, label: &str, json: Value) {
+        let comment = Comment {
+            proposal: self.lab.tally.charter_in_force(),
+            text: format!("{label}: {json}"),
+        };
+        self.lab
+            .say(self.voters[voter], vec![Statement::Comment(comment)]);
+    }
+
+    /// Goes on in a new ledger with new voters.
+    pub fn succeed(&mut self) {
+        self.voters = ["erin", "frank", "grace", "hal"];
+        let succession = Succession {
+            decided: self.lab.tally.last_decisions(),
+            ledger: self.lab.ledger,
+            text: "The keys are lost.".to_owned(),
+        };
+        let genesis = GenesisPayload {
+            charter: charter(&self.voters, true),
+            member: lab::name(self.voters[0]),
+            nonce: NONCE,
+            succeeds: Some(succession),
+            v: 3,
+        };
+        self.earlier = Some(std::mem::replace(
+            &mut self.lab,
+            Lab::with_genesis(ObjectFormat::Sha1, &genesis),
+        ));
+    }
+}

@@ -1,0 +1,74 @@
+//! Compares the audit with the truth, in generated histories with real commits and a hostile
+//! operator (`docs/internals/truth.md`).
+
+mod history;
+mod judge;
+mod ledger;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde_json::{Value, json};
+use testutils::lab::Lab;
+use testutils::rng::cases;
+
+use history::History;
+use judge::{Accounts, Trial};
+
+/// A release branch without a start, an acceptance that has yet to land, and a handover at a
+/// decision that never landed.
+const HARD_SEEDS: [u64; 3] = [42, 131, 543];
+
+#[test]
+fn every_commit_and_decision_has_its_true_status() {
+    let first = cases("TRUTH_SEED", 0);
+    let mut faults: BTreeMap<String, Vec<u64>> = BTreeMap::new();
+    let mut determined = [0, 0];
+    for seed in (first..first + cases("TRUTH_HISTORIES", 3)).chain(HARD_SEEDS) {
+        let history = History::play(seed);
+        let mut trial = Trial::new(&history);
+        let accounts = trial.judge(seed as usize);
+        if let Some(directory) = std::env::var_os("TRUTH_VECTORS") {
+            let file = Path::new(&directory).join(format!("{seed}.json"));
+            std::fs::write(file, format!("{:#}\n", vector(&history, &accounts))).unwrap();
+        }
+        determined = [0, 1].map(|it| determined[it] + trial.determined[it]);
+        for fault in trial.faults {
+            println!("seed {seed}: {fault}, after {:?}", history.acts);
+            faults.entry(fault).or_default().push(seed);
+        }
+    }
+    println!(
+        "{} of {} commits have only one true status",
+        determined[0], determined[1]
+    );
+    assert!(faults.is_empty(), "{faults:?}");
+}
+
+/// Returns a history in the form of `ledger-spec/vectors/accounts/`.
+fn vector(history: &History, accounts: &Accounts) -> Value {
+    let entries = |lab: &Lab| {
+        Vec::from_iter(
+            lab.made
+                .iter()
+                .map(|it| String::from_utf8(it.raw.clone()).unwrap()),
+        )
+    };
+    let ledger = &history.ledger;
+    let objects = ledger
+        .objects
+        .all
+        .iter()
+        .map(|(oid, object)| match object.kind.as_str() {
+            "tree" => (oid, json!({"tree": hex::encode(&object.raw)})),
+            kind => (oid, json!({kind: ledger.objects.text(*oid)})),
+        });
+    json!({
+        "about": history.acts.join(", "),
+        "accounts": accounts,
+        "entries": entries(&ledger.lab),
+        "objects": BTreeMap::from_iter(objects),
+        "old_entries": ledger.earlier.as_ref().map_or(Vec::new(), entries),
+        "refs": history.refs,
+    })
+}
