@@ -62,6 +62,11 @@ impl<'a> RefHistory<'a> {
         }
     }
 
+    /// Returns the commits that were read ahead.
+    pub(crate) fn into_ancestry(self) -> Ancestry<'a> {
+        self.ancestry
+    }
+
     /// Reads the latest decisions and their commits until `is_enough`.
     pub fn read_ahead(&mut self, is_enough: impl Fn() -> bool) {
         while !is_enough()
@@ -107,14 +112,22 @@ pub fn arrivals(history: RefHistory<'_>, commits: impl IntoIterator<Item = Oid>)
 }
 
 /// A decided move of a ref.
-struct DecidedMove<'a> {
-    proposal: &'a Proposal,
-    change: &'a RefProposal,
+#[derive(Clone, Copy)]
+pub(super) struct DecidedMove<'a> {
+    pub tally: &'a Tally,
+    pub proposal: &'a Proposal,
+    pub change: &'a RefProposal,
+}
+
+impl DecidedMove<'_> {
+    pub fn position(&self) -> impl Ord + use<> {
+        position(self.tally, self.proposal)
+    }
 }
 
 /// Returns the decisions about a ref, the latest first: those of the present chain, and then all
 /// others. Looks each one up only when it is needed.
-fn latest_first<'a>(
+pub(super) fn latest_first<'a>(
     tally: &'a Tally,
     name: &RefName,
 ) -> impl Iterator<Item = DecidedMove<'a>> + use<'a> {
@@ -133,8 +146,9 @@ fn latest_first<'a>(
         });
         others.pop()
     });
-    proposals.filter_map(|proposal| {
+    proposals.filter_map(move |proposal| {
         Some(DecidedMove {
+            tally,
             proposal,
             change: tally.content(proposal).as_ref_change()?,
         })
@@ -260,10 +274,14 @@ pub fn decisions_about(tally: &Tally, subject: &Subject) -> Vec<EntryId> {
 fn in_order(tally: &Tally, ids: impl Iterator<Item = EntryId>) -> Vec<&Proposal> {
     let mut sorted: Vec<_> = ids.filter_map(|id| tally.proposal(id)).collect();
     sorted.retain(|proposal| !proposal.is_for_forge());
-    sorted.sort_by_cached_key(|proposal| {
-        let root = tally.dag().charter(proposal.root);
-        let depth = root.map_or(0, |node| node.depth);
-        (depth, proposal.height, proposal.id)
-    });
+    sorted.sort_by_cached_key(|proposal| position(tally, proposal));
     sorted
+}
+
+fn position(tally: &Tally, proposal: &Proposal) -> impl Ord + use<> {
+    let depth = tally
+        .dag()
+        .charter(proposal.root)
+        .map_or(0, |node| node.depth);
+    (depth, proposal.height, proposal.id)
 }

@@ -2,6 +2,7 @@
 //! Returns typed findings. Reads entries, refs and objects. Does not know how findings are worded
 //! or printed.
 
+pub(crate) mod account;
 mod arrivals;
 pub mod attestation;
 mod backing;

@@ -3,6 +3,7 @@
 use crate::charter::{Charter, Condition, Member, MemberName};
 use crate::consensus::{ConditionKind, Tally};
 use crate::id::EntryId;
+use crate::wording::with_and;
 
 /// A requirement or check that asks for less than under the charter before.
 #[derive(Debug)]
@@ -121,4 +122,78 @@ fn loses_a_ref(rule: &Condition, before: &Charter, after: &Charter) -> bool {
             || own.any(|refs| refs.matches(text) || pattern.matches(refs.as_str()));
         overlaps && !after.protected().iter().any(|kept| kept.matches(text))
     })
+}
+
+/// Says in which ways a proposed charter is weaker than the one that it follows, a phrase each.
+pub(crate) fn weaker_points(tally: &Tally, proposal: EntryId) -> Vec<String> {
+    let Some((before, after)) = base_and_proposed(tally, proposal) else {
+        return Vec::new();
+    };
+    let mut points = Vec::new();
+    let old = before.threshold();
+    let new = after.threshold();
+    if new.q < old.q || new.f < old.f || (new.q == old.q && new.n > old.n) {
+        points.push(format!(
+            "the quorum goes from {} of {} to {} of {}",
+            old.q, old.n, new.q, new.n
+        ));
+    }
+    let strangers = Vec::from_iter(
+        after
+            .voters()
+            .filter(|it| before.voters().all(|old| old.key != it.key)),
+    );
+    if strangers.len() >= new.q {
+        points.push(format!(
+            "new voters or keys are a quorum by themselves: {}",
+            with_and(strangers.iter().map(|it| &it.name))
+        ));
+    }
+    if after.rules().allow_concentrated_domains && !before.rules().allow_concentrated_domains {
+        points.push("one fault domain may now hold more votes than may fail".to_owned());
+    }
+    for pattern in before.protected() {
+        if !after
+            .protected()
+            .iter()
+            .any(|kept| kept.matches(pattern.as_str()))
+        {
+            points.push(format!("{pattern} is no longer protected"));
+        }
+    }
+    let rules = weakenings(tally, proposal);
+    if !rules.is_empty() {
+        let names = with_and(rules.iter().map(|it| format!("the rule \"{}\"", it.name)));
+        points.push(format!("easier to meet than before, or dropped: {names}"));
+    }
+    for step in &before.workflow().steps {
+        if rules.iter().any(|it| it.name == step.name) {
+            continue;
+        }
+        let now = after
+            .workflow()
+            .steps
+            .iter()
+            .find(|it| it.name == step.name);
+        // No program can tell whether another command tests as much.
+        if let Some(command) = &step.run
+            && now.is_none_or(|it| it.run != step.run)
+        {
+            let instead = now.and_then(|it| it.run.as_deref()).unwrap_or_default();
+            points.push(format!(
+                "the check \"{}\" runs `{instead}` in place of `{command}`",
+                step.name
+            ));
+        }
+        if step.answer && !now.is_some_and(|it| it.answer) {
+            points.push(format!(
+                "the rule \"{}\" no longer asks for a decided answer",
+                step.name
+            ));
+        }
+    }
+    if weakens_policy(tally, proposal) {
+        points.push("gives a member override, or ends objections".to_owned());
+    }
+    points
 }

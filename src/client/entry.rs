@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::audit::account::notices::Seen;
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -56,6 +57,14 @@ pub(crate) fn view_entries(tally: &Tally, indices: &[EntryIndex]) -> Vec<EntryVi
     // One pass over all discounted statements serves all entries.
     let mut discounted = std::collections::HashMap::<EntryIndex, Vec<EntryDiscount>>::new();
     for found in tally.discounted() {
+        let statements = &tally.dag().entry(found.place.entry).statements;
+        // Such a notice has its effect although no rule counts it.
+        if statements
+            .get(found.place.statement)
+            .is_some_and(Seen::is_in)
+        {
+            continue;
+        }
         let discount = EntryDiscount {
             statement: found.place.statement,
             code: found.discount.reason().code(),

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::audit::account::notices::Seen;
 use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::inherited::is_inheritance;
@@ -287,7 +288,7 @@ fn discounted(session: &Session, about: Option<EntryId>, limit: usize) -> Bounde
         match about {
             Some(id) => statement.proposal_in(entry.id) == Some(id),
             // These notices have their effect before the first proposal, when no rule counts them.
-            None => !is_pause(statement) && !is_inheritance(statement),
+            None => !is_pause(statement) && !is_inheritance(statement) && !Seen::is_in(statement),
         }
     });
     // The result must not depend on the order in which entries arrived.

@@ -10,6 +10,7 @@ use super::attach::author_key;
 use super::cause::{Cause, Failure};
 use super::charter::check_of;
 use super::document::{Document, PULL_REQUESTS};
+use super::first_value;
 use super::forge::address::{note_on_mirror, note_on_remotes};
 use super::forge::ci::{self, CiChoice};
 use super::forge::connection::Connection;
@@ -220,6 +221,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     let tried_now = report.tried_since(earlier.as_ref());
     let branch = panel.label()?.map(|it| it.branch).unwrap_or_default();
     if was_untried && report.failure.is_none() && report.proof.holds() {
+        first_value::record(site, &panel)?;
         StateFile::UNTRIED.remove(&panel.0)?;
         let address = site.service().start(None, &mut notes)?;
         let signed = (&charter, &document);

@@ -34,7 +34,7 @@ use crate::client::runtime::events::EventKind;
 use crate::client::session::project::LEDGER_FILE;
 use crate::client::session::service::{PANEL_KEY, has_service};
 use crate::client::session::{Session, configured_member};
-use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
+use crate::client::setup::init::{Init, create_ledger, refuse_second_ledger};
 use crate::client::setup::settings::remember;
 use crate::client::setup::switch_ledger::{Succeed, found_successor, succeed};
 use crate::client::{Context, Error, Note, Result, SystemClock, parse_name};
@@ -98,7 +98,9 @@ pub(super) fn first(
     let bare = plan.repository(site, site.repo, commit, Vec::new())?;
     let clone = plan.own_clone(site)?;
     StateFile::UNTRIED.write(&plan.draft.0, &"No trial has passed yet.")?;
-    let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
+    let ledger = create_ledger(&clone, site.context, &init, None)?
+        .view
+        .ledger;
     // The commit names the ledger, so it comes after the genesis.
     let (first, mut instructed) = plan.first_commit(site, ledger, commit)?;
     site.repo

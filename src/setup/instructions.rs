@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::request::Site;
 use super::subject::in_style_of;
+use crate::audit::account::dates::INSTRUCTION_FILES;
 use crate::charter::RefName;
 use crate::client::session::project::{LEDGER_FILE, Naming, ledger_file};
 use crate::client::{Error, Note, Result};
@@ -38,9 +39,6 @@ const OVERRIDE: &str = "AGENTS.override.md";
 /// Codex reads only this many bytes of a file.
 const READ_BYTES: usize = 32 * 1024;
 
-/// The files that get the line.
-const FILES: [&str; 4] = [AGENTS, OVERRIDE, CLAUDE[0], CLAUDE[1]];
-
 /// What a protected branch should tell its clones.
 #[derive(Clone, Copy)]
 pub(super) struct Guidance<'a> {
@@ -55,7 +53,7 @@ impl Guidance<'_> {
     /// Returns whether a commit lacks the ledger's name, or has the line of the other mode. A line
     /// that the owner has removed is not missing.
     pub fn is_missing_in(&self, objects: &Objects, commit: Oid) -> Result<bool> {
-        for name in FILES {
+        for name in INSTRUCTION_FILES {
             if let Some((_, text)) = committed(objects, commit, name)?
                 && with_mode_of(&text, &self.line()).is_some()
             {
@@ -143,7 +141,7 @@ pub(super) fn commit(
     let mut trees = Vec::from_iter(site.repo.checked_out()?.into_values());
     trees.push(site.repo.work_dir().to_owned());
     let mut changed = BTreeMap::new();
-    for name in FILES {
+    for name in INSTRUCTION_FILES {
         if let Some((path, old)) = committed(&objects, parent, name)? {
             changed.extend(with_line(name, &old, &line).map(|new| (path, new)));
         }
@@ -277,7 +275,7 @@ pub(super) fn remove(work_tree: &Path) -> Result<Vec<String>> {
     let top = work_tree
         .canonicalize()
         .map_err(|it| Error::file(work_tree, it))?;
-    for name in FILES {
+    for name in INSTRUCTION_FILES {
         // A missing file has no line, and a link may lead out of the working tree.
         let file = top.join(name).canonicalize().unwrap_or_default();
         let (Ok(path), true) = (file.strip_prefix(&top), file.is_file()) else {

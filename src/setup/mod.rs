@@ -17,6 +17,7 @@ mod create;
 mod detect;
 mod document;
 mod environment;
+mod first_value;
 mod forge;
 mod guarded_paths;
 mod inheritance;

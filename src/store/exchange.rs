@@ -49,6 +49,20 @@ pub struct Exchange {
     pub untracked: Vec<Untracked>,
 }
 
+impl Exchange {
+    /// Returns the result of two syncs in a row.
+    pub(crate) fn followed_by(mut self, second: Self) -> Self {
+        self.remote_refs = second.remote_refs;
+        self.untracked = second.untracked;
+        for event in second.events {
+            if !self.events.contains(&event) {
+                self.events.push(event);
+            }
+        }
+        self
+    }
+}
+
 /// Fetches the genesis entries that a remote has, and returns the ids of the ledgers here.
 pub fn fetch_genesis(repo: &Repo, remote: &str) -> Result<Vec<EntryId>, ExchangeError> {
     let listed = repo.ls_remote(remote, &["refs/quorum/*/genesis"])?;
@@ -93,22 +107,14 @@ fn fetch_all_protected(
     remote: &str,
 ) -> Result<Exchange, ExchangeError> {
     let listed = protected_patterns(loaded).to_vec();
-    let mut found = fetch_and_adopt(repo, loaded, remote)?;
+    let found = fetch_and_adopt(repo, loaded, remote)?;
     if protected_patterns(loaded)
         .iter()
         .all(|it| listed.contains(it))
     {
         return Ok(found);
     }
-    let second = fetch_and_adopt(repo, loaded, remote)?;
-    found.remote_refs = second.remote_refs;
-    found.untracked = second.untracked;
-    for event in second.events {
-        if !found.events.contains(&event) {
-            found.events.push(event);
-        }
-    }
-    Ok(found)
+    Ok(found.followed_by(fetch_and_adopt(repo, loaded, remote)?))
 }
 
 fn fetch_and_adopt(

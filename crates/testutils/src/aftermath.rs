@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
+use git_quorum::consensus::{Discount, Tally};
 use serde_json::{Value, json};
 
 use crate::test_dir::send_signal;
@@ -131,11 +132,17 @@ pub fn assert_sound(team: &Team) {
     let loaded = team.world.load(&team.server);
     assert!(loaded.problems.is_empty(), "{:?}", loaded.problems);
     assert!(loaded.tally.evidence().is_empty(), "somebody voted twice");
-    assert!(
-        loaded.tally.discounted().is_empty(),
-        "{:?}",
-        loaded.tally.discounted()
-    );
+    assert_all_count(&loaded.tally);
+}
+
+/// Checks that every statement counts, except for notices on the genesis, which no rule reads.
+pub fn assert_all_count(tally: &Tally) {
+    for found in tally.discounted() {
+        assert_eq!(
+            found.discount,
+            Discount::UnknownProposal(tally.dag().ledger())
+        );
+    }
 }
 
 /// Returns the values of the server's lanes and refs, by name.

@@ -11,6 +11,7 @@ use crate::client::charter::workflow::parse_paths;
 use crate::client::evidence::acknowledge::{
     AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
 };
+use crate::client::evidence::words;
 use crate::client::{Code, WriteOptions, Writer, configured_owner};
 use crate::wording::counted;
 
@@ -135,14 +136,14 @@ fn text_of(view: &Acknowledged) -> Text {
     };
     let mut lines = Vec::new();
     for range in &view.ranges {
-        let mut line = format!("{branch}: {verb} {}", texts::merges::range(range));
+        let mut line = format!("{branch}: {verb} {}", words::range(range));
         if range.to.is_some() && !range.paths.is_empty() {
             line.push_str(", which ends the standing rule");
         }
         lines.push(Text::from(line));
     }
     if !view.lost.shown.is_empty() {
-        lines.push(Text::from(format!("  {}", texts::merges::lost(&view.lost))));
+        lines.push(Text::from(format!("  {}", words::lost(&view.lost))));
     }
     lines.extend(Text::left_out(view.gaps.more, "earlier gaps"));
     for gap in &view.gaps.shown {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::evidence::attest::{Attest, Attestation, Attested, attest_any};
+use crate::client::evidence::attest::{Attest, Attestation, Attested, ForReaders, attest_any};
 use crate::client::evidence::attest_merges::AttestedMerges;
 use crate::client::session::published::fetch_published;
 use crate::quote;
@@ -14,7 +14,7 @@ use crate::quote;
 ///
 /// Verifies the present value of the ref, as `git quorum verify --backed` does. Then the auditor's
 /// key signs a Source Verification Summary Attestation of SLSA v1.2: an in-toto statement in a DSSE
-/// envelope. Build systems can check it without the ledger.
+/// envelope. Build systems can check it without the ledger, with the PEM key that is printed last.
 ///
 /// Its property ORG_SOURCE_QUORUM_3_OF_4 says that 3 of 4 members had to agree to the decision.
 /// A decision that rests on an override has ORG_SOURCE_OVERRIDE instead.
@@ -59,7 +59,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Attested, AttestedMerges>();
+pub const DATA: Data = Data::either::<ForReaders<Attested>, ForReaders<AttestedMerges>>();
 
 pub fn run(args: AttestArgs) -> CommandResult {
     let request = Attest {
@@ -73,9 +73,13 @@ pub fn run(args: AttestArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let fetched = fetch_published(&repo, None)?;
     let answer = attest_any(repo, &shell::context(), &request)?;
-    let text = |attestation: &Attestation| match attestation {
-        Attestation::Summary(attested) => attested_text(attested),
-        Attestation::Merges(attested) => merges_text(attested),
+    let text = |view: &ForReaders<Attestation>| {
+        let mut text = match &view.attestation {
+            Attestation::Summary(attested) => attested_text(attested),
+            Attestation::Merges(attested) => merges_text(attested),
+        };
+        text.extend(view.caveat.iter().map(|it| format!("\n    WARNING: {it}")));
+        format!("{text}\n{}", view.pem.trim_end())
     };
     reply(answer.notes(fetched.notes), text, never)
 }

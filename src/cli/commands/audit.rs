@@ -11,12 +11,13 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::audit::report::Report;
-use crate::client::evidence::audit::{Audit, ReportWithMerges, Scope, audit_with_merges};
+use crate::client::evidence::audit::{Audit, Audited, Scope, audit_with_merges};
+use crate::client::evidence::compat::report::{ReportWithMerges, without_records};
+use crate::client::evidence::examination::AuditVerdict;
 use crate::client::evidence::export::{CharterRecord, Document};
-use crate::client::evidence::freshness::Freshness;
-use crate::client::evidence::verify::require_evidence;
+use crate::client::evidence::violation::require_evidence;
 use crate::client::session::published::fetch_published;
-use crate::client::{Error, NextStep, SHOWN};
+use crate::client::{Error, NextStep, Note, SHOWN};
 
 /// The format of the report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -73,6 +74,10 @@ pub struct AuditArgs {
     /// Text and csv then show only this.
     #[arg(long)]
     reviewers: bool,
+    /// List every commit of each ref that is or was protected, with its status: approved, bypass,
+    /// unprotected, unknown, or before the ledger.
+    #[arg(long, conflicts_with = "reviewers")]
+    commits: bool,
     /// The ledger id. The command fetches that ledger first, so it works in a plain clone.
     #[arg(long, value_name = "ID")]
     genesis: Option<String>,
@@ -102,6 +107,10 @@ pub const EXAMPLES: Examples = &[
         "25 random decisions, each with its reviews and votes.",
     ),
     (
+        "git quorum audit --commits --format csv",
+        "One row for each commit, to compare with `git log`.",
+    ),
+    (
         "git quorum audit --reviewers",
         "Who reviews with care, and who approves unread.",
     ),
@@ -120,15 +129,15 @@ pub fn run(args: AuditArgs) -> CommandResult {
     let context = shell::context();
     let repo = shell::open_repo()?;
     let scope = Scope {
+        fetched: fetch_published(&repo, args.genesis.as_deref())?,
+        commits: args.commits,
         genesis: args.genesis,
         earlier: args.earlier,
         reviewers: args.reviewers,
     };
-    let fetched = fetch_published(&repo, scope.genesis.as_deref())?;
+
     let mut answer = audit_with_merges(repo.clone(), &context, &request, &scope)?;
-    if fetched.has_fetched {
-        answer.view.freshness = Freshness::default();
-    }
+    let fetched = scope.fetched;
     let view = &answer.view;
     if view.forge.next_step().is_some() {
         answer.next = fetched.sync_first(&repo, answer.next.take())?;
@@ -136,18 +145,33 @@ pub fn run(args: AuditArgs) -> CommandResult {
         .report
         .violations
         .iter()
-        .any(|it| view.freshness.may_explain(it))
+        .any(|it| view.examination.freshness.may_explain(it))
     {
         answer.next = Some(NextStep::Sync);
     }
     require_evidence(fetched.failure.as_deref(), &answer.view.report.violations)?;
-    let document = file(args.format, &answer.view, args.all)?;
-    let text = |view: &ReportWithMerges| match args.format {
+    let view = &answer.view;
+    let mut document = file(args.format, view, args.all);
+    let text = match args.format {
         Format::Text if args.reviewers => terminal::page(&parts::only_reviewers(view)),
         Format::Text => terminal::page(&contents(view, SHOWN, args.all)),
         _ => Text::default(),
     };
-    let reply = reply(answer.notes(fetched.notes), text, never)?;
+    let verdict = view.examination.conclusions.verdict;
+    let has_no_row = document
+        .as_ref()
+        .is_some_and(|it| it.lines().nth(1).is_none());
+    if args.format == Format::Csv
+        && (has_no_row || args.reviewers)
+        && verdict != AuditVerdict::Verified
+    {
+        answer.notes.push(Note::ToDo(format!("This table has no row for the verdict, which is \"{}\". See: git quorum audit --commits", verdict.words())));
+    }
+    let answer = answer.map(ReportWithMerges::from);
+    if args.format == Format::Json {
+        document = Some(json_text(&answer.view)?);
+    }
+    let reply = reply(answer.notes(fetched.notes), |_| text, never)?;
     Ok(match document {
         Some(document) => reply.with_document(document),
         None => reply,
@@ -155,7 +179,7 @@ pub fn run(args: AuditArgs) -> CommandResult {
 }
 
 /// Returns the report for text and Markdown. `all` lifts the limit, and adds the details.
-fn contents(view: &ReportWithMerges, limit: usize, all: bool) -> document::Document {
+fn contents(view: &Audited, limit: usize, all: bool) -> document::Document {
     if !all {
         return parts::audit(view, limit);
     }
@@ -170,23 +194,15 @@ fn contents(view: &ReportWithMerges, limit: usize, all: bool) -> document::Docum
 /// Returns a report as one HTML page. A [`Report`] has no records of changes, so the page lists the
 /// decisions in their place.
 pub fn html_page(report: &Report) -> String {
-    html::page(&ReportWithMerges::without_records(report.clone()), true)
+    html::page(&without_records(report.clone()), true)
 }
 
 /// The report as files for people who do not have git-quorum.
-pub fn documents(
-    view: &ReportWithMerges,
-    charters: &[CharterRecord],
-) -> Result<Vec<Document>, Error> {
-    let ReportWithMerges {
-        report,
-        forge,
-        table,
-        ..
-    } = view;
+pub fn documents(view: &Audited, charters: &[CharterRecord]) -> Result<Vec<Document>, Error> {
+    let Audited { report, forge, .. } = view;
     let mut documents = vec![
         named("report.html", html::page(view, false)),
-        named("decisions.csv", csv::table(report, forge, table)),
+        named("decisions.csv", csv::table(view)),
         named("charters.json", json_text(&charters)?),
     ];
     if !forge.forge_branches.is_empty() {
@@ -206,23 +222,18 @@ fn named(name: &str, text: String) -> Document {
     }
 }
 
-/// The report as a file. `None` for text, which the terminal shows.
-fn file(format: Format, view: &ReportWithMerges, all: bool) -> Result<Option<String>, Error> {
-    let ReportWithMerges {
-        report,
-        forge,
-        table,
-        ..
-    } = view;
-    Ok(match format {
-        Format::Text => None,
-        Format::Json => Some(json_text(view)?),
-        Format::Csv => Some(match &report.reviewers {
-            Some(reviewers) => csv::reviewers(reviewers),
-            None => csv::table(report, forge, table),
-        }),
-        Format::Md => Some(markdown::page(&contents(view, usize::MAX, all))),
-        Format::Html => Some(html::page(view, all)),
+/// The report as a file. `None` for text and JSON.
+fn file(format: Format, view: &Audited, all: bool) -> Option<String> {
+    let conclusions = &view.examination.conclusions;
+    Some(match format {
+        Format::Text | Format::Json => return None,
+        Format::Csv => match (&view.report.reviewers, &conclusions.commits) {
+            (Some(reviewers), _) => csv::reviewers(reviewers),
+            (None, Some(commits)) => csv::commits(commits, conclusions),
+            (None, None) => csv::table(view),
+        },
+        Format::Md => markdown::page(&contents(view, usize::MAX, all)),
+        Format::Html => html::page(view, all),
     })
 }
 

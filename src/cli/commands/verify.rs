@@ -4,22 +4,25 @@ use std::time::Duration;
 
 use crate::cli::reply::reply;
 use crate::cli::report::document::{Block, Section, Severity};
-use crate::cli::report::parts::facts::Facts;
+use crate::client::evidence::words;
+
 use crate::cli::report::parts::{attention, changes, details, verdict};
 use crate::cli::report::terminal;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::evidence::freshness::Freshness;
-use crate::client::evidence::verify::{
-    AuditedDecision, VerifiedWithRecords, Verify, require_evidence, verify_with_records,
-};
+use crate::client::evidence::audited_decision::AuditedDecision;
+use crate::client::evidence::compat::verify::VerifiedWithRecords;
+use crate::client::evidence::examination::Examination;
+use crate::client::evidence::finding::FindingKind;
+use crate::client::evidence::verification::{Checked, Verify, VerifyOptions, check};
 use crate::client::evidence::verify_wait::verify_waiting;
+use crate::client::evidence::violation::require_evidence;
 use crate::client::session::published::{Refresh, fetch_published};
 use crate::client::session::service::has_service;
-use crate::client::{NextStep, SHOWN};
+use crate::client::{Bounded, NextStep, SHOWN};
 use crate::quote;
-use crate::wording::override_clause;
+use crate::wording::{counted, override_clause};
 
 /// Check that a quorum approved everything on the protected refs.
 ///
@@ -34,7 +37,7 @@ use crate::wording::override_clause;
 /// `git quorum sync` is a violation if no known decision backs it.
 ///
 /// A move without a decision stays listed after a later decision has ratified or undone it. It is
-/// then not a violation.
+/// then not a violation, and fails only --strict.
 ///
 /// For a branch in pull-request mode, it verifies the forge's value, as this clone has fetched it
 /// last, and recomputes each merge from the trees. A commit that no clearance explains is a gap.
@@ -54,6 +57,13 @@ pub struct VerifyArgs {
     /// looks like a ledger without decisions.
     #[arg(long)]
     backed: bool,
+    /// Also fail for every exception, for a bypass that was accepted or undone, and for anything
+    /// unknown.
+    #[arg(long)]
+    strict: bool,
+    /// Leave out the changes and the settled findings from before this date or entry.
+    #[arg(long, value_name = "DATE|ID")]
+    from: Option<String>,
     /// The ledger id. The command fetches that ledger first, so it works in a plain clone.
     #[arg(long, value_name = "ID")]
     genesis: Option<String>,
@@ -96,32 +106,53 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     } else {
         fetch_published(&repo, request.genesis.as_deref())?
     };
-    let mut answer = match args.wait.map(Duration::from_secs) {
-        Some(wait) => verify_waiting(repo.clone(), &context, &request, wait)?,
-        None => verify_with_records(repo.clone(), &context, &request)?,
+    let options = VerifyOptions {
+        is_strict: args.strict,
+        from: args.from,
+        fetched: Refresh {
+            has_fetched: fetched.has_fetched || args.wait.is_some(),
+            ..fetched
+        },
     };
-    if fetched.has_fetched || args.wait.is_some() {
-        answer.view.freshness = Freshness::default();
-    }
-    let view = &answer.view;
-    let violations = &view.verified.violations.shown;
+    let mut answer = match args.wait.map(Duration::from_secs) {
+        Some(wait) => verify_waiting(repo.clone(), &context, &request, &options, wait)?,
+        None => check(repo.clone(), &context, &request, &options)?,
+    };
+    let fetched = options.fetched;
+    let found = &answer.view.examination;
+    let violations = &found.violations;
     require_evidence(fetched.failure.as_deref(), violations)?;
-    if args.wait.is_none() && view.forge_branches.iter().any(|it| !it.passes) {
+    if args.wait.is_none() && found.failing_branch().is_some() {
         answer.next = fetched.sync_first(&repo, answer.next.take())?;
-    } else if request.at.is_some() && violations.iter().any(|it| view.freshness.may_explain(it)) {
+    } else if request.at.is_some() && found.has(FindingKind::NotSynced) {
         answer.next = Some(NextStep::Sync);
     }
-    reply(
-        answer.notes(fetched.notes),
-        |view| verified_text(view, args.all),
-        refusal,
-    )
+    let least = if args.all || args.strict {
+        Severity::Exception
+    } else {
+        Severity::Unknown
+    };
+    let text = verified_text(&answer.view, least, args.all);
+    let refusal = refusal(found, request.limit);
+    let view = answer.map(|checked| VerifiedWithRecords::of(checked, request.limit));
+    reply(view.notes(fetched.notes), |_| text, |_| refusal)
 }
 
 /// Why the result is negative.
-fn refusal(view: &VerifiedWithRecords) -> String {
-    let found = &view.verified;
-    let violations = &found.violations;
+fn refusal(found: &Examination, limit: usize) -> String {
+    let violations = Bounded::first(Vec::from_iter(&found.violations), limit);
+    if violations.shown.is_empty() && found.is_pinned {
+        let count = found
+            .conclusions
+            .findings
+            .iter()
+            .filter(|it| it.fails_strictly())
+            .count();
+        return format!(
+            "The refs pass, but --strict does not accept {}.",
+            counted(count, "finding")
+        );
+    }
     if violations.shown.is_empty() {
         return format!(
             "Everything is consistent with ledger {}, but no setting says that this is the right one.",
@@ -136,38 +167,36 @@ fn refusal(view: &VerifiedWithRecords) -> String {
     if violations.more > 0 {
         lines.push(format!("… and {} more violations", violations.more));
     }
-    if violations
-        .shown
-        .iter()
-        .any(|it| view.freshness.may_explain(it))
-    {
+    if found.has(FindingKind::NotSynced) {
         lines.push("This copy of the ledger may be old.".to_owned());
     }
     lines.join("\n")
 }
 
-fn verified_text(view: &VerifiedWithRecords, all: bool) -> Text {
-    let found = &view.verified;
-    let facts = Facts::of_verification(view);
-    let mut items = attention::of(&facts);
-    let mut verdict = verdict::of(&facts, &items);
-    let passing = view.earlier_ledgers.iter().filter(|it| it.passes());
-    verdict.details.extend(passing.map(texts::earlier::summary));
-    let is_cut = found.faults.more + found.unexplained.more + found.violations.more > 0;
-    if !all && (is_cut || items.iter().any(|it| it.severity == Severity::Exception)) {
-        items.retain(|it| it.severity != Severity::Exception);
+/// Lists the findings that are at least as serious as `least`.
+fn verified_text(checked: &Checked, least: Severity, all: bool) -> Text {
+    let found = &checked.examination;
+    let limit = if all { usize::MAX } else { SHOWN };
+    let mut verdict = verdict::of(found, limit);
+    let passing = found.earlier.iter().filter(|it| it.passes());
+    verdict.details.extend(passing.map(words::earlier_ledger));
+    if found
+        .conclusions
+        .findings
+        .iter()
+        .any(|it| least < it.severity && it.severity < Severity::Note)
+    {
         verdict
             .details
             .push("To see all that needs attention, add --all.".to_owned());
     }
-    verdict.details.extend(verdict::not_checked(&facts));
+    verdict.details.extend(verdict::not_checked(found));
 
-    let limit = if all { usize::MAX } else { SHOWN };
-    let mut sections = Vec::from_iter(attention::section(items, limit));
+    let mut sections = Vec::from_iter(attention::section(found, least, limit));
     if all {
-        sections.extend(changes::on_each_ref(&facts, &[], limit));
-        let values = Block::Lines(details::values(found.ledger, &facts));
-        let decisions = found
+        sections.extend(changes::on_each_ref(found, &[], limit));
+        let values = Block::Lines(details::values(found.ledger, found));
+        let decisions = checked
             .decisions
             .shown
             .iter()

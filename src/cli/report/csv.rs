@@ -1,18 +1,24 @@
-//! Tables with commas (RFC 4180): one row for each decision, or for each reviewer.
+//! Tables with commas (RFC 4180): one row for each decision, commit or reviewer.
 
+use std::collections::BTreeSet;
+
+use super::parts::commits::remarks;
 use crate::analysis::reviewers::Reviewer;
 use crate::audit::walk::CommitResult;
 use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
 };
 use crate::cli::texts::{self, defects, records};
-use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
-use crate::client::evidence::audit::table::MergeTable;
+use crate::client::SHOWN;
+use crate::client::evidence::accounts::CommitRow;
+use crate::client::evidence::audit::Audited;
+use crate::client::evidence::audit::report::{DecisionRow, Question};
 use crate::client::evidence::decision_record::Signer;
+use crate::client::evidence::examination::Conclusions;
 use crate::client::evidence::merges::commits::{GapView, RequestFact};
-use crate::client::evidence::merges::report::ForgeReport;
 use crate::client::evidence::records::record::{ChangeRecord, ForgeCommit};
 use crate::client::evidence::records::{ChangeException, KnownDefect};
+use crate::client::evidence::words;
 use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::quote;
@@ -63,7 +69,7 @@ const FORGE_COLUMNS: [&str; 7] = [
     "acknowledged",
 ];
 
-/// The last columns of every ledger. They are empty in a row that is no merge.
+/// Further columns of every ledger. They are empty in a row that is no merge.
 const RECORD_COLUMNS: [&str; 8] = [
     "merged",
     "written_by",
@@ -86,17 +92,23 @@ enum Cell {
 
 /// The table, with a head. Lines end as RFC 4180 has them. The gaps follow the decisions, and so do
 /// the merges whose clearances are not listed.
-pub fn table(report: &Report, forge: &ForgeReport, table: &MergeTable) -> String {
+pub fn table(view: &Audited) -> String {
+    let Audited {
+        report,
+        forge,
+        examination,
+        ..
+    } = view;
     let has_forge = !forge.forge_branches.is_empty();
     let mut names = Vec::from(COLUMNS);
     if has_forge {
         names.extend(FORGE_COLUMNS);
     }
     names.extend(RECORD_COLUMNS);
-    let mut lines = line(&Vec::from_iter(names.iter().map(text)));
+    let mut rows = Vec::new();
     let clearances = forge.clearances_by_proposal();
     let merges = forge.merges_by_clearance();
-    let by_proposal = table.by_proposal();
+    let by_proposal = examination.changes.by_proposal();
     for row in &report.decisions {
         let id = row.dossier.proposal;
         let mut all = Vec::from(cells(row));
@@ -109,9 +121,9 @@ pub fn table(report: &Report, forge: &ForgeReport, table: &MergeTable) -> String
             Some(record) if record.gap().is_none() => record_cells(record),
             _ => RECORD_COLUMNS.map(|_| text(&"")),
         });
-        lines += &line(&all);
+        rows.push(all);
     }
-    for record in &table.records {
+    for record in &examination.changes.records {
         let is_listed = record
             .proposal
             .is_some_and(|id| clearances.contains_key(&id));
@@ -120,7 +132,80 @@ pub fn table(report: &Report, forge: &ForgeReport, table: &MergeTable) -> String
             Some(ForgeCommit::Merge(merge)) if !is_listed => merge.result,
             Some(ForgeCommit::Merge(_)) | None => continue,
         };
-        lines += &line(&cells_without_decision(record, result));
+        rows.push(cells_without_decision(record, result));
+    }
+    with_verdict(&names, rows, &examination.conclusions)
+}
+
+/// One row for each commit of each account.
+pub fn commits(commits: &[CommitRow], conclusions: &Conclusions) -> String {
+    let names = [
+        "ref",
+        "commit",
+        "status",
+        "time",
+        "git_author",
+        "title",
+        "change",
+        "carried",
+        "proposer",
+        "approved_by",
+        "remarks",
+        "commit_findings",
+    ];
+    let rows = commits.iter().map(|it| {
+        vec![
+            text(&it.name),
+            text(&it.head.commit),
+            text(&it.status.code()),
+            text(&it.head.time),
+            text(&it.head.author),
+            text(&it.head.title),
+            optional(it.change_id),
+            text(&it.is_carried),
+            optional(it.proposer.as_ref()),
+            text(&with_commas(&it.approved_by)),
+            text(&remarks(it).join("; ")),
+            text(&it.findings.join("; ")),
+        ]
+    });
+    with_verdict(&names, rows, conclusions)
+}
+
+/// Writes a table with two more columns. Every row has the verdict and the labels of all findings,
+/// so that no filter hides them. Only the first row spells the findings out.
+fn with_verdict(
+    names: &[&str],
+    rows: impl IntoIterator<Item = Vec<Cell>>,
+    conclusions: &Conclusions,
+) -> String {
+    let findings = &conclusions.findings;
+    let labels = Vec::from_iter(BTreeSet::from_iter(findings.iter().map(|it| it.label))).join("; ");
+    let mut spelled = Vec::new();
+    for finding in findings.iter().take(SHOWN) {
+        let commit = finding
+            .commits
+            .first()
+            .map(|it| format!(" ({})", it.short()));
+        spelled.push(format!(
+            "{}: {}{}",
+            finding.label,
+            finding.text,
+            commit.unwrap_or_default()
+        ));
+    }
+    // Spreadsheets limit the length of a cell.
+    if findings.len() > SHOWN {
+        spelled.push(format!("{} findings in all: {labels}", findings.len()));
+    }
+    let mut first = Some(spelled.join("; "));
+    let mut lines = line(&Vec::from_iter(
+        names.iter().chain(&["verdict", "findings"]).map(text),
+    ));
+    for mut row in rows {
+        row.push(text(&conclusions.verdict.words()));
+        row.push(Cell::Text(first.take().unwrap_or_else(|| labels.clone())));
+        lines += &line(&row);
     }
     lines
 }
@@ -203,7 +288,7 @@ fn forge_cells(
         optional(outcome.map(|(commit, _)| commit)),
         optional(outcome.map(|(_, result)| texts::merges::result_code(result))),
         optional(gap.map(|it| texts::merges::cause(it.cause, 1))),
-        optional(acknowledged.map(texts::merges::acknowledgement)),
+        optional(acknowledged.map(words::acknowledgement)),
     ]
 }
 

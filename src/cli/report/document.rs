@@ -2,6 +2,7 @@
 //! escapes them all. Each line begins with words of this program, so that nobody can forge one.
 
 use crate::cli::style::{Role, Text};
+pub use crate::client::evidence::finding::Severity;
 use crate::id::EntryId;
 
 pub struct Document {
@@ -68,22 +69,11 @@ pub struct Item {
     pub details: Vec<String>,
 }
 
-/// The most serious comes first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Severity {
-    /// Somebody went around the rules.
-    Breach,
-    /// This clone lacks evidence. That accuses nobody.
-    Unknown,
-    /// The rules allow it, but a reader should know.
-    Exception,
-}
-
-impl Severity {
-    pub fn role(self) -> Role {
-        match self {
-            Self::Breach => Role::Bad,
-            Self::Unknown | Self::Exception => Role::Pending,
+impl Item {
+    pub fn role(&self) -> Role {
+        match self.severity {
+            Severity::Breach => Role::Bad,
+            Severity::Unknown | Severity::Exception | Severity::Note => Role::Pending,
         }
     }
 }

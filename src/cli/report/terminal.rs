@@ -52,7 +52,7 @@ pub fn indented(lines: &[String], indent: &str) -> String {
 
 fn item(item: &Item) -> Text {
     Text::from("\n  ")
-        .with(item.severity.role(), format!("{}: ", item.label))
+        .with(item.role(), format!("{}: ", item.label))
         .with(Role::Plain, quote::line(&item.subject.text))
         .with(Role::Plain, indented(&item.details, "      "))
 }

@@ -1,13 +1,7 @@
-//! Moves of protected refs that nobody decided: what they brought, and the ways out.
+//! Moves of protected refs that nobody decided: the ways out.
 
-use super::records::day;
 use crate::client::Bypass;
-use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
-use crate::quote::{self, shell_word};
-use crate::wording::{and_more, counted};
-
-/// How many commits and files a text names.
-const NAMED: usize = 10;
+use crate::quote::shell_word;
 
 /// Says what has happened to the ref.
 pub fn sentence(bypass: &Bypass) -> String {
@@ -47,52 +41,4 @@ pub fn ways_out(bypass: &Bypass) -> String {
         None => "",
     };
     format!("{keep}To undo it: {undo}{loss}")
-}
-
-/// Says which decision followed a move, and what it did about it.
-pub fn outcome(moved: &UnexplainedMove) -> String {
-    let verb = if moved.is_undone { "undid" } else { "accepted" };
-    let event = moved.found.map_or("deleted".to_owned(), |oid| {
-        format!("moved to {}", oid.short())
-    });
-    format!(
-        "{} was {event} without approval; the members {verb} that later (decision {})",
-        moved.name.short(),
-        moved.before.short()
-    )
-}
-
-/// Returns a line for each commit.
-pub fn commit_lines(content: &MoveContent) -> Vec<String> {
-    let commits = &content.commits;
-    let mut lines = Vec::new();
-    for commit in commits.shown.iter().take(NAMED) {
-        lines.push(format!(
-            "commit {} by {}, {}: {}",
-            commit.commit.short(),
-            quote::line(&commit.author),
-            day(&commit.time),
-            quote::line(&commit.title)
-        ));
-    }
-    let more_commits = commits.shown.len().saturating_sub(NAMED) + commits.more;
-    if more_commits > 0 {
-        lines.push(format!("… and {}", counted(more_commits, "more commit")));
-    }
-    lines
-}
-
-/// Returns a line for each commit, one for the files, and one for what could not be read.
-pub fn content_lines(content: &MoveContent) -> Vec<String> {
-    let files = &content.files;
-    let mut lines = commit_lines(content);
-    if !files.shown.is_empty() {
-        let more = and_more(files.shown.len().saturating_sub(NAMED) + files.more);
-        let paths = quote::paths(files.shown.iter().take(NAMED));
-        lines.push(format!("changed files: {paths}{more}"));
-    }
-    if let Some(why) = &content.unreadable {
-        lines.push(format!("not all of it could be read: {}", quote::line(why)));
-    }
-    lines
 }

@@ -1,36 +1,38 @@
-//! Joins what several machines say about one act. A record names a person as "bea" if that is
-//! established, and otherwise as "bea (according to m2)".
+//! Joins what several machines say about one act.
 
 use std::collections::BTreeSet;
 
+use crate::client::session::witnesses::Claim;
 use crate::wording::with_and;
 
-fn split(name: &str) -> (&str, Option<&str>) {
-    match name
-        .strip_suffix(')')
-        .and_then(|it| it.rsplit_once(" (according to "))
-    {
-        Some((person, source)) => (person, Some(source)),
-        None => (name, None),
-    }
-}
-
 /// Returns the people, without the sources.
-pub fn people(names: &[String]) -> Vec<&str> {
-    names.iter().map(|it| split(it).0).collect()
+pub fn people(names: &[Claim]) -> Vec<&str> {
+    names.iter().map(|it| it.text.as_str()).collect()
 }
 
 /// Names each person once, and keeps all sources.
-pub fn joined<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
-    let claims = Vec::from_iter(BTreeSet::from_iter(names.into_iter().map(|it| split(it))));
-    with_and(claims.chunk_by(|a, b| a.0 == b.0).filter_map(|of_person| {
-        let sources = with_and(of_person.iter().filter_map(|it| it.1));
-        Some(match of_person.first()? {
-            (person, None) if sources.is_empty() => (*person).to_owned(),
-            (person, None) => format!("{person} (in part according to {sources})"),
-            (person, Some(_)) => format!("{person} (according to {sources})"),
-        })
-    }))
+pub fn joined<'a>(names: impl IntoIterator<Item = &'a Claim>) -> String {
+    let claims = Vec::from_iter(BTreeSet::from_iter(names));
+    with_and(
+        claims
+            .chunk_by(|a, b| a.text == b.text)
+            .filter_map(|of_person| {
+                let first = of_person.first()?;
+                let all = Claim {
+                    text: first.text.clone(),
+                    sources: of_person.iter().flat_map(|it| it.sources.clone()).collect(),
+                };
+                Some(if first.sources.is_empty() && !all.sources.is_empty() {
+                    format!(
+                        "{} (in part according to {})",
+                        all.text,
+                        with_and(&all.sources)
+                    )
+                } else {
+                    all.to_string()
+                })
+            }),
+    )
 }
 
 #[cfg(test)]
@@ -39,13 +41,13 @@ mod tests {
 
     #[test]
     fn a_person_is_named_once_and_no_claim_becomes_a_fact() {
-        let names = [
-            "bea",
-            "bea (according to m2)",
-            "bea (according to m3)",
-            "eve (according to m4)",
-        ]
-        .map(str::to_owned);
+        let names =
+            [("bea", ""), ("bea", "m2"), ("bea", "m3"), ("eve", "m4")].map(|(text, source)| {
+                Claim {
+                    text: text.to_owned(),
+                    sources: BTreeSet::from_iter(source.parse().ok()),
+                }
+            });
         assert_eq!(joined(&names[..1]), "bea");
         assert_eq!(joined(&names[..2]), "bea (in part according to m2)");
         assert_eq!(

@@ -27,7 +27,7 @@ pub fn lines(defects: &[KnownDefect]) -> Vec<String> {
         }
         let standings = grouped(of_change, |it| {
             (
-                claims::people(&it.accepted_by),
+                claims::people(&it.people),
                 &it.reason,
                 it.is_from_earlier_version,
                 it.is_late,
@@ -79,7 +79,7 @@ fn standing_of(defect: &KnownDefect, same: &[&KnownDefect]) -> String {
         [] if defect.is_late => format!("no deciding vote knew the objection of {objectors}"),
         [] => format!("nobody has answered the objection of {objectors}"),
         _ => accepted_over(
-            &claims::joined(same.iter().flat_map(|it| &it.accepted_by)),
+            &claims::joined(same.iter().flat_map(|it| &it.people)),
             objectors,
         ),
     };

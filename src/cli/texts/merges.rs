@@ -1,18 +1,14 @@
 //! The merges and gaps of a forge branch, for people. Every function quotes what others wrote.
 
 use crate::audit::walk::{CommitResult, Counts};
-use crate::client::Bounded;
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::commits::{
-    AcceptedRange, AcknowledgementView, GapView, MergeView, RequestFact,
+    GapView, MergeView, RequestFact,
 };
-use crate::id::Oid;
+use crate::client::evidence::words::{NAMED, acknowledgement};
 use crate::quote;
-use crate::wording::{and_more, counted, with_commas};
-
-/// How many commits and files a line names.
-const NAMED: usize = 10;
+use crate::wording::{and_more, counted};
 
 /// Says how many changes are backed, and what is wrong with the others.
 pub fn summary(branch: &BranchView) -> String {
@@ -207,36 +203,4 @@ pub fn gap_effects(gap: &GapView) -> Vec<String> {
     }
     lines.extend(gap.acknowledged.as_ref().map(acknowledgement));
     lines
-}
-
-/// Says what an acknowledgement accepts.
-pub fn range(range: &AcceptedRange) -> String {
-    let commits = match (range.from, range.to) {
-        (Some(from), Some(to)) => format!("the gaps in {}..{}", from.short(), to.short()),
-        (Some(from), None) => format!("all gaps after {}", from.short()),
-        (None, Some(to)) => format!("the whole history up to {}", to.short()),
-        (None, None) => "nothing".to_owned(),
-    };
-    if range.paths.is_empty() {
-        return commits;
-    }
-    let paths = quote::line(&with_commas(&range.paths));
-    format!("{commits} that change only {paths}")
-}
-
-/// Says who accepted what, and why.
-pub fn acknowledgement(found: &AcknowledgementView) -> String {
-    format!(
-        "{} acknowledged {}: {}",
-        found.member,
-        range(&found.range),
-        quote::line(&found.text)
-    )
-}
-
-/// Names the values that a branch has lost.
-pub fn lost(commits: &Bounded<Oid>) -> String {
-    let named = with_commas(commits.shown.iter().take(NAMED).map(Oid::short));
-    let more = and_more(commits.shown.len().saturating_sub(NAMED) + commits.more);
-    format!("lost values of the branch: {named}{more}")
 }

@@ -5,7 +5,6 @@ pub mod claims;
 pub mod decision_record;
 pub mod defects;
 pub mod design;
-pub mod earlier;
 pub mod entry;
 pub mod event;
 pub mod fault;

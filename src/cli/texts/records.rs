@@ -9,46 +9,55 @@ use crate::client::evidence::records::{
     ApprovalBasis, ChangeException, ChangeRecord, CheckOutcome, ExceptionKind, Finding,
     KnownDefect, ModelApproval, PersonApproval, Weight,
 };
+use crate::quote;
+
 use crate::wording::with_and;
 
 pub const NOT_RECORDED: &str = "not recorded";
 
-/// Returns the day of a time in RFC 3339.
-pub fn day(time: &str) -> &str {
-    time.split_once('T').map_or("no date", |(day, _)| day)
-}
-
-pub fn commit(record: &ChangeRecord) -> String {
-    record.commit.map_or("deletion".to_owned(), |it| it.short())
-}
-
-/// Returns the title, after the number of the request if there is one.
-pub fn title(record: &ChangeRecord) -> String {
-    format!("{}{}", number(record), record.title)
-}
-
-/// The same, for a sentence.
-pub fn quoted_title(record: &ChangeRecord) -> String {
-    format!("{}\"{}\"", number(record), record.title)
-}
-
-fn number(record: &ChangeRecord) -> String {
-    record
-        .request
-        .as_ref()
-        .map_or(String::new(), |it| format!("#{} ", it.number))
-}
-
 /// Names the author, with the branch and the co-authors that she claims.
 pub fn author(record: &ChangeRecord) -> String {
-    let mut claims = Vec::from_iter(record.branch.iter().map(|name| format!("branch {name}")));
+    let mut claims = Vec::from_iter(
+        record
+            .branch
+            .iter()
+            .map(|name| format!("branch {}", enclosed(name))),
+    );
     if !record.co_authors.is_empty() {
-        claims.push(format!("co-authored by {}", with_and(&record.co_authors)));
+        claims.push(format!(
+            "co-authored by {}",
+            with_and(record.co_authors.iter().map(|it| enclosed(it)))
+        ));
     }
     if claims.is_empty() {
         return record.author.clone();
     }
     format!("{} ({})", record.author, claims.join(", "))
+}
+
+/// Returns the name of the author that a record's commit claims, unless it is the proposer's.
+pub fn git_author(record: &ChangeRecord) -> Option<String> {
+    let author = record.git_author.as_ref()?;
+    let name = enclosed(author.split('<').next()?);
+    (name != record.author && *author != record.author).then_some(name)
+}
+
+/// Returns a member's words in a form that cannot end their parentheses, their item of a list or
+/// their column. Otherwise the name of a model could pass for one more approver.
+fn enclosed(text: &str) -> String {
+    let safe = String::from_iter(quote::line(text).chars().map(|c| match c {
+        '(' => '[',
+        ')' => ']',
+        ',' | ';' => ' ',
+        _ if c.is_ascii() || c.is_alphanumeric() => c,
+        _ => ' ',
+    }));
+    Vec::from_iter(safe.split_whitespace()).join(" ")
+}
+
+/// Returns whether a change was decided under a charter that asked for no check of it.
+pub fn needed_no_tests(record: &ChangeRecord) -> bool {
+    record.decision.is_some() && record.checks.is_empty()
 }
 
 /// Names the models and the people who approved.
@@ -67,7 +76,7 @@ pub fn approvers(record: &ChangeRecord) -> Vec<String> {
     let rulings = stand_ins(record)
         .into_iter()
         .filter(|it| it.kind != ExceptionKind::Override);
-    let maintainers = claims::joined(rulings.flat_map(|it| &it.responsible));
+    let maintainers = claims::joined(rulings.flat_map(|it| &it.people));
     if !maintainers.is_empty() {
         names.push(format!("{maintainers} in place of reviewers"));
     }
@@ -106,7 +115,7 @@ fn late(is_late: bool) -> &'static str {
 
 pub fn model(approval: &ModelApproval) -> String {
     match &approval.model {
-        Some(model) => format!("{} ({model})", approval.member),
+        Some(model) => format!("{} ({})", approval.member, enclosed(model)),
         None => approval.member.to_string(),
     }
 }
@@ -204,7 +213,7 @@ pub fn irregularities(
             let key = (
                 exception.kind,
                 &exception.reason,
-                claims::people(&exception.responsible),
+                claims::people(&exception.people),
             );
             acts.entry(key).or_default().push(exception);
         }
@@ -238,7 +247,7 @@ fn act(
     let who = if first.responsible.is_empty() {
         responsible(record, first)
     } else {
-        claims::joined(exceptions.iter().flat_map(|it| &it.responsible))
+        claims::joined(exceptions.iter().flat_map(|it| &it.people))
     };
     let line = format!("{} Responsible: {who}", with_reason(&text, &first.reason));
     let label = first.kind.label();
@@ -281,6 +290,13 @@ pub fn responsible(record: &ChangeRecord, exception: &ChangeException) -> String
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn what_a_member_writes_stays_inside_its_parentheses() {
+        assert_eq!(enclosed("org/model-4.5:7b"), "org/model-4.5:7b");
+        assert_eq!(enclosed("m1), ciso (signed"), "m1] ciso [signed");
+        assert_eq!(enclosed("m1）， ciso;   tests"), "m1 ciso tests");
+    }
 
     #[test]
     fn the_reasons_of_a_rejection_are_its_blocking_findings_or_its_text() {

@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::attest_merges::{AttestedMerges, attest_merges};
-use super::verify::audited_values;
+use super::certificate::pem;
+use super::values::audited_values;
 use super::violation::view_violation;
 use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
@@ -19,7 +20,7 @@ use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, write_new};
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, usual_remote};
-use crate::client::{Code, Context, NextStep};
+use crate::client::{Code, Context, NextStep, Note};
 use crate::consensus::{PAYLOAD_TYPE, Subject};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Repo, public_address};
@@ -73,6 +74,18 @@ pub(crate) enum Attestation {
     Merges(AttestedMerges),
 }
 
+/// An attestation, with what its readers need.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct ForReaders<T> {
+    #[serde(flatten)]
+    pub attestation: T,
+    /// The public key as a PEM file, which cosign and slsa-verifier read.
+    pub pem: String,
+    /// What speaks against the level that the auditor claims. Absent if nothing does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caveat: Option<String>,
+}
+
 /// Verifies the present value of a protected ref, and writes a signed summary to a new file. Refuses
 /// a branch that a forge merges ([`Code::LevelNotMet`]).
 pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<Attested>> {
@@ -82,7 +95,8 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
         return Err(no_summary(&name));
     }
     let view = write_summary(&session, context, request, &key, &name)?;
-    Ok(Answer::yes(view).notes(session.notes))
+    let caveat = movable_tags(&session, request.level)?.map(Note::ToDo);
+    Ok(Answer::yes(view).notes(session.notes).notes(caveat))
 }
 
 /// The same as [`attest`]. A branch that a forge merges gets a statement of its own type.
@@ -90,15 +104,20 @@ pub(crate) fn attest_any(
     repo: Repo,
     context: &Context,
     request: &Attest,
-) -> Result<Answer<Attestation>> {
+) -> Result<Answer<ForReaders<Attestation>>> {
     let (session, key) = open(repo, context, request)?;
     let name = choose_ref(&session, Some(&request.name))?;
     let needs_summary =
         request.level > 1 || request.resource.is_some() || request.verifier.is_some();
-    let view = match session.loaded.tally.period(&name) {
+    let attestation = match session.loaded.tally.period(&name) {
         Some(_) if needs_summary => return Err(no_summary(&name)),
         Some(period) => Attestation::Merges(attest_merges(&session, &period, &key, &request.file)?),
         None => Attestation::Summary(write_summary(&session, context, request, &key, &name)?),
+    };
+    let view = ForReaders {
+        attestation,
+        pem: pem(&key.public()),
+        caveat: movable_tags(&session, request.level)?,
     };
     Ok(Answer::yes(view).notes(session.notes))
 }
@@ -110,6 +129,24 @@ fn open(repo: Repo, context: &Context, request: &Attest) -> Result<(Session, Aud
     let key = AuditorKey::from_file(&request.key, &context.passphrase)?;
     refuse_member(&session, &key, &request.key)?;
     Ok((session, key))
+}
+
+/// Says so if the charter lets tags move although the level forbids that. The server may have
+/// rules of its own, so this refuses nothing.
+fn movable_tags(session: &Session, level: u8) -> Result<Option<String>> {
+    let (_, charter) = session.charter()?;
+    if level < 2
+        || charter
+            .protected()
+            .iter()
+            .any(|it| it.matches("refs/tags/*"))
+    {
+        return Ok(None);
+    }
+    Ok(Some(format!(
+        "level {level} demands tags that nobody can move or delete, but the charter does not \
+         protect all tags. Unless the server does, run: git quorum charter protect 'refs/tags/*'"
+    )))
 }
 
 fn no_summary(name: &RefName) -> Error {

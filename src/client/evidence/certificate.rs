@@ -154,7 +154,7 @@ pub(crate) fn certificate_text(tally: &Tally, proposal: EntryId) -> Option<Strin
     json_line(&certificate).ok()
 }
 
-fn pem(key: &[u8; 32]) -> String {
+pub(super) fn pem(key: &[u8; 32]) -> String {
     let body = STANDARD.encode([&KEY_HEADER[..], key].concat());
     format!("-----BEGIN PUBLIC KEY-----\n{body}\n-----END PUBLIC KEY-----\n")
 }

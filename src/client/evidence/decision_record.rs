@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::amendments::{AmendmentFact, Amendments, ObjectionFact};
+use crate::audit::account::dates::date_of;
 use crate::audit::cherry_picks::cherry_picks;
 use crate::audit::evidence_line::MaintainerAct;
 use crate::audit::grounds::{Grounds, grounds};
@@ -454,19 +455,19 @@ fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
     let decision = tally.decision(batch.unwrap_or(id))?;
     let dag = tally.dag();
     let charter = &dag.charter(decision.charter)?.charter;
-    let (mut votes, mut times) = (Vec::new(), Vec::new());
+    let mut votes = Vec::new();
     for (member, entry) in &decision.precommits {
         let time = dag.entry(dag.find(*entry)?).time;
-        times.push(time);
+
         votes.push(VoteFact {
             member: signer(tally, decision.charter, member),
             time: rfc3339(time),
             entry: *entry,
         });
     }
-    times.sort_unstable();
+
     let quorum = charter.threshold().q;
-    let time = *times.get(quorum.saturating_sub(1)).or(times.last())?;
+    let time = date_of(tally, decision.proposal)?;
     let grounds = own_grounds(tally, decision.charter, id);
     Some(DecisionFact {
         batch,

@@ -57,7 +57,7 @@ impl EarlierLedger {
 }
 
 /// A ledger that another one continues.
-pub(super) struct Predecessor {
+pub(crate) struct Predecessor {
     pub session: Session,
     /// What the genesis of its successor says about it.
     succession: Succession,
@@ -178,11 +178,10 @@ impl Predecessor {
 }
 
 /// Verifies the ledgers before this one, the latest first. The list is empty for most ledgers.
-pub(super) fn earlier_ledgers(latest: &Session) -> Result<Vec<EarlierLedger>> {
-    let all = Predecessor::all(latest)?;
+pub(super) fn earlier_ledgers(latest: &Session, all: &[Predecessor]) -> Result<Vec<EarlierLedger>> {
     let mut views = Vec::new();
     let mut later = latest;
-    for earlier in &all {
+    for earlier in all {
         views.push(earlier.verify(later)?);
         later = &earlier.session;
     }

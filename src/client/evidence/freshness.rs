@@ -84,6 +84,11 @@ impl Freshness {
         })
     }
 
+    /// Returns whether a value can be newer than this copy.
+    pub fn may_precede(&self, name: &RefName, value: Oid) -> bool {
+        self.values.contains(&(name.clone(), value))
+    }
+
     /// Returns whether newer entries could end a violation.
     pub fn may_explain(&self, violation: &ViolationView) -> bool {
         let value = violation.name.clone().zip(violation.value);

@@ -1,31 +1,44 @@
 //! What the ledger proves: verification, audits, certificates and faults.
 
+pub(crate) mod accounts;
 pub(crate) mod acknowledge;
 pub mod amendments;
 pub mod attest;
 pub(crate) mod attest_merges;
 pub mod audit;
+pub(crate) mod audited_decision;
+mod books;
 pub mod certificate;
 pub mod checkpoint;
 pub mod compare;
+pub(crate) mod compat;
 pub(crate) mod consent;
 pub mod decision_record;
 pub(crate) mod earlier;
-pub(crate) mod early_commits;
+pub(crate) mod examination;
+mod examine;
+pub(crate) mod explanation;
 pub mod export;
 pub mod fault;
 pub mod faults;
+pub(crate) mod finding;
+mod findings;
 pub(crate) mod freshness;
 pub mod log;
 pub(crate) mod merges;
+mod period;
 pub mod proof;
 pub mod records;
+mod selection;
 pub mod spot_checks;
 pub mod unexplained;
-pub mod verify;
+mod values;
+pub(crate) mod verification;
 pub(crate) mod verify_wait;
-mod violation;
-pub mod why;
+pub(crate) mod violation;
+pub(crate) mod words;
+
+pub use compat::{verify, why};
 
 // A released path.
 #[doc(hidden)]

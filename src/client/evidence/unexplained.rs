@@ -58,6 +58,22 @@ pub struct UndecidedCommit {
     pub title: String,
 }
 
+impl UndecidedCommit {
+    pub(super) fn read(objects: &Objects, commit: Oid) -> std::result::Result<Self, RepoError> {
+        let head = objects.commit_head(commit)?;
+        let time = match objects.commit_time(commit) {
+            Err(RepoError::Malformed { .. }) => String::new(),
+            time => rfc3339(time?),
+        };
+        Ok(Self {
+            commit,
+            author: head.author,
+            time,
+            title: head.title,
+        })
+    }
+}
+
 impl MoveContent {
     pub(super) fn of(objects: &Objects, decided: Option<Oid>, found: Option<Oid>) -> Self {
         let commits = new_commits(objects, decided, found);
@@ -81,20 +97,11 @@ fn new_commits(
         return Ok(Bounded::default());
     };
     let (new, more) = Ancestry::new(objects).latest_new(found, decided, SHOWN)?;
-    let mut shown = Vec::new();
-    for commit in new {
-        let head = objects.commit_head(commit)?;
-        shown.push(UndecidedCommit {
-            commit,
-            author: head.author,
-            time: match objects.commit_time(commit) {
-                Err(RepoError::Malformed { .. }) => String::new(),
-                time => rfc3339(time?),
-            },
-            title: head.title,
-        });
-    }
-    Ok(Bounded { shown, more })
+    let shown = new.into_iter().map(|it| UndecidedCommit::read(objects, it));
+    Ok(Bounded {
+        shown: shown.collect::<std::result::Result<_, _>>()?,
+        more,
+    })
 }
 
 /// Finds decisions that start at another value than the one decided before them.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::verify::{VerifiedWithRecords, Verify, verify_with_records};
+use super::verification::{Checked, Verify, VerifyOptions, check};
 use crate::client::session::service::has_service;
 use crate::client::session::{Session, check_whole};
 use crate::client::{Answer, Context, Note, Result, Retry, choose_remote};
@@ -23,14 +23,15 @@ pub(crate) fn verify_waiting(
     repo: Repo,
     context: &Context,
     request: &Verify,
+    options: &VerifyOptions,
     wait: Duration,
-) -> Result<Answer<VerifiedWithRecords>> {
+) -> Result<Answer<Checked>> {
     check_whole(&repo)?;
     let clock = &context.clock;
     let began = clock.now();
     let remote = choose_remote(&repo, None)?;
     let mut session = Session::open_afresh(repo.clone(), context, request.genesis.as_deref())?;
-    let mut last: Option<(Fetched, Answer<VerifiedWithRecords>)> = None;
+    let mut last: Option<(Fetched, Answer<Checked>)> = None;
     let mut pause = FIRST_PAUSE;
     loop {
         let fetched = fetch(&mut session, remote.as_deref());
@@ -44,9 +45,9 @@ pub(crate) fn verify_waiting(
             Ok(fetched) => {
                 let answer = match last.take() {
                     Some((known, answer)) if known == fetched => answer,
-                    _ => verify_with_records(repo.clone(), context, request)?,
+                    _ => check(repo.clone(), context, request, options)?,
                 };
-                if left.is_zero() || answer.view.forge_branches.iter().all(|it| it.passes) {
+                if left.is_zero() || answer.view.examination.failing_branch().is_none() {
                     let problems = session.notes.into_iter().filter(|it| it.is_not_fetched());
                     return Ok(answer.notes(problems).notes(fetched.notes));
                 }

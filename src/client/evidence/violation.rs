@@ -4,12 +4,16 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::unexplained::MoveContent;
-use crate::audit::{Backing, Location, RefAudit, Strictness, Verification, Violation};
+use crate::audit::cherry_picks::missing_first_version;
+use crate::audit::{
+    Backing, DecisionAudit, Location, ObjectCheck, RefAudit, Strictness, Verification, Violation,
+};
 use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Note, Result};
-use crate::consensus::Subject;
+use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
+use crate::repo::Objects;
 use crate::store::{BindingError, BoundField};
 use crate::wording::broken_slot;
 
@@ -57,6 +61,11 @@ pub struct ViolationView {
 }
 
 impl ViolationView {
+    /// Returns whether the value is an approved commit at which no decision ends.
+    pub(crate) fn is_inside_decision(&self) -> bool {
+        self.kind == ViolationKind::NotBacked && !self.decisions.is_empty()
+    }
+
     /// Returns whether this clone only lacks evidence. That says nothing against anybody.
     pub(crate) fn is_missing_evidence(&self) -> bool {
         self.kind == ViolationKind::DecisionUnreadable
@@ -219,9 +228,11 @@ pub(super) fn note_on_published_copy(
     let is_unbacked = violations
         .iter()
         .any(|it| it.kind == ViolationKind::NotBacked);
-    let is_undecided = values
-        .iter()
-        .any(|it| it.backing == Backing::NothingDecided);
+    // Old tags have no decisions, so only a ledger without any is suspect.
+    let is_undecided = !values.is_empty()
+        && values
+            .iter()
+            .all(|it| it.backing == Backing::NothingDecided);
     let text = if is_unbacked {
         "This copy of the ledger may only lack the newest entries. Ask a member whether the \
          ledger is still published, before you conclude that somebody bypassed it."
@@ -232,6 +243,26 @@ pub(super) fn note_on_published_copy(
         return None;
     };
     Some(Note::ToDo(text.to_owned()))
+}
+
+/// Returns how the commits of a decision differ from what was decided, and why they could not be read.
+pub(crate) fn problem_of(
+    tally: &Tally,
+    objects: &Objects,
+    audit: &DecisionAudit,
+) -> (Option<String>, Option<String>) {
+    if let Some(change) = missing_first_version(tally, objects, audit) {
+        let why = format!(
+            "the commit that was proposed as {} is not here, only its cherry-pick",
+            change.short()
+        );
+        return (None, Some(why));
+    }
+    match &audit.objects {
+        ObjectCheck::Same => (None, None),
+        ObjectCheck::Differs(field) => (Some(differs(*field)), None),
+        ObjectCheck::Unreadable(why) => (None, Some(why.to_string())),
+    }
 }
 
 #[cfg(test)]

@@ -98,7 +98,7 @@ impl Session {
 
     /// Syncs with a remote. Notes changes in how this clone sees its remotes.
     pub(crate) fn exchange_with(&mut self, remote: &str) -> Result<Exchange> {
-        let exchanged = self.exchange_with_retries(remote);
+        let exchanged = self.exchange_and_watch(remote);
         let mut found = exchanged.map_err(|error| self.or_service_down(remote, error))?;
         let resettled = std::mem::take(&mut found.resettled).into_iter();
         self.notes.extend(resettled.map(Note::Resettled));
@@ -111,6 +111,21 @@ impl Session {
             Some(version) => Err(LoadError::UpgradeNeeded(version).into()),
             None => Ok(found),
         }
+    }
+
+    /// Syncs with a remote, and notes the values that nothing explains. A server does not list its
+    /// refs atomically, so the votes for such a value get a second fetch to arrive.
+    pub(super) fn exchange_and_watch(&mut self, remote: &str) -> Result<Exchange> {
+        let earlier = self.refs_last_shown(remote);
+        let found = self.exchange_with_retries(remote)?;
+        // A sighting must never delay a vote. After a failure, the next fetch tries again.
+        let sightings = self.new_sightings(&found, &earlier).unwrap_or_default();
+        if sightings.is_empty() || !self.reaches_home(Some(remote))? {
+            return Ok(found);
+        }
+        let second = self.exchange_with_retries(remote)?;
+        let _ = self.note_sightings(sightings, &second);
+        Ok(found.followed_by(second))
     }
 
     /// Syncs with a remote. Tries again if another process moves the same refs of this

@@ -17,6 +17,7 @@ pub(crate) mod published;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;
 mod remote_choice;
+mod seen;
 pub(crate) mod service;
 pub(crate) mod test_queue;
 pub(crate) mod timer_file;

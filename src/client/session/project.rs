@@ -4,14 +4,14 @@
 //! Whoever can push can change the file, so it is only a hint. No verdict depends on it.
 
 use super::remote_choice::usual_remote;
+pub(crate) use crate::audit::account::dates::LEDGER_FILE;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::{ObjectKind, Objects, Repo};
 use crate::store::LoadError;
 
-/// The directory of the file, and its path.
+/// The directory of the file.
 const DIRECTORY: &str = ".quorum";
-pub(crate) const LEDGER_FILE: &str = ".quorum/ledger";
 
 /// A larger file names no ledger, and is not read.
 const FILE_BYTES: u64 = 4096;

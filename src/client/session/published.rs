@@ -104,12 +104,24 @@ impl Geneses {
                 repo.transaction(&[RefEdit::create(name, genesis.commit)])?;
             }
             // A repository has one snapshot, which belongs to the ledger that it follows.
-            let mut loaded = load(repo, id, Trust::Nothing)?;
-            for event in exchange(repo, &mut loaded, remote)?.events {
+            let loaded = load(repo, id, Trust::Nothing)?;
+            let mut session = Session {
+                repo: repo.clone(),
+                loaded,
+                pinned: false,
+                notes: Vec::new(),
+            };
+            // A ledger cannot explain what its successor has decided.
+            let found = if self.successors(id).is_empty() {
+                session.exchange_and_watch(remote)?
+            } else {
+                exchange(repo, &mut session.loaded, remote)?
+            };
+            for event in found.events {
                 let remote = remote.to_owned();
                 fetched.notes.push(Note::Remote { remote, event });
             }
-            fetched.ledgers.push(loaded);
+            fetched.ledgers.push(session.loaded);
         }
         Ok(fetched)
     }
@@ -150,7 +162,7 @@ pub(crate) fn landed_ref(ledger: EntryId) -> String {
 }
 
 /// The result of [`fetch_published`].
-#[derive(Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Refresh {
     pub notes: Vec<Note>,
     /// Why the clone has only an earlier copy of the ledger. `None` unless the fetch has failed, or

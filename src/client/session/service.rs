@@ -90,6 +90,15 @@ pub(crate) fn follow_landing(repo: &Repo, branch: &str, landed: Oid) -> Result<O
     }))
 }
 
+/// A branch in direct mode that has commits on the forge which have not landed.
+pub(crate) struct ForgeAhead {
+    pub branch: RefName,
+    /// Its name here, such as `origin/main`.
+    pub tracking: String,
+    pub seen: Oid,
+    pub landed: Oid,
+}
+
 impl Session {
     /// Brings the protected branches of a clone of `start` to what has landed. Names those that stay behind.
     pub(crate) fn follow_landings(&self) -> Result<Vec<Note>> {
@@ -113,9 +122,17 @@ impl Session {
 
     /// Names the protected branches that the forge was seen to hold with commits that have not landed.
     pub(crate) fn notes_on_forge(&self) -> Result<Vec<Note>> {
-        let mut notes = Vec::new();
+        Ok(self
+            .forge_ahead()?
+            .into_iter()
+            .map(|it| Note::ForgeAhead(it.tracking))
+            .collect())
+    }
+
+    pub(crate) fn forge_ahead(&self) -> Result<Vec<ForgeAhead>> {
+        let mut found = Vec::new();
         let Some(forge) = self.forge_remote()? else {
-            return Ok(notes);
+            return Ok(found);
         };
         for (branch, landed) in self.protected_branches()? {
             // The forge is meant to be ahead with a branch that it merges.
@@ -126,10 +143,15 @@ impl Session {
             if let Some(seen) = self.repo.read(&format!("refs/remotes/{tracking}"))?
                 && !self.loaded.objects().is_ancestor(seen, landed)?
             {
-                notes.push(Note::ForgeAhead(tracking));
+                found.push(ForgeAhead {
+                    branch,
+                    tracking,
+                    seen,
+                    landed,
+                });
             }
         }
-        Ok(notes)
+        Ok(found)
     }
 
     /// Replaces the error of a sync if it means that the service is not running.

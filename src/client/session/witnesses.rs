@@ -1,5 +1,8 @@
 //! Whose word about the forge a reader believes (`ledger-spec/records.md`, section 4).
 
+use std::collections::BTreeSet;
+use std::fmt;
+
 use super::machines::{Machine, is_witness};
 use super::service::FORGE_MEMBER;
 use crate::charter::{Charter, MemberName};
@@ -15,6 +18,41 @@ pub(crate) struct Witnesses<'a> {
     members: Vec<&'a MemberName>,
     /// How many of them may lie.
     f: usize,
+}
+
+/// A name or a fact, with those on whose word it rests.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Claim {
+    pub text: String,
+    /// Empty if it is established.
+    pub sources: BTreeSet<MemberName>,
+}
+
+impl Claim {
+    pub fn established(text: impl ToString) -> Self {
+        Self {
+            text: text.to_string(),
+            sources: BTreeSet::new(),
+        }
+    }
+
+    pub fn texts(claims: &[Self]) -> Vec<String> {
+        claims.iter().map(Self::to_string).collect()
+    }
+}
+
+impl fmt::Display for Claim {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.sources.is_empty() {
+            return f.write_str(&self.text);
+        }
+        write!(
+            f,
+            "{} (according to {})",
+            self.text,
+            with_and(&self.sources)
+        )
+    }
 }
 
 impl<'a> Witnesses<'a> {
@@ -83,14 +121,16 @@ impl<'a> Witnesses<'a> {
     }
 
     /// Returns a claim with the machines of its signers, unless it is confirmed.
-    pub fn attribute(&self, claim: &str, signers: &[&MemberName]) -> String {
-        let mut machines = self.machines.clone();
-        machines.retain(|machine| signers.iter().any(|it| machine.has_member(it)));
-        if machines.is_empty() || self.confirm(signers) {
-            return claim.to_owned();
+    pub fn attribute(&self, text: &str, signers: &[&MemberName]) -> Claim {
+        let mut claim = Claim::established(text);
+        if !self.confirm(signers) {
+            let machines = self
+                .machines
+                .iter()
+                .filter(|machine| signers.iter().any(|it| machine.has_member(it)));
+            claim.sources = machines.map(|it| it.name.clone()).collect();
         }
-        let names = with_and(machines.iter().map(|it| it.name));
-        format!("{claim} (according to {names})")
+        claim
     }
 }
 

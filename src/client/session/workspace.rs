@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::identity::Identity;
 use super::timer_file::TimerFile;
+use crate::audit::account::notices::Topic;
 use crate::charter::{MemberName, PublicKey, RefName};
 use crate::client::context::Context;
 use crate::client::error::{Error, Result};
@@ -23,6 +24,9 @@ use crate::store::{Appender, HomeLane, Lacking, NewEntry, Soundness};
 
 /// How long to wait for another process that signs with the same key.
 const LOCK_WAIT: std::time::Duration = std::time::Duration::from_secs(60);
+
+/// How many starts and sightings one entry takes, so that it stays below the limit of its size.
+const NOTICES: usize = 4;
 
 /// A copy of a ledger that one member writes to.
 ///
@@ -74,6 +78,16 @@ pub trait Workspace {
     /// that is not sound counts as one whose objects are missing.
     fn is_mismatched(&self, _proposal: EntryId) -> bool {
         false
+    }
+
+    /// Looks at what the member has seen of protected refs, and returns the comments about that
+    /// which belong in an entry with these statements. `remote` is `None` without network.
+    fn collect_notices(
+        &mut self,
+        _statements: &[Statement],
+        _remote: Option<&str>,
+    ) -> Vec<Statement> {
+        Vec::new()
     }
 
     /// Signs an entry, remembers it durably, and puts it on the member's lane if it may be shown,
@@ -297,6 +311,28 @@ impl Workspace for MemberClone {
 
     fn is_mismatched(&self, proposal: EntryId) -> bool {
         self.soundness(proposal) == Soundness::Mismatched
+    }
+
+    fn collect_notices(
+        &mut self,
+        statements: &[Statement],
+        remote: Option<&str>,
+    ) -> Vec<Statement> {
+        let session = &self.session;
+        // A notice must never delay a vote. Without a start, the audit goes by dates.
+        let _ = session.note_starts(&self.member, statements, remote);
+        let mut due = session.unsigned(&self.member).unwrap_or_default();
+        // The creator's start waits for her first entry, so that a new ledger is only its genesis.
+        if statements.is_empty()
+            && due
+                .iter()
+                .all(|it| it.topic() == Topic::Start(session.ledger()))
+        {
+            return Vec::new();
+        }
+        due.truncate(NOTICES);
+        let charter = session.loaded.tally.charter_in_force();
+        due.iter().map(|it| it.on(charter)).collect()
     }
 
     fn append(&mut self, entry: NewEntry<'_>) -> Result<EntryId> {

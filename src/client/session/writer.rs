@@ -15,6 +15,7 @@ use super::remote::{
 };
 use super::test_queue::TestQueue;
 use super::workspace::{MemberClone, Workspace};
+use crate::audit::account::notices::Seen;
 use crate::charter::{Charter, Version};
 use crate::client::clock::Clock;
 use crate::client::context::{Context, WriteOptions};
@@ -347,6 +348,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let mut again = judgements;
         again.retain(|judgement| !new.contains(judgement));
         again.extend(new);
+        // The clone still has these, and adds them to the next entry.
+        again.retain(|judgement| !Seen::is_in(judgement));
         if again.is_empty() {
             return Ok(());
         }
@@ -494,10 +497,16 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             self.add_due_votes(&mut draft, charter)?
         };
         let joins_a_fork = own_tips(self.workspace.tally(), self.member()).len() > 1;
-        if draft.statements().is_empty() && !joins_a_fork && !must_relay {
+        let mut statements = draft.statements().to_vec();
+        if !needs_id {
+            let remote = self.remote.as_ref().map(|it| it.name());
+            let notices = self.workspace.collect_notices(&statements, remote);
+            let room = limits::STATEMENTS.saturating_sub(statements.len());
+            statements.extend(notices.into_iter().take(room));
+        }
+        if statements.is_empty() && !joins_a_fork && !must_relay {
             return Ok(None);
         }
-        let statements = draft.statements().to_vec();
         let has_votes = statements
             .iter()
             .any(|statement| statement.vote().is_some());

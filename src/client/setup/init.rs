@@ -11,10 +11,10 @@ use crate::client::answer::Answer;
 use crate::client::charter::flow::refuse_dead_steps;
 use crate::client::charter::warnings::all_charter_warnings;
 use crate::client::error::{Error, Result};
-use crate::client::session::choose_remote;
 use crate::client::session::identity::{agent_signer, check_key_file};
 use crate::client::session::missing_refs::missing_refs;
 use crate::client::session::remote::{PushReply, refuse_old_gate};
+use crate::client::session::{Session, choose_remote};
 use crate::client::{CharterWarning, Code, Context, NextStep, Note};
 use crate::id::{EntryId, LedgerNonce, Oid};
 use crate::ledger::{GenesisPayload, LedgerRefs, Reject, Succession, encode_genesis, parse};
@@ -78,6 +78,23 @@ pub fn init(repo: &Repo, context: &Context, request: &Init) -> Result<Answer<Fou
 
 /// The same as [`init`]. Without a membership, the working tree gets no member.
 pub(crate) fn init_as(
+    repo: &Repo,
+    context: &Context,
+    request: &Init,
+    membership: Option<Membership<'_>>,
+) -> Result<Answer<Founded>> {
+    let answer = create_ledger(repo, context, request, membership)?;
+    let session = Session::open(repo.clone(), context)?;
+    let remote = answer.view.pushed_to.as_deref();
+    // A later start could make a bypass look old.
+    if !answer.view.existing && session.reaches_home(remote)? {
+        session.note_start(&request.founder, session.ledger(), remote)?;
+    }
+    Ok(answer)
+}
+
+/// The same, but does not note where the protected refs stand.
+pub(crate) fn create_ledger(
     repo: &Repo,
     context: &Context,
     request: &Init,

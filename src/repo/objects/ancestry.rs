@@ -115,10 +115,10 @@ impl<'a> Ancestry<'a> {
     ) -> Result<BTreeSet<Oid>, RepoError> {
         let commit = self.peel(commit)?;
         let base = base.map(|base| self.peel(base)).transpose()?;
-        let mut found = BTreeSet::new();
+        let mut found = Vec::new();
         self.walk(commit, base, |visited| {
             if wanted.contains(&visited) {
-                found.insert(visited);
+                found.push(visited);
             }
             if found.len() == wanted.len() {
                 ControlFlow::Break(())
@@ -128,16 +128,66 @@ impl<'a> Ancestry<'a> {
         })?;
         // A commit that claims a wrong time can be visited before the base leads to it.
         let mut new = BTreeSet::new();
-        for commit in found {
+        for commit in found.into_iter().rev() {
+            // A child of a new commit is new, which saves a walk for all but the first of a series.
+            let has_new_parent = self.links.get(&commit).is_some_and(|links| {
+                links
+                    .parents
+                    .iter()
+                    .any(|it| new.contains(it) || Some(*it) == base)
+            });
             let is_old = match base {
-                Some(base) => self.contains(base, commit)?,
-                None => false,
+                Some(base) if !has_new_parent => self.contains(base, commit)?,
+                _ => false,
             };
             if !is_old {
                 new.insert(commit);
             }
         }
         Ok(new)
+    }
+
+    /// The same as [`Self::new_among`], and removes the result from `wanted`.
+    pub(crate) fn take_new(
+        &mut self,
+        wanted: &mut BTreeSet<Oid>,
+        commit: Oid,
+        base: Option<Oid>,
+    ) -> Result<BTreeSet<Oid>, RepoError> {
+        let new = self.new_among(wanted, commit, base)?;
+        for commit in &new {
+            wanted.remove(commit);
+        }
+        Ok(new)
+    }
+
+    /// Returns the commits of a value, the latest first. Does not go on to the parents of a commit
+    /// that `is_last`, or that cannot be read.
+    pub(crate) fn history(
+        &mut self,
+        value: Option<Oid>,
+        is_last: impl Fn(Oid) -> bool,
+    ) -> Vec<Oid> {
+        let mut frontier = Frontier::default();
+        if let Some(value) = value {
+            frontier.add(self.peel(value).unwrap_or(value), Reachable::FROM_START, 0);
+        }
+        let mut commits = Vec::new();
+        while let Some((commit, from)) = frontier.next() {
+            commits.push(commit);
+            if !is_last(commit)
+                && let Ok(links) = self.links(commit)
+            {
+                for parent in links.parents.clone() {
+                    frontier.add(parent, from, self.time(parent));
+                }
+            }
+        }
+        commits
+    }
+
+    pub(crate) fn objects(&self) -> &'a Objects {
+        self.objects
     }
 
     /// Returns the latest `limit` commits that `commit` contains and `base` does not, and how many
@@ -200,13 +250,13 @@ impl<'a> Ancestry<'a> {
 
     /// The time that a commit claims. A commit that cannot be read comes last in a walk: perhaps
     /// the base leads to it too, and then it does not matter.
-    fn time(&mut self, commit: Oid) -> u64 {
+    pub(crate) fn time(&mut self, commit: Oid) -> u64 {
         self.links(commit)
             .map_or(0, |links| links.time.unwrap_or_default())
     }
 
     /// Returns the commit that a value is or that a tag names.
-    fn peel(&mut self, value: Oid) -> Result<Oid, RepoError> {
+    pub(crate) fn peel(&mut self, value: Oid) -> Result<Oid, RepoError> {
         match self.links(value) {
             Ok(_) => Ok(value),
             Err(_) => self.objects.peel(value),

@@ -138,6 +138,53 @@ impl Repo {
         parse_blame(&output.stdout)
     }
 
+    /// Returns each line twice: with the commit that last changed or moved it, and with its origin
+    /// as [`Repo::blame`] finds it.
+    pub(crate) fn last_changes(
+        &self,
+        commit: Oid,
+        path: &str,
+        first: usize,
+        last: usize,
+    ) -> Result<Vec<(BlamedLine, BlamedLine)>, RepoError> {
+        let output = self
+            .strict_blame()
+            .args([
+                &format!("-L{first},{last}"),
+                &commit.to_string(),
+                "--",
+                path,
+            ])
+            .run()?;
+        let changed = parse_blame(&output.stdout)?;
+        // A single line needs no second pass over the later history. The output begins with its
+        // commit, and with the number that it has there.
+        let origins = if let [line] = changed.as_slice()
+            && line.path == path
+            && let Some(Ok(there)) = output.text().split(' ').nth(1).map(str::parse)
+        {
+            self.blame(line.commit, path, there, there)?
+        } else {
+            self.blame(commit, path, first, last)?
+        };
+        Ok(changed.into_iter().zip(origins).collect())
+    }
+
+    /// Returns the commits that have changed a path since it last appeared, the latest first.
+    pub(crate) fn changes_of_path(
+        &self,
+        commit: Oid,
+        path: &str,
+        limit: Option<usize>,
+    ) -> Result<Vec<Oid>, RepoError> {
+        let output = plain(self.git("rev-list"))
+            .without_work_tree()
+            .args(limit.map(|it| format!("--max-count={it}")))
+            .args(["--remove-empty", &commit.to_string(), "--", path])
+            .run()?;
+        Ok(parse_oids("rev-list", &output.stdout)?)
+    }
+
     /// The same as [`Repo::blame`], but skips the commits that `blame.ignoreRevsFile` lists. Fails
     /// if Git cannot read the list.
     pub(crate) fn blame_past_ignored(

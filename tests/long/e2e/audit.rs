@@ -363,8 +363,8 @@ fn every_view_names_who_rejected_and_why_and_never_as_an_approver() {
     }
     let [_, markdown, html] = reports;
     assert!(
-        markdown.contains(r"\[Bot\](x) \& Co") && markdown.contains(r"\<img\>"),
+        markdown.contains(r"\[Bot\]\[x\] \& Co") && markdown.contains(r"\<img\>"),
         "{markdown}"
     );
-    assert!(html.contains("[Bot](x) &amp; Co") && !html.contains("<img"));
+    assert!(html.contains("[Bot][x] &amp; Co") && !html.contains("<img"));
 }

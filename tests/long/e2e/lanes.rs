@@ -400,5 +400,5 @@ fn due_votes_that_exceed_one_entry_go_into_several() {
         proposals.iter().all(|id| decided.tally.is_decided(*id)),
         "{status}"
     );
-    assert!(decided.tally.discounted().is_empty());
+    testutils::aftermath::assert_all_count(&decided.tally);
 }

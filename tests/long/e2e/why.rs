@@ -166,9 +166,15 @@ fn a_list_of_ignored_commits_hides_no_commit_and_may_be_missing() {
 fn old_commits_take_one_line_and_a_renamed_branch_keeps_its_approvals() {
     let team = Team::new(&["alice"]);
     let alice = &team.seats[0];
+    // Without a start, as in a ledger of an earlier release, these commits are old by their dates.
+    fs::remove_dir_all(alice.dir.join(".git/quorum/seen")).unwrap();
     start(alice);
     alice.commit("a", "one\n");
     alice.commit("a", "one\ntwo\n");
+    let mut backdate = team.world.command("git", &alice.dir);
+    backdate.args(["rebase", "-q", "--force-rebase", "origin/main"]);
+    backdate.env("GIT_COMMITTER_DATE", "2001-01-01T00:00:00Z");
+    assert!(backdate.status().unwrap().success());
     alice.git(&["push", "-q", "origin", "HEAD:main"]);
     alice.commit("a", "one\ntwo\nthree\n");
     let change = decide(&team, "Count to three");

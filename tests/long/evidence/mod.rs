@@ -9,5 +9,7 @@ mod export;
 mod history;
 pub mod merges;
 mod policy;
+mod seen;
+mod statuses;
 mod tampering;
 mod truth;

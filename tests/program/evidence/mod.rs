@@ -2,6 +2,7 @@
 //! with it.
 #![cfg(unix)]
 
+mod accounts;
 mod attest;
 mod certificate;
 mod checkpoint;

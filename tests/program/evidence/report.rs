@@ -155,6 +155,8 @@ fn the_library_returns_the_records_that_the_commands_show() {
 fn a_push_before_the_first_approved_change_is_named_by_its_date() {
     let team = Team::new(&["alice"]);
     let alice = &team.seats[0];
+    // An earlier release records no start.
+    std::fs::remove_dir_all(alice.dir.join(".git/quorum/seen")).unwrap();
     alice.git(&["checkout", "-q", "--detach", "origin/main"]);
     let mut commit = team.world.command("git", &alice.dir);
     commit.args(["commit", "-q", "--allow-empty", "-m", "Slipped in"]);

@@ -252,6 +252,8 @@ impl Real {
         let mut bad = tally
             .discounted()
             .iter()
+            // A start or a sighting on the genesis.
+            .filter(|d| d.discount != Discount::UnknownProposal(dag.ledger()))
             .filter(|d| honest.contains(&dag.entry(d.place.entry).member));
         assert!(
             bad.next().is_none(),

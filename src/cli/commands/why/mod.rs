@@ -4,25 +4,25 @@ mod text;
 
 use std::mem::ManuallyDrop;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
+use crate::audit::account::CommitStatus;
 use crate::cli::reply::reply;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
+use crate::client::evidence::compat::why::WhyWithRecords;
+use crate::client::evidence::explanation::explain;
+use crate::client::evidence::explanation::model::{Explanation, Source, Why};
 use crate::client::evidence::freshness::Freshness;
-use crate::client::evidence::why::{OriginState, Why, WhyWithRecords, why_with_records};
-use crate::client::questions::design_list::DesignDecisionView;
 use crate::client::session::published::fetch_published;
-use crate::client::{Bounded, NextStep, SHOWN, Session};
-use text::Explanation;
+use crate::client::{NextStep, SHOWN, Session};
+use text::Story;
 
-/// Show who approved a line, a file, a commit or a change.
+/// Show who approved a line, a file, a commit, a tag or a change.
 ///
-/// Finds the commit that wrote the line (`git blame -M -C`), and the decision that let this commit
-/// into the protected ref, also from within a branch or a merge. A proposed commit that landed as a
-/// cherry-pick leads to the decision about that.
+/// Finds the commit that last changed the line (`git blame`), and how this commit came into the
+/// protected ref, also from within a branch or a merge. A moved line also gets its earlier origin.
+/// For a file, the commits that last changed and renamed it count too. A proposed commit that landed
+/// as a cherry-pick leads to the decision about that.
 ///
 /// For a branch in pull-request mode, it names the pull request, or says that the commit is a gap.
 /// It also shows each known defect at its line: a blocking finding that came in without a fix.
@@ -34,7 +34,8 @@ use text::Explanation;
 /// protected ref, or came there without a decision.
 #[derive(Debug, clap::Args)]
 pub struct WhyArgs {
-    /// A file, lines of it, a commit, or the id of a proposal.
+    /// A file, lines of it as an editor or a compiler prints them, a commit, a protected tag, or the
+    /// id of a proposal.
     #[arg(value_name = "PATH[:LINE[,LINE]]|COMMIT|ID")]
     asked: String,
     /// The protected ref [default: the protected branch that you work on, or the first one in the
@@ -64,18 +65,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-/// The result, and the design decisions behind it.
-#[derive(Debug, Serialize, JsonSchema)]
-struct WhyWithDesign {
-    #[serde(flatten)]
-    found: WhyWithRecords,
-    /// The design decisions that were made before the first listed change, and that a quorum has
-    /// decided. Those that it cites come last. Absent if there are none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    design: Option<Bounded<DesignDecisionView>>,
-}
-
-pub const DATA: Data = Data::of::<WhyWithDesign>();
+pub const DATA: Data = Data::of::<WhyWithRecords>();
 
 pub fn run(args: WhyArgs) -> CommandResult {
     let repo = shell::open_repo()?;
@@ -89,22 +79,21 @@ pub fn run(args: WhyArgs) -> CommandResult {
         folder: shell::directory_in_tree(&session.repo),
         name: args.name,
     };
-    let mut answer = why_with_records(&session, &request)?;
+    let mut answer = explain(&session, &request)?;
     if fetched.has_fetched {
         answer.view.freshness = Freshness::default();
     }
     if may_be_new(&answer.view) && !matches!(answer.next, Some(NextStep::WhyOnRef { .. })) {
         answer.next = Some(NextStep::Sync);
     }
-    let continues = session.succession()?.is_some();
-    let is_only_old = !continues && is_only_old(&answer.view);
+    let is_only_old = is_only_old(&answer.view);
     if is_only_old {
         answer.next = Some(NextStep::Verify);
     }
     let found = &answer.view;
-    let refusal = refusal(found, continues);
+    let refusal = refusal(found);
     let mut lines = vec![
-        Explanation {
+        Story {
             session: &session,
             found,
             all: args.all,
@@ -116,18 +105,13 @@ pub fn run(args: WhyArgs) -> CommandResult {
             "It is normal that code from before the ledger has no approval.",
         ));
     }
-    let first = found.why.decisions.shown.first().map(|it| it.proposal);
-    let design = first.and_then(|id| session.design_before(id));
-    if let (Some(design), Some(first)) = (&design, first) {
-        let id = session.change_id(first).short();
+    if let (Some(design), Some(first)) = (&found.design, found.decisions.first()) {
+        let id = session.change_id(first.proposal).short();
         lines.push(Text::from(format!("design decisions made before {id}:")));
         lines.extend(texts::design::list(design));
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
-    let shortened = answer.map(|found| WhyWithDesign {
-        found: found.first(limit),
-        design,
-    });
+    let shortened = answer.map(|found| WhyWithRecords::of(found, limit));
     reply(
         shortened.notes(fetched.notes),
         |_| Text::lines(lines),
@@ -143,50 +127,47 @@ pub fn run(args: WhyArgs) -> CommandResult {
 }
 
 /// Returns whether old commits are the only reason for a negative result.
-fn is_only_old(found: &WhyWithRecords) -> bool {
-    let mut states = Vec::from_iter(found.why.origins.shown.iter().map(|it| it.state));
-    states.retain(|it| *it != OriginState::Decided);
-    states.dedup();
-    states == [OriginState::OlderThanDecisions]
+fn is_only_old(found: &Explanation) -> bool {
+    let mut statuses = Vec::from_iter(found.sources.iter().map(Source::status));
+    statuses.retain(|it| *it != Some(CommitStatus::Approved));
+    statuses.dedup();
+    statuses == [Some(CommitStatus::BeforeLedger)]
 }
 
 /// Returns whether a sync could turn a negative result into a positive one.
-fn may_be_new(found: &WhyWithRecords) -> bool {
-    let is_outside = found
-        .why
-        .origins
-        .shown
-        .iter()
-        .any(|it| it.state == OriginState::NotInRef);
+fn may_be_new(found: &Explanation) -> bool {
+    let is_outside = found.sources.iter().any(|it| it.cause.is_none());
     (is_outside && found.freshness.may_be_old)
         || found.records.iter().any(|it| found.freshness.may_lack(it))
 }
 
-/// Why the result is negative. `continues` says that the ledger has a predecessor.
-fn refusal(found: &WhyWithRecords, continues: bool) -> String {
-    let Some(name) = &found.why.name else {
+/// Why the result is negative.
+fn refusal(found: &Explanation) -> String {
+    let Some(name) = &found.name else {
         return "The proposal is not decided.".to_owned();
     };
-    let origins = &found.why.origins.shown;
+    let origins = &found.sources;
     let covered = origins.iter().filter(|it| {
         found
             .record_of(it)
             .is_none_or(|record| !found.freshness.may_lack(record))
     });
-    let states = Vec::from_iter(covered.map(|it| it.state));
-    let part = if origins.chunk_by(|a, b| a.state == b.state).count() == 1 {
+    let states = Vec::from_iter(covered.map(Source::status));
+    let part = if origins.chunk_by(|a, b| a.status() == b.status()).count() == 1 {
         "It"
     } else {
         "A part of it"
     };
-    if states.contains(&OriginState::Unexplained) || states.contains(&OriginState::NotDecided) {
+    if states.contains(&Some(CommitStatus::Bypass))
+        || states.contains(&Some(CommitStatus::Unprotected))
+    {
         format!("{part} came into {name} without a decision.")
     } else if may_be_new(found) {
         format!("{part} is not decided for {name}, or this copy of the ledger is too old to know.")
-    } else if states.contains(&OriginState::NotInRef) {
+    } else if states.contains(&None) {
         format!("{part} is not in {name}: it is not committed, or not decided yet.")
-    } else if continues {
-        format!("{part} is older than this ledger. Ask the earlier one, as the note says.")
+    } else if states.contains(&Some(CommitStatus::Unknown)) {
+        format!("{part} is of unknown origin, because commits or entries are missing here.")
     } else {
         format!("{part} is older than the first decision about {name}, so no approval covers it.")
     }

@@ -2,14 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use crate::audit::account::CommitStatus;
 use crate::audit::walk::CommitResult;
 use crate::cli::report::parts::verdict::omissions;
 use crate::cli::report::terminal::indented;
 use crate::cli::style::{Role, Text};
 use crate::cli::texts::{decision_record, defects, merges, records};
+use crate::client::evidence::explanation::model::{Explanation, Source};
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::{ChangeRecord, ChangeState, CheckOutcome};
-use crate::client::evidence::why::{Origin, OriginState, WhyWithRecords};
+use crate::client::evidence::words;
 use crate::client::{Bounded, SHOWN, Session};
 use crate::quote;
 use crate::wording::{counted, with_and};
@@ -17,24 +19,24 @@ use crate::wording::{counted, with_and};
 /// How many ranges of lines a sentence names.
 const RANGES_NAMED: usize = 8;
 
-pub struct Explanation<'a> {
+pub struct Story<'a> {
     pub session: &'a Session,
-    pub found: &'a WhyWithRecords,
+    pub found: &'a Explanation,
     /// Whether to add every commit, review and vote.
     pub all: bool,
 }
 
 /// Commits that came in together.
 struct Group<'a> {
-    state: OriginState,
+    status: Option<CommitStatus>,
     record: Option<&'a ChangeRecord>,
-    origins: Vec<&'a Origin>,
+    origins: Vec<&'a Source>,
 }
 
-impl<'a> Explanation<'a> {
+impl<'a> Story<'a> {
     pub fn text(&self) -> Text {
-        let WhyWithRecords {
-            why,
+        let Explanation {
+            decisions,
             records,
             known_defects,
             freshness,
@@ -58,14 +60,18 @@ impl<'a> Explanation<'a> {
         );
         // A charter or a question has no record.
         if self.all || lines.is_empty() {
-            for mut dossier in why.decisions.shown.iter().cloned() {
+            for mut dossier in decisions.iter().cloned() {
                 dossier.proposal = self.session.change_id(dossier.proposal);
                 lines.push(decision_record::lines(&dossier));
             }
         }
+        let mut omitted = Vec::new();
+        if self.found.differs_here {
+            omitted
+                .push("the file in your working tree, which DIFFERS from this version".to_owned());
+        }
         lines.extend(
-            omissions(Vec::new(), freshness, self.session.pinned)
-                .map(|it| Text::of(Role::Faint, it)),
+            omissions(omitted, freshness, self.session.pinned).map(|it| Text::of(Role::Faint, it)),
         );
         Text::lines(lines)
     }
@@ -73,22 +79,22 @@ impl<'a> Explanation<'a> {
     /// Puts whatever lacks an approval first, so that it is never cut.
     fn groups(&self) -> Vec<Group<'a>> {
         let mut groups: Vec<Group<'a>> = Vec::new();
-        for origin in &self.found.why.origins.shown {
+        for origin in &self.found.sources {
             let record = self.found.record_of(origin);
             let commit = record.map(|it| it.commit);
             match groups
                 .iter_mut()
-                .find(|it| it.state == origin.state && it.record.map(|it| it.commit) == commit)
+                .find(|it| it.status == origin.status() && it.record.map(|it| it.commit) == commit)
             {
                 Some(group) => group.origins.push(origin),
                 None => groups.push(Group {
-                    state: origin.state,
+                    status: origin.status(),
                     record,
                     origins: vec![origin],
                 }),
             }
         }
-        groups.sort_by_key(|it| it.state == OriginState::Decided);
+        groups.sort_by_key(|it| it.status == Some(CommitStatus::Approved));
         groups
     }
 
@@ -102,21 +108,24 @@ impl<'a> Explanation<'a> {
     fn summary(&self, groups: &[Group<'_>]) -> Text {
         let mut counts: BTreeMap<_, usize> = BTreeMap::new();
         for group in groups {
-            let source = match group.state {
+            let source = match group.status {
                 _ if self.may_be_new(group) => "that this copy of the ledger does not cover",
-                OriginState::Decided => "from approved changes",
-                OriginState::OlderThanDecisions => "from before any approved change",
-                OriginState::Unexplained | OriginState::NotDecided => "WITHOUT APPROVAL",
-                OriginState::NotInRef => "not landed",
+                Some(CommitStatus::Approved) => "from approved changes",
+                Some(CommitStatus::BeforeLedger) => "from before any approved change",
+                Some(CommitStatus::Bypass) => "WITHOUT APPROVAL",
+                Some(CommitStatus::Unprotected) => "from a time without protection",
+                Some(CommitStatus::Unknown) => "of unknown origin",
+                None => "not landed",
             };
             let ranges = group.origins.iter().flat_map(|it| &it.lines);
             *counts.entry(source).or_default() +=
                 ranges.map(|it| it.last - it.first + 1).sum::<usize>();
         }
-        let parts = counts
-            .iter()
-            .map(|(source, count)| format!("{} {source}", counted(*count, "line")));
-        let path = quote::path(self.found.why.path.as_deref().unwrap_or_default());
+        let parts = counts.iter().map(|(source, count)| match count {
+            0 => format!("a rename or removal {source}"),
+            _ => format!("{} {source}", counted(*count, "line")),
+        });
+        let path = quote::path(self.found.path.as_deref().unwrap_or_default());
         Text::of(Role::Id, path).with(Role::Plain, format!(": {}.", with_and(parts)))
     }
 
@@ -129,10 +138,14 @@ impl<'a> Explanation<'a> {
             details = self.details(record);
         }
         let is_summed_up =
-            group.state == OriginState::OlderThanDecisions && group.origins.len() > 1;
+            group.status == Some(CommitStatus::BeforeLedger) && group.origins.len() > 1;
         if self.all || !is_summed_up {
-            details.extend(group.origins.iter().flat_map(|it| self.commit(it, group)));
+            for origin in &group.origins {
+                details.extend(self.commit(origin, group));
+                details.extend_from_slice(&origin.remarks);
+            }
         }
+        details.extend(group.record.and_then(circumstances));
         Text::of(Role::Id, self.subject(group))
             .with(role, format!(" {}.", quote::line(&sentence)))
             .with(Role::Plain, indented(&details, "  "))
@@ -140,7 +153,7 @@ impl<'a> Explanation<'a> {
 
     /// Names the lines of a group, or else its commit.
     fn subject(&self, group: &Group<'_>) -> String {
-        let Some(path) = &self.found.why.path else {
+        let Some(path) = &self.found.path else {
             return with_and(
                 group
                     .origins
@@ -151,7 +164,10 @@ impl<'a> Explanation<'a> {
         };
         let mut ranges = Vec::from_iter(group.origins.iter().flat_map(|it| &it.lines));
         if ranges.is_empty() {
-            return quote::path(path);
+            return match group.status {
+                Some(_) => format!("A change of {}", quote::path(path)),
+                None => quote::path(path),
+            };
         }
         ranges.sort_by_key(|it| it.first);
         let numbers = ranges
@@ -170,24 +186,25 @@ impl<'a> Explanation<'a> {
     }
 
     fn answer(&self, group: &Group<'_>) -> (Role, String) {
-        let name = self.found.why.name.as_ref().map_or("", |it| it.short());
+        let name = self.found.name.as_ref().map_or("", |it| it.short());
         let change = group
             .record
             .map_or(String::new(), |it| format!(" with {}", change(it)));
-        let is_outside = group
-            .record
-            .is_some_and(|it| matches!(it.state, ChangeState::Decided | ChangeState::Missing));
-        match group.state {
+        let is_outside = group.origins.iter().any(|it| it.is_outside)
+            || group
+                .record
+                .is_some_and(|it| matches!(it.state, ChangeState::Decided | ChangeState::Missing));
+        match group.status {
             _ if self.may_be_new(group) => (
                 Role::Pending,
                 "is not covered by this copy of the ledger, which may be old".to_owned(),
             ),
-            OriginState::Decided if is_outside => (
+            Some(CommitStatus::Approved) if is_outside => (
                 Role::Pending,
                 format!("was approved{change}, but {name} does not have it"),
             ),
-            OriginState::Decided => (Role::Plain, format!("came in{change}")),
-            OriginState::OlderThanDecisions => {
+            Some(CommitStatus::Approved) => (Role::Plain, format!("came in{change}")),
+            Some(CommitStatus::BeforeLedger) => {
                 let commits = match group.origins.len() {
                     1 => String::new(),
                     count => format!(" ({count} commits)"),
@@ -197,14 +214,22 @@ impl<'a> Explanation<'a> {
                     format!("was in {name} before this ledger approved any change{commits}"),
                 )
             }
-            OriginState::Unexplained | OriginState::NotDecided => (
+            Some(CommitStatus::Bypass) => (
                 Role::Bad,
                 format!("came into {name} WITHOUT APPROVAL{change}"),
             ),
-            OriginState::NotInRef if self.found.freshness.may_be_old => {
+            Some(CommitStatus::Unprotected) => (
+                Role::Bad,
+                format!("came in WITHOUT APPROVAL while {name} was not protected"),
+            ),
+            Some(CommitStatus::Unknown) => (
+                Role::Pending,
+                format!("is in {name}, but the evidence of how it came in is missing"),
+            ),
+            None if self.found.freshness.may_be_old => {
                 (Role::Pending, format!("was not in {name} at the last sync"))
             }
-            OriginState::NotInRef => (Role::Pending, format!("is not in {name}")),
+            None => (Role::Pending, format!("is not in {name}")),
         }
     }
 
@@ -213,11 +238,14 @@ impl<'a> Explanation<'a> {
         let name = record.name.short();
         let outcome = match record.state {
             ChangeState::Landed | ChangeState::Merged => {
-                format!("came into {name} as {}", records::commit(record))
+                format!("came into {name} as {}", words::commit(record))
             }
             ChangeState::Gap => format!("came into {name} WITHOUT APPROVAL"),
             ChangeState::Missing | ChangeState::Decided => {
                 format!("was approved, but has not landed on {name}")
+            }
+            ChangeState::Unknown => {
+                format!("was approved, but nothing here shows that it landed on {name}")
             }
             ChangeState::Rejected => "was rejected".to_owned(),
             ChangeState::Undecided => "is not decided".to_owned(),
@@ -231,6 +259,10 @@ impl<'a> Explanation<'a> {
             quote::line(&format!(" {outcome}: {}.", change(record))),
         )
         .with(Role::Plain, indented(&self.details(record), "  "))
+        .with(
+            Role::Plain,
+            indented(circumstances(record).as_slice(), "  "),
+        )
     }
 
     fn details(&self, record: &ChangeRecord) -> Vec<String> {
@@ -279,11 +311,11 @@ impl<'a> Explanation<'a> {
     }
 
     /// Scripts read the id after "let in by decision", so it ends its line.
-    fn commit(&self, origin: &Origin, group: &Group<'_>) -> Option<String> {
+    fn commit(&self, origin: &Source, group: &Group<'_>) -> Option<String> {
         let commit = origin.commit?;
         let mut line = format!("commit {}", commit.short());
-        if self.all || group.record.is_none() || origin.state != OriginState::Decided {
-            line += &format!(" by {}: {}", origin.author, origin.title);
+        if self.all || group.record.is_none() || origin.status() != Some(CommitStatus::Approved) {
+            line += &format!(" by {}: {}", origin.head.author, origin.head.title);
         }
         line.extend(
             origin
@@ -301,15 +333,14 @@ impl<'a> Explanation<'a> {
         if self.found.forge.iter().any(is_intermediate) {
             line += "; reviewed only as a part of the whole request";
         }
-        match (
-            origin.state,
-            origin.decision.map(|id| self.session.change_id(id).short()),
-        ) {
-            (OriginState::Decided, Some(id)) => line += &format!("; let in by decision {id}"),
-            (OriginState::Unexplained, Some(id)) => {
-                line += &format!("; came in before decision {id}")
+        if let Some(cause) = &origin.cause
+            && let Some(id) = cause.decision.map(|id| self.session.change_id(id).short())
+        {
+            match cause.status {
+                CommitStatus::Approved => line += &format!("; let in by decision {id}"),
+                CommitStatus::Bypass => line += &format!("; came in before decision {id}"),
+                _ => {}
             }
-            _ => {}
         }
         Some(line)
     }
@@ -318,8 +349,8 @@ impl<'a> Explanation<'a> {
 fn change(record: &ChangeRecord) -> String {
     format!(
         "{} on {}, from {}",
-        records::quoted_title(record),
-        records::day(&record.time),
+        words::quoted_title(record),
+        words::day(&record.time),
         records::author(record)
     )
 }
@@ -343,4 +374,17 @@ fn approvals(record: &ChangeRecord) -> Option<String> {
     )];
     parts.extend(records::checks(record));
     Some(parts.join("; "))
+}
+
+/// Says what the list of approvers leaves open. Returns `None` if there is nothing to add.
+fn circumstances(record: &ChangeRecord) -> Option<String> {
+    let mut parts =
+        Vec::from_iter(records::git_author(record).map(|it| format!("Git author: {it}")));
+    if record.own_approval_counted {
+        parts.push("the proposer's own approval counted".to_owned());
+    }
+    if records::needed_no_tests(record) {
+        parts.push("no tests were required".to_owned());
+    }
+    (!parts.is_empty()).then(|| parts.join("; "))
 }

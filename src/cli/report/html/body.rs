@@ -55,7 +55,7 @@ fn list(lines: &[String]) -> Markup {
 
 fn item(item: &Item, index: &Index<'_>) -> Markup {
     html! {
-        article class=(class(item.severity.role())) {
+        article class=(class(item.role())) {
             strong { (item.label) }
             div { h3 { (cell(&item.subject, index)) } (list(&item.details)) }
         }

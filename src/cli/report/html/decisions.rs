@@ -11,10 +11,10 @@ use crate::cli::texts::decision_record::{
     signers,
 };
 use crate::cli::texts::merges::request_name;
-use crate::cli::texts::records::day;
 use crate::client::changes::forge::repeated::Repeated;
 use crate::client::evidence::audit::report::{DecisionRow, Report};
 use crate::client::evidence::decision_record::{CheckFact, DecisionFact, Dossier, ReviewFact};
+use crate::client::evidence::words::day;
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
 use crate::ledger::Verdict;
 use crate::quote;

@@ -15,7 +15,7 @@ use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, PreEscaped, html};
 
 use crate::cli::report::parts::{audit, details};
-use crate::client::evidence::audit::ReportWithMerges;
+use crate::client::evidence::audit::Audited;
 use crate::id::Digest;
 use crate::quote;
 use parts::Index;
@@ -25,7 +25,7 @@ const STYLE: &str = include_str!("report.css");
 const SCRIPT: &str = include_str!("report.js");
 
 /// Returns the page. The protocol's details follow the report, and are folded unless `is_unfolded`.
-pub fn page(view: &ReportWithMerges, is_unfolded: bool) -> String {
+pub fn page(view: &Audited, is_unfolded: bool) -> String {
     let report = &view.report;
     let document = audit(view, usize::MAX);
     let index = Index::new(view);

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use maud::{Markup, html};
 
-use crate::cli::texts::records::day;
-use crate::client::evidence::audit::ReportWithMerges;
+use crate::client::evidence::audit::Audited;
 use crate::client::evidence::audit::report::{DecisionRow, Question};
 use crate::client::evidence::merges::report::ClearanceView;
 use crate::client::evidence::records::ChangeRecord;
+use crate::client::evidence::words::day;
 use crate::id::{EntryId, Oid};
 use crate::quote;
 
@@ -24,7 +24,7 @@ pub struct Index<'a> {
 }
 
 impl<'a> Index<'a> {
-    pub fn new(view: &'a ReportWithMerges) -> Self {
+    pub fn new(view: &'a Audited) -> Self {
         let report = &view.report;
         let rows = report
             .decisions
@@ -36,7 +36,7 @@ impl<'a> Index<'a> {
             .filter(|found| found.decisions.len() * 2 >= report.decisions.len());
         Self {
             decisions: rows.collect(),
-            records: view.table.by_proposal(),
+            records: view.examination.changes.by_proposal(),
             clearances: view.forge.clearances_by_proposal(),
             common: common.map(|found| found.question).collect(),
         }

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 
 use super::parts::{Index, section};
-use crate::cli::texts::records::day;
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
+use crate::client::evidence::words::day;
 use crate::client::{parse_date, rfc3339};
 use crate::consensus::Subject;
 use crate::quote;

@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, HashMap};
 
 use crate::cli::report::document::{Block, Row, Section, Table};
-use crate::cli::texts::records::day;
-use crate::cli::texts::{earlier, machines};
-use crate::client::evidence::audit::ReportWithMerges;
+use crate::cli::texts::machines;
+use crate::client::evidence::audit::Audited;
 use crate::client::evidence::audit::panels::PanelCounts;
 use crate::client::evidence::audit::report::{CharterPeriod, DecisionRow};
 use crate::client::evidence::records::MaintainerList;
+use crate::client::evidence::words::{self, day};
 use crate::wording::{counted, kind_name, with_and, with_commas};
 
-pub fn section(view: &ReportWithMerges) -> Option<Section> {
-    let ReportWithMerges { report, table, .. } = view;
+pub fn section(view: &Audited) -> Option<Section> {
+    let Audited { report, table, .. } = view;
     let decisions: HashMap<_, _> = report
         .decisions
         .iter()
@@ -35,10 +35,11 @@ pub fn section(view: &ReportWithMerges) -> Option<Section> {
     lines.extend(shared_keys(&table.panels));
     // The others are listed among the things that need attention.
     lines.extend(
-        view.earlier_ledgers
+        view.examination
+            .earlier
             .iter()
             .filter(|it| it.passes())
-            .map(earlier::summary),
+            .map(words::earlier_ledger),
     );
     Section::of(
         "Who had authority",
@@ -47,7 +48,7 @@ pub fn section(view: &ReportWithMerges) -> Option<Section> {
 }
 
 /// `decision` is `None` for the first charter, and for one outside the period.
-fn charter(view: &ReportWithMerges, period: &CharterPeriod, decision: Option<&DecisionRow>) -> Row {
+fn charter(view: &Audited, period: &CharterPeriod, decision: Option<&DecisionRow>) -> Row {
     let mut notes = Vec::new();
     if let Some(title) = &period.title {
         notes.push(format!(
@@ -60,12 +61,7 @@ fn charter(view: &ReportWithMerges, period: &CharterPeriod, decision: Option<&De
         day(&period.since).to_owned(),
         format!("{} of {}", period.quorum, period.voters),
         members(period, true),
-        with_commas(
-            view.powers
-                .get(&period.charter)
-                .iter()
-                .flat_map(|it| &it.overriders),
-        ),
+        with_commas(view.overriders.get(&period.charter).into_iter().flatten()),
         members(period, false),
     ];
     Row::new(cells).with_notes(notes)

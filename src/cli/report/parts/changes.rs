@@ -2,20 +2,23 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use super::attention::concern;
-use super::facts::Facts;
+use super::commits;
 use crate::cli::report::document::{Block, Cell, Link, Row, Section, Table};
 use crate::cli::texts::records;
 use crate::client::Bounded;
 use crate::client::evidence::audit::report::{Exception, Question};
+use crate::client::evidence::examination::Examination;
+use crate::client::evidence::finding::concern;
 use crate::client::evidence::records::ChangeRecord;
+use crate::client::evidence::words;
 use crate::wording::{counted, with_commas};
 
-const COLUMNS: [&str; 8] = [
+const COLUMNS: [&str; 9] = [
     "Date",
     "Commit",
     "Change",
     "Author",
+    "Git author",
     "Approved by",
     "Checks",
     "Merged by",
@@ -32,10 +35,19 @@ const COUNTED: [Question; 5] = [
 ];
 
 /// Returns a table for each ref. It has every irregular change, and the last `limit` others.
-pub fn on_each_ref(facts: &Facts<'_>, exceptions: &[Exception], limit: usize) -> Vec<Section> {
+pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usize) -> Vec<Section> {
     let mut by_ref: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for record in facts.records {
+    for record in &examined.changes.records {
         by_ref.entry(&record.name).or_default().push(record);
+    }
+    let counted_accounts = examined
+        .conclusions
+        .accounts
+        .iter()
+        .filter(|it| it.counts.is_some());
+    let accounts = BTreeMap::from_iter(counted_accounts.map(|it| (&it.name, it)));
+    for name in accounts.keys() {
+        by_ref.entry(name).or_default();
     }
     let asked = exceptions
         .iter()
@@ -59,14 +71,28 @@ pub fn on_each_ref(facts: &Facts<'_>, exceptions: &[Exception], limit: usize) ->
                 ));
             }
         }
-        let summary = (!counts.is_empty()).then(|| format!("In all, {}.", counts.join("; ")));
+        let own = all.iter().filter(|it| it.own_approval_counted).count();
+        if own > 0 {
+            counts.push(format!(
+                "{} for which the proposer's own approval counted",
+                counted(own, "change")
+            ));
+        }
+        let mut summary = Vec::from_iter(accounts.get(name).copied().and_then(commits::summary));
+        if !counts.is_empty() {
+            summary.push(format!("In all, {}.", counts.join("; ")));
+        }
         let Bounded { shown, more } =
             cut(all, limit, |it| it.is_outvoted() || concern(it).is_some());
-        let table = Table::new(&COLUMNS, shown.iter().map(|it| row(facts, it)).collect());
+        let table = Table::new(&COLUMNS, shown.iter().map(|it| row(examined, it)).collect());
         let blocks = vec![
             Block::Table(table),
             Block::left_out(more),
-            Block::Lines(Vec::from_iter(summary)),
+            Block::Lines(Vec::from_iter(
+                summary
+                    .into_iter()
+                    .reduce(|one, other| format!("{one} {other}")),
+            )),
         ];
         sections.extend(Section::of(format!("Changes on {}", name.short()), blocks));
     }
@@ -91,10 +117,10 @@ fn cut<T>(items: Vec<T>, limit: usize, must_stay: impl Fn(&T) -> bool) -> Bounde
     kept
 }
 
-fn row(facts: &Facts<'_>, record: &ChangeRecord) -> Row {
+fn row(examined: &Examination, record: &ChangeRecord) -> Row {
     let mut notes = Vec::new();
     let attention = match concern(record) {
-        _ if facts.freshness.may_lack(record) => "NOT SYNCED",
+        _ if examined.freshness.may_lack(record) => "NOT SYNCED",
         Some((_, label)) => label,
         None => {
             notes = records::rejections(record, &[]);
@@ -103,19 +129,27 @@ fn row(facts: &Facts<'_>, record: &ChangeRecord) -> Row {
     };
     notes.extend(records::plain_facts(record));
     let cells = [
-        records::day(&record.time).to_owned().into(),
+        words::day(&record.time).to_owned().into(),
         Cell {
-            text: records::commit(record),
+            text: words::commit(record),
             link: record.proposal.map(Link::Decision),
         },
         title(record),
         records::author(record).into(),
+        records::git_author(record).unwrap_or_default().into(),
         approved_by(record).into(),
-        with_commas(records::checks(record)).into(),
+        checks(record).into(),
         record.merged_by.clone().unwrap_or_default().into(),
         attention.to_owned().into(),
     ];
     Row::new(cells).with_notes(notes)
+}
+
+fn checks(record: &ChangeRecord) -> String {
+    if records::needed_no_tests(record) {
+        return "no tests required".to_owned();
+    }
+    with_commas(records::checks(record))
 }
 
 fn approved_by(record: &ChangeRecord) -> String {
@@ -128,7 +162,7 @@ fn approved_by(record: &ChangeRecord) -> String {
 
 fn title(record: &ChangeRecord) -> Cell {
     Cell {
-        text: records::title(record),
+        text: words::title(record),
         link: record
             .request
             .as_ref()
@@ -141,7 +175,7 @@ fn title(record: &ChangeRecord) -> Cell {
 pub fn outside(heading: &str, changes: &[ChangeRecord], limit: usize) -> Option<Section> {
     let Bounded { shown, more } = Bounded::last(Vec::from_iter(changes), limit).map(|record| {
         let cells = [
-            records::day(&record.time).to_owned().into(),
+            words::day(&record.time).to_owned().into(),
             record
                 .change_id
                 .map_or(String::new(), |id| id.short())

@@ -2,25 +2,26 @@
 
 use std::collections::HashSet;
 
-use super::facts::Facts;
 use crate::audit::provenance::Provenance;
 use crate::audit::{Backing, RefAudit};
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::style::Text;
-use crate::cli::texts::{decision_record, merges, records};
+use crate::cli::texts::{decision_record, merges};
 use crate::client::changes::finding_state::Mark;
-use crate::client::evidence::audit::ReportWithMerges;
+use crate::client::evidence::audit::Audited;
 use crate::client::evidence::audit::report::{
     DecisionRow, Delays, Population, Report, SubjectCount,
 };
+use crate::client::evidence::examination::Examination;
 use crate::client::evidence::merges::report::ClearanceView;
+use crate::client::evidence::words;
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote;
 use crate::wording::{counted, with_commas};
 
 /// Returns the details that every format shows in the same way.
-pub fn tables(view: &ReportWithMerges) -> Vec<Section> {
+pub fn tables(view: &Audited) -> Vec<Section> {
     [ledger(view), exceptions(&view.report), undecided(view)]
         .into_iter()
         .flatten()
@@ -28,7 +29,7 @@ pub fn tables(view: &ReportWithMerges) -> Vec<Section> {
 }
 
 /// Returns the details that HTML has its own pictures and lists for.
-pub fn approvals_and_decisions(view: &ReportWithMerges) -> Vec<Section> {
+pub fn approvals_and_decisions(view: &Audited) -> Vec<Section> {
     let rows = view.table.approvals.iter().map(|it| {
         Row::new([
             it.approved.to_string(),
@@ -80,20 +81,20 @@ pub fn sample(report: &Report) -> Option<Section> {
 }
 
 /// Names the ledger, and each value of a protected ref with the decision behind it.
-pub fn values(ledger: EntryId, facts: &Facts<'_>) -> Vec<String> {
-    let entries = counted(facts.entries, "entry");
+pub fn values(ledger: EntryId, examined: &Examination) -> Vec<String> {
+    let entries = counted(examined.entries, "entry");
     let mut lines = vec![format!(
         "ledger {ledger}: {entries}, every signature checked"
     )];
-    lines.extend(facts.values.iter().map(ref_line));
-    for branch in facts.branches {
+    lines.extend(examined.values.iter().map(ref_line));
+    for branch in &examined.branches {
         lines.push(merges::summary(branch));
         lines.extend(merges::details(branch));
     }
     lines
 }
 
-fn ledger(view: &ReportWithMerges) -> Option<Section> {
+fn ledger(view: &Audited) -> Option<Section> {
     let report = &view.report;
     let Population {
         decided,
@@ -104,7 +105,7 @@ fn ledger(view: &ReportWithMerges) -> Option<Section> {
         lanes,
         ..
     } = &report.population;
-    let mut lines = values(report.ledger, &Facts::of_audit(view));
+    let mut lines = values(report.ledger, &view.examination);
     lines.push(format!(
         "{} in the ledger = {listed} listed + {outside_period} outside of the period + \
          {other_refs} about other refs",
@@ -147,10 +148,10 @@ fn exceptions(report: &Report) -> Option<Section> {
     Section::of("Questions about each decision", vec![Block::Table(table)])
 }
 
-fn undecided(view: &ReportWithMerges) -> Option<Section> {
+fn undecided(view: &Audited) -> Option<Section> {
     let rows = view.report.undecided.iter().map(|it| {
         Row::new([
-            records::day(&it.proposed).to_owned(),
+            words::day(&it.proposed).to_owned(),
             it.proposal.short(),
             it.title.clone(),
             view.table.author_of(it).to_owned(),

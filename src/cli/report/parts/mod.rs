@@ -4,78 +4,95 @@
 pub mod attention;
 mod authority;
 pub mod changes;
+pub mod commits;
 pub mod details;
-pub mod facts;
 mod reviewers;
 pub mod verdict;
 
 use super::document::{Block, Document, Section, Severity};
-use crate::cli::texts::records::day;
 use crate::client::SHOWN;
-use crate::client::evidence::audit::ReportWithMerges;
+use crate::client::evidence::audit::Audited;
 use crate::client::evidence::audit::report::Report;
+use crate::client::evidence::examination::Examination;
+use crate::client::evidence::words::day;
 use crate::wording::counted;
-use facts::Facts;
 
 /// Returns the report. Long lists are cut after `limit` items.
-pub fn audit(view: &ReportWithMerges, limit: usize) -> Document {
-    let ReportWithMerges { report, table, .. } = view;
-    let facts = Facts::of_audit(view);
-    let items = attention::of_audit(&facts, view);
-    let mut verdict = verdict::of(&facts, &items);
-    if items.is_empty() && !facts.records.is_empty() {
+pub fn audit(view: &Audited, limit: usize) -> Document {
+    let Audited {
+        report,
+        examination: examined,
+        ..
+    } = view;
+    let mut verdict = verdict::of(examined, limit);
+    let attention = attention::section(examined, Severity::Exception, limit);
+    if attention.is_none() && !examined.changes.records.is_empty() {
         verdict
             .details
             .insert(0, "Nothing needs attention.".to_owned());
     }
-    if !table.rejected.is_empty() {
-        let rejected = counted(table.rejected.len(), "other change");
+    if !examined.changes.rejected.is_empty() {
+        let rejected = counted(examined.changes.rejected.len(), "other change");
         verdict
             .details
             .push(format!("Rejected, and not landed: {rejected}."));
     }
-    verdict.details.extend(verdict::not_checked(&facts));
+    verdict.details.extend(verdict::not_checked(examined));
 
-    let mut sections = Vec::from_iter(attention::section(items, limit));
-    sections.extend(changes::on_each_ref(&facts, &report.exceptions, limit));
+    let mut sections = Vec::from_iter(attention);
+    sections.extend(match examined.conclusions.commits {
+        Some(_) => commits::tables(&examined.conclusions),
+        None => changes::on_each_ref(examined, &report.exceptions, limit),
+    });
     sections.extend(changes::outside(
         "Approved, and not landed yet",
-        &table.waiting,
+        &examined.changes.waiting,
         limit,
     ));
-    sections.extend(changes::outside("Rejected changes", &table.rejected, limit));
+    sections.extend(changes::outside(
+        "Rejected changes",
+        &examined.changes.rejected,
+        limit,
+    ));
     sections.extend(details::sample(report));
     sections.extend(reviewers::section(report));
     sections.extend(authority::section(view));
     let limits = Block::Lines(report.not_shown.iter().map(ToString::to_string).collect());
     sections.extend(Section::of("What this report cannot prove", vec![limits]));
     Document {
-        title: match &view.repository {
+        title: match view
+            .repository
+            .address
+            .as_ref()
+            .or(view.repository.name.as_ref())
+        {
             Some(name) => format!("Audit report for the repository {name}"),
             None => "Audit report".to_owned(),
         },
-        scope: scope(report, &facts),
+        scope: scope(report, examined),
         verdict,
         sections,
     }
 }
 
 /// Returns the measures of the reviewers, after the verdict and any breach of the rules.
-pub fn only_reviewers(view: &ReportWithMerges) -> Document {
-    let mut items = attention::of(&Facts::of_audit(view));
-    items.retain(|it| it.severity != Severity::Exception);
-    let mut sections = Vec::from_iter(attention::section(items, SHOWN));
+pub fn only_reviewers(view: &Audited) -> Document {
+    let mut sections = Vec::from_iter(attention::section(
+        &view.examination,
+        Severity::Unknown,
+        SHOWN,
+    ));
     sections.extend(reviewers::section(&view.report));
     Document {
         sections,
-        ..audit(view, 0)
+        ..audit(view, SHOWN)
     }
 }
 
 /// Uses no clock, so that one ledger always gives the same report.
-fn scope(report: &Report, facts: &Facts<'_>) -> String {
+fn scope(report: &Report, examined: &Examination) -> String {
     let charters = report.charters.iter().map(|it| it.since.as_str());
-    let changes = facts.records.iter().map(|it| it.time.as_str());
+    let changes = examined.changes.records.iter().map(|it| it.time.as_str());
     let mut times = Vec::from_iter(charters.chain(changes));
     times.extend(
         report
@@ -87,15 +104,20 @@ fn scope(report: &Report, facts: &Facts<'_>) -> String {
     times.retain(|it| !it.is_empty());
     let first = day(times.iter().min().unwrap_or(&""));
     let last = day(times.iter().max().unwrap_or(&""));
+    // An open end must not lie beyond the other one.
+    let is_date = |end: &&str| end.contains('-');
+    let from = report.from.as_deref();
+    let to = report.to.as_deref();
     let only = report
         .name
         .as_ref()
         .map(|name| format!(", only {}", name.short()));
     format!(
-        "From {} to {} (UTC){}, in ledger {}.",
-        report.from.as_deref().unwrap_or(first),
-        report.to.as_deref().unwrap_or(last),
+        "From {} to {} (UTC){}, in ledger {}. Made by git-quorum {}.",
+        from.unwrap_or(to.filter(is_date).map_or(first, |to| to.min(first))),
+        to.unwrap_or(from.filter(is_date).map_or(last, |from| from.max(last))),
         only.unwrap_or_default(),
-        report.ledger.short()
+        report.ledger.short(),
+        env!("CARGO_PKG_VERSION")
     )
 }

@@ -2,49 +2,51 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::facts::{Extent, Facts};
 use crate::audit::{Backing, Location};
 use crate::charter::RefName;
-use crate::cli::report::document::{Item, Severity, Verdict};
+use crate::cli::report::document::{Severity, Verdict};
 use crate::cli::style::Role;
 use crate::cli::texts::records::stand_ins;
+use crate::client::Bounded;
+use crate::client::evidence::examination::{AuditVerdict, Examination, Extent};
+use crate::client::evidence::finding::FindingKind;
 use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::records::ChangeState;
-use crate::client::evidence::verify::{ViolationKind, ViolationView};
+use crate::client::evidence::violation::{ViolationKind, ViolationView};
 use crate::quote;
 use crate::wording::{counted, with_and, with_commas};
 
 /// How many refs a sentence names.
 const REFS_NAMED: usize = 3;
 
-/// `items` are all that need attention.
-pub fn of(facts: &Facts<'_>, items: &[Item]) -> Verdict {
-    let entries = counted(facts.entries, "signed entry");
-    let mut sentence = format!("{}. {entries} checked.", approvals(facts));
+/// The first `limit` notes stand here, because they need no attention.
+pub fn of(examined: &Examination, limit: usize) -> Verdict {
+    let entries = counted(examined.entries, "signed entry");
+    let mut sentence = format!("{}. {entries} checked.", approvals(examined));
     let mut details = Vec::new();
-    let worst = facts
+    let worst = examined
         .violations
         .iter()
-        .min_by_key(|it| facts.severity_of(it));
+        .min_by_key(|it| examined.kind_of(it) != FindingKind::Violation);
     if let Some(violation) = worst {
         details.push(format!("According to the ledger, {sentence}"));
-        sentence = failure(facts, violation);
+        sentence = failure(examined, violation);
     }
-    let (role, word) = match worst.map(|it| facts.severity_of(it)) {
-        Some(Severity::Breach) => (Role::Bad, "FAILED"),
-        Some(_) => (Role::Pending, "Not verified"),
-        None if !facts.is_pinned => (Role::Pending, "Unconfirmed"),
-        None if facts.records.is_empty() && facts.extent != Extent::None => {
-            (Role::Pending, "Nothing verified")
-        }
-        None if !items.is_empty() => (Role::Pending, "Verified, with exceptions"),
-        None => (Role::Good, "Verified"),
+    let verdict = examined.conclusions.verdict;
+    let role = match verdict {
+        AuditVerdict::Verified => Role::Good,
+        AuditVerdict::Failed => Role::Bad,
+        _ => Role::Pending,
     };
-    if facts.records.is_empty() && facts.extent == Extent::All && !facts.values.is_empty() {
+    if examined.changes.records.is_empty()
+        && examined.extent == Extent::All
+        && !examined.values.is_empty()
+    {
         details
             .push("The ledger vouches for no commit before the first approved change.".to_owned());
     }
-    let overridden = facts
+    let overridden = examined
+        .changes
         .records
         .iter()
         .filter(|it| !stand_ins(it).is_empty())
@@ -53,39 +55,60 @@ pub fn of(facts: &Facts<'_>, items: &[Item]) -> Verdict {
         let changes = counted(overridden, "other change");
         details.push(format!("An owner or a maintainer approved {changes} in place of reviewers, which the rules allow."));
     }
-    details.extend(concerns(facts, items));
-    let outvoted = facts.records.iter().filter(|it| it.is_outvoted()).count();
+    details.extend(concerns(examined));
+    let outvoted = examined
+        .changes
+        .records
+        .iter()
+        .filter(|it| it.is_outvoted())
+        .count();
     if outvoted > 0 {
         let changes = counted(outvoted, "change");
         details.push(format!(
             "For {changes}, the quorum outvoted a rejection, which the rules allow."
         ));
     }
+    let notes = examined
+        .conclusions
+        .findings
+        .iter()
+        .filter(|it| it.severity == Severity::Note);
+    let Bounded { shown, more } = Bounded::first(notes.collect(), limit);
+    details.extend(
+        shown
+            .iter()
+            .map(|it| format!("{}: {}.", it.label, it.text.trim_end_matches('.'))),
+    );
+    if more > 0 {
+        details.push(format!("… and {more} more, which --all lists."));
+    }
     Verdict {
         role,
-        word,
+        word: verdict.words(),
         sentence,
         details,
     }
 }
 
 /// Says how many changes a quorum approved. Has no full stop.
-fn approvals(facts: &Facts<'_>) -> String {
-    let place = match facts.extent {
-        Extent::All => refs(facts),
-        Extent::Period => format!("{} in this period", refs(facts)),
-        Extent::None => return format!("the decisions about {} are listed below", refs(facts)),
+fn approvals(examined: &Examination) -> String {
+    let place = match examined.extent {
+        Extent::All => refs(examined),
+        Extent::Period => format!("{} in this period", refs(examined)),
+        Extent::None => return format!("the decisions about {} are listed below", refs(examined)),
     };
-    let mut changes = Vec::from_iter(facts.records);
-    changes.retain(|it| it.state != ChangeState::Missing && !facts.freshness.may_lack(it));
+    let changes = Vec::from_iter(examined.arrived());
     let total = changes.len();
     let approved = changes
         .iter()
         .filter(|it| it.state != ChangeState::Gap && stand_ins(it).is_empty())
         .count();
     // What came in past the gate has no record, so these would not be all changes.
-    let is_complete =
-        facts.violations.is_empty() && facts.moves.is_empty() && facts.early_commits.is_empty();
+    let is_complete = !examined
+        .conclusions
+        .findings
+        .iter()
+        .any(|it| it.fails || it.kind.is_about_unapproved_commits());
     let share = match total {
         0 => return format!("no approved change has landed on {place}"),
         _ if approved < total => format!("{approved} of {}", counted(total, "change")),
@@ -96,23 +119,27 @@ fn approvals(facts: &Facts<'_>) -> String {
     format!("a quorum approved {share} on {place}")
 }
 
-/// Names the refs, each with the value that was checked. A remote's value counts before a local one.
-fn refs(facts: &Facts<'_>) -> String {
-    let mut all = BTreeMap::from_iter(facts.records.iter().map(|it| (&it.name, None)));
-    let mut values = Vec::from_iter(facts.values);
-    values.sort_by_key(|it| (it.place != Location::Here, it.landed));
-    all.extend(values.iter().map(|it| (&it.name, it.value)));
-    all.extend(
-        facts
-            .branches
-            .iter()
-            .filter(|it| !it.has_ended)
-            .map(|it| (&it.name, it.at.or(it.value))),
-    );
+/// Names the refs that have changes, each with the value of its account. Without any change, it
+/// names all that were looked at.
+fn refs(examined: &Examination) -> String {
+    let mut all = BTreeMap::from_iter(examined.arrived().map(|it| (&it.name, None)));
+    if all.is_empty() {
+        all.extend(examined.values.iter().map(|it| (&it.name, it.value)));
+        all.extend(examined.branches.iter().map(|it| (&it.name, it.value)));
+    }
+    for account in examined
+        .conclusions
+        .accounts
+        .iter()
+        .filter(|it| it.is_protected)
+    {
+        all.entry(&account.name)
+            .and_modify(|value| *value = account.value);
+    }
     match all.len() {
         0 => "a protected ref".to_owned(),
         1..=REFS_NAMED => with_and(all.iter().map(|(name, value)| match value {
-            Some(value) if facts.violations.is_empty() => {
+            Some(value) if examined.violations.is_empty() => {
                 format!("{} ({})", name.short(), value.short())
             }
             _ => name.short().to_owned(),
@@ -121,16 +148,20 @@ fn refs(facts: &Facts<'_>) -> String {
     }
 }
 
-fn failure(facts: &Facts<'_>, violation: &ViolationView) -> String {
+fn failure(examined: &Examination, violation: &ViolationView) -> String {
     let name = violation.name.as_ref().map_or("a ref", RefName::short);
     match violation.kind {
         ViolationKind::NotBacked => match violation.value {
             None => format!("{name} is gone, and no quorum approved its deletion."),
-            Some(value) if facts.freshness.may_explain(violation) => format!(
+            Some(value) if violation.is_inside_decision() => format!(
+                "{} is approved, but no decision ends there. That accuses nobody.",
+                value.short()
+            ),
+            Some(value) if examined.freshness.may_explain(violation) => format!(
                 "this copy of the ledger may be old, and does not cover {name} at {}.",
                 value.short()
             ),
-            Some(_) if has_new_commits(facts, violation) => {
+            Some(_) if has_new_commits(examined, violation) => {
                 format!("{name} has commits that no quorum approved.")
             }
             Some(value) => format!(
@@ -152,11 +183,11 @@ fn failure(facts: &Facts<'_>, violation: &ViolationView) -> String {
 }
 
 /// A commit that the caller names with `--at` need not be on the ref at all.
-fn has_new_commits(facts: &Facts<'_>, violation: &ViolationView) -> bool {
-    if let Some(branch) = facts.branch_of(violation) {
+fn has_new_commits(examined: &Examination, violation: &ViolationView) -> bool {
+    if let Some(branch) = examined.branch_of(violation) {
         return branch.at.is_none();
     }
-    let is_named = facts
+    let is_named = examined
         .values
         .iter()
         .any(|it| matches!(it.place, Location::Named(_)));
@@ -167,10 +198,15 @@ fn has_new_commits(facts: &Facts<'_>, violation: &ViolationView) -> bool {
             .is_some_and(|it| !it.commits.shown.is_empty())
 }
 
-/// Counts the items by their labels, and the known defects.
-fn concerns(facts: &Facts<'_>, items: &[Item]) -> Option<String> {
+/// Counts the findings by their labels, and the known defects.
+fn concerns(examined: &Examination) -> Option<String> {
     let mut counts: BTreeMap<_, usize> = BTreeMap::new();
-    for item in items {
+    for item in examined
+        .conclusions
+        .findings
+        .iter()
+        .filter(|it| it.severity != Severity::Note)
+    {
         *counts.entry((item.severity, item.label)).or_default() += 1;
     }
     if counts.is_empty() {
@@ -178,7 +214,8 @@ fn concerns(facts: &Facts<'_>, items: &[Item]) -> Option<String> {
     }
     // Each commit of a rebased request can be a gap with the same defects.
     let defects = BTreeMap::from_iter(
-        facts
+        examined
+            .changes
             .records
             .iter()
             .map(|it| (it.change_id, it.defects().len())),
@@ -198,23 +235,23 @@ fn concerns(facts: &Facts<'_>, items: &[Item]) -> Option<String> {
 }
 
 /// Says what the verdict has not looked at.
-pub fn not_checked(facts: &Facts<'_>) -> Option<String> {
+pub fn not_checked(examined: &Examination) -> Option<String> {
     let mut own = BTreeSet::from_iter(
-        facts
+        examined
             .branches
             .iter()
             .filter(|it| it.local.is_some())
             .map(|it| &it.name),
     );
     let mut undecided = BTreeSet::new();
-    for value in facts.values {
+    for value in &examined.values {
         if value.backing == Backing::NothingDecided {
             undecided.insert(&value.name);
-        } else if value.backing == Backing::NotBacked && facts.violations.is_empty() {
+        } else if value.backing == Backing::NotBacked && examined.violations.is_empty() {
             own.insert(&value.name);
         }
     }
-    for record in facts.records {
+    for record in &examined.changes.records {
         undecided.remove(&record.name);
     }
     let names = |refs: BTreeSet<&RefName>| {
@@ -230,7 +267,16 @@ pub fn not_checked(facts: &Facts<'_>) -> Option<String> {
             names(undecided)
         ));
     }
-    omissions(omitted, facts.freshness, facts.is_pinned)
+    let ended = examined
+        .conclusions
+        .accounts
+        .iter()
+        .filter(|it| !it.is_protected);
+    let ended = BTreeSet::from_iter(ended.map(|it| &it.name));
+    if !ended.is_empty() {
+        omitted.push(format!("{} since the end of its protection", names(ended)));
+    }
+    omissions(omitted, &examined.freshness, examined.is_pinned)
 }
 
 /// Lists what a command has `omitted`, and what this copy of the ledger leaves open.

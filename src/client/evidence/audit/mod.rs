@@ -3,38 +3,34 @@
 
 pub(crate) mod charters;
 pub(crate) mod panels;
-mod period;
 mod questions;
 pub mod report;
-mod repository;
+pub(crate) mod repository;
 mod rows;
 pub(crate) mod table;
 
 use std::collections::{BTreeSet, HashMap};
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
-use super::earlier::{EarlierLedger, Predecessor, earlier_ledgers};
-use super::early_commits::{EarlyCommits, early_commits};
+use super::earlier::Predecessor;
+use super::examination::Examination;
+use super::examine::{Material, examine};
 use super::fault::FaultView;
-use super::freshness::Freshness;
-use super::merges::branch::BranchView;
-use super::merges::commits::MergeView;
+use super::finding::{AuditFinding, FindingKind};
 use super::merges::report::ForgeReport;
+use super::selection::Selection;
 use super::unexplained::unexplained_moves;
-use super::verify::audited_values;
-use super::violation::note_on_published_copy;
-use super::violation::{verify_with_progress, view_violation};
+use super::values::audited_values;
+use super::violation::{note_on_published_copy, verify_with_progress};
 use crate::analysis::flow::Flow;
 use crate::analysis::reviewers::reviewers;
 use crate::audit::Strictness;
 use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
-use crate::charter::{MemberKind, RefName};
+use crate::charter::{MemberKind, MemberName};
 use crate::client::answer::Answer;
 use crate::client::changes::proposal::ProposalState;
 use crate::client::error::Result;
+use crate::client::session::published::Refresh;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Context, NextStep, Note};
@@ -42,17 +38,15 @@ use crate::consensus::{Subject, Tally};
 use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::time::rfc3339;
-use charters::Powers;
+
 pub(crate) use charters::charter_periods;
-use period::{Moment, Moments, Period};
+
 use questions::{approval_matrix, delays, exceptions};
 use report::Question::AgentsOnly;
-use report::{
-    DecisionRow, LaneEnd, Population, Report, Sample, SubjectCount, Undecided, UnexplainedMove,
-    changes,
-};
+use report::{DecisionRow, LaneEnd, Population, Report, Sample, SubjectCount, Undecided, changes};
+use repository::Repository;
 use rows::{RowMaker, carrying_batch, decided, was_brought};
-use table::{MergeTable, Selection};
+use table::MergeTable;
 
 /// What to report.
 #[derive(Debug, Clone, Default)]
@@ -74,7 +68,7 @@ const NOT_SHOWN: [&str; 4] = [
     "An approval shows that a key signed. It does not show who held the key, or read the change.",
     "Times, branches, co-authors, test logs and the kinds of members are their signers' claims.",
     "A server can hide entries from a clone. Only a comparison with another copy shows that.",
-    "It misses unprotected branches, older history, and a push that was undone before any sync.",
+    "It misses unprotected branches, and a bypass that was undone or approved before members saw it.",
 ];
 
 /// The caveat that the report adds if nobody vouched for the ledger id.
@@ -95,51 +89,17 @@ const FORGE_NOT_SHOWN: [&str; 2] = [
     "Only the files after each merge are verified, and not messages or the commits in a request.",
 ];
 
-/// What this clone knows about the decisions of a period, and about what a forge has merged.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct ReportWithMerges {
-    #[serde(flatten)]
+/// An examination, with the tables that only the audit has.
+#[derive(Debug, Clone)]
+pub(crate) struct Audited {
+    pub examination: Examination,
+    /// The decisions and the charters.
     pub report: Report,
-    #[serde(flatten)]
     pub forge: ForgeReport,
-    #[serde(flatten)]
     pub table: MergeTable,
-    /// The ledgers that this one continues, the latest first. Absent if there are none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub earlier_ledgers: Vec<EarlierLedger>,
-    /// The name of the repository. JSON lacks it, so that all clones give the same bytes.
-    #[serde(skip)]
-    pub repository: Option<String>,
-    #[serde(skip)]
-    pub freshness: Freshness,
-    #[serde(skip)]
-    pub early_commits: EarlyCommits,
-    /// What each charter means for authority.
-    #[serde(skip)]
-    pub powers: HashMap<EntryId, Powers>,
-    /// Whether `table` was read from the ledger.
-    #[serde(skip)]
-    pub has_records: bool,
-}
-
-impl ReportWithMerges {
-    pub fn without_records(report: Report) -> Self {
-        let approvals = report.matrix.iter().map(Into::into).collect();
-        Self {
-            report,
-            forge: ForgeReport::default(),
-            table: MergeTable {
-                approvals,
-                ..MergeTable::default()
-            },
-            earlier_ledgers: Vec::new(),
-            repository: None,
-            freshness: Freshness::default(),
-            powers: HashMap::new(),
-            early_commits: EarlyCommits::new(),
-            has_records: false,
-        }
-    }
+    pub repository: Repository,
+    /// The members that can approve in place of a quorum, by charter.
+    pub overriders: HashMap<EntryId, Vec<MemberName>>,
 }
 
 /// Which ledger a report is about, and what it adds to an [`Audit`].
@@ -151,6 +111,9 @@ pub(crate) struct Scope {
     pub earlier: Option<String>,
     /// Whether to measure the reviewers.
     pub reviewers: bool,
+    /// Whether to list every commit.
+    pub commits: bool,
+    pub fetched: Refresh,
 }
 
 /// Makes the report. A violation is a part of the report, not a negative result. The open gaps of a
@@ -175,23 +138,32 @@ pub(crate) fn audit_with_merges(
     context: &Context,
     request: &Audit,
     scope: &Scope,
-) -> Result<Answer<ReportWithMerges>> {
+) -> Result<Answer<Audited>> {
     let latest = Session::open_named(repo, context, scope.genesis.as_deref())?;
     let earlier = match &scope.earlier {
         Some(typed) => Some(Predecessor::find(&latest, typed)?),
         None => None,
     };
     let session = earlier.as_ref().map_or(&latest, |it| &it.session);
-    let mut view = report_on(&latest, earlier.as_ref(), request)?;
+    let name = request
+        .name
+        .as_deref()
+        .map(|it| choose_ref(session, Some(it)))
+        .transpose()?;
+    let selection = Selection::new(
+        session,
+        BTreeSet::from_iter(name),
+        request.from.as_deref(),
+        request.to.as_deref(),
+    )?;
+    let mut view = report_on(&latest, earlier.as_ref(), &selection, request, scope)?;
     if scope.reviewers {
-        add_reviewers(session, request, &mut view.report)?;
+        add_reviewers(&selection, &mut view.report);
     }
     let violations = &view.report.violations;
     let mut notes = Vec::from_iter(session.note_on_earlier_ledger()?);
     notes.extend(latest.notes_on_forge()?);
-    if let (Some(from), Some(to)) = (request.from.as_deref(), request.to.as_deref())
-        && Period::read(&Moments::new(&session.loaded.tally), Some(from), Some(to))?.is_reversed()
-    {
+    if selection.period.is_reversed() {
         notes.push(Note::ToDo(
             "The period is empty, because --from is after --to. Swap them.".to_owned(),
         ));
@@ -208,25 +180,28 @@ pub(crate) fn audit_with_merges(
     let next = next.or((!violations.is_empty()).then_some(verify));
     Ok(Answer::yes(view)
         .next(next)
-        .notes(latest.notes)
+        .notes(latest.notes.clone())
         .notes(notes))
 }
 
-fn add_reviewers(session: &Session, request: &Audit, report: &mut Report) -> Result<()> {
-    let moments = Moments::new(&session.loaded.tally);
-    let period = Period::read(&moments, request.from.as_deref(), request.to.as_deref())?;
-    let records = review_records(&session.loaded, |change, name| {
-        report.name.as_ref().is_none_or(|asked| asked == name)
-            && belongs_to(&period, moments.of_entry(change))
+fn add_reviewers(selection: &Selection<'_>, report: &mut Report) {
+    let records = review_records(&selection.session.loaded, |change, name| {
+        selection.has_ref(name) && selection.has_proposal(change)
     });
     report.reviewers = Some(reviewers(&records));
     report.not_shown.push(REVIEWERS_NOT_SHOWN);
-    Ok(())
 }
 
-/// Makes the report of a ledger that was read afresh.
-pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<ReportWithMerges> {
-    report_on(session, None, request)
+/// Makes the whole report of a ledger that was read afresh.
+pub(crate) fn report_of(session: &Session) -> Result<Audited> {
+    let selection = Selection::new(session, BTreeSet::new(), None, None)?;
+    report_on(
+        session,
+        None,
+        &selection,
+        &Audit::default(),
+        &Scope::default(),
+    )
 }
 
 /// Makes the report of the `latest` ledger, or of an `earlier` one up to its handover. Only the
@@ -234,17 +209,15 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<ReportWith
 fn report_on(
     latest: &Session,
     earlier: Option<&Predecessor>,
+    selection: &Selection<'_>,
     request: &Audit,
-) -> Result<ReportWithMerges> {
-    let session = earlier.map_or(latest, |it| &it.session);
+    scope: &Scope,
+) -> Result<Audited> {
+    let session = selection.session;
     session.check_complete()?;
-    let name = match &request.name {
-        Some(asked) => Some(choose_ref(session, Some(asked))?),
-        None => None,
-    };
+    let name = selection.names.first().cloned();
     let tally = &session.loaded.tally;
-    let moments = Moments::new(tally);
-    let period = Period::read(&moments, request.from.as_deref(), request.to.as_deref())?;
+
     // The whole ledger and all known values, as `verify` checks them without arguments.
     let kept = session.kept_remotes(&session.loaded.tips)?;
     let refs = match earlier {
@@ -253,7 +226,26 @@ fn report_on(
     };
     let verified = verify_with_progress(session, refs, Strictness::default());
 
-    let all = decided(tally, &moments, &verified.decisions);
+    // A ref in direct mode can inherit from any branch.
+    let walked = ForgeReport::of(
+        latest,
+        name.as_ref().filter(|it| tally.period(it).is_some()),
+    )?;
+    // No fetch can add to what an earlier ledger had at its handover.
+    let fetched = Refresh {
+        has_fetched: scope.fetched.has_fetched || earlier.is_some(),
+        ..scope.fetched.clone()
+    };
+    let material = Material {
+        verification: &verified,
+        branches: walked.forge_branches,
+        fetched: &fetched,
+        is_at_commit: false,
+        lists_commits: scope.commits,
+    };
+    let mut examination = examine(selection, material)?;
+
+    let all = decided(tally, &selection.moments, &verified.decisions);
     let unexplained = unexplained_moves(session)?;
     let maker = RowMaker::new(session, &verified, &unexplained, request.certificates);
     let is_asked = |subject: &Subject| name.is_none() || subject.ref_name() == name.as_ref();
@@ -263,29 +255,26 @@ fn report_on(
         let proposal = tally.proposal(found.proposal);
         if !proposal.is_some_and(|proposal| is_asked(&proposal.slot.subject)) {
             other_refs += 1;
-        } else if !belongs_to(&period, found.moment) {
+        } else if !selection.has_entry(found.proposal) {
             outside_period += 1;
         } else if let Some(row) = maker.row(place.saturating_add(1), found) {
             rows.push(row);
         }
     }
 
-    let mut forge = ForgeReport::of(latest, name.as_ref())?;
+    let mut forge = ForgeReport {
+        forge_branches: examination.branches.clone(),
+        clearances: Vec::new(),
+    };
     mark_merged(&mut rows, &forge);
     let listed: Vec<_> = rows.iter().map(|row| row.dossier.proposal).collect();
-    forge.keep_decisions(session, &listed, |merge| {
-        moment_of_merge(session, &moments, merge).is_some_and(|it| period.contains(it))
-    });
-    let selection = Selection {
-        period: &period,
-        moments: &moments,
-        name: name.as_ref(),
-    };
-    let table = MergeTable::of(session, &rows, &verified.refs, &forge, &selection)?;
-    table.excuse_unmerged(tally, &mut rows);
+    forge.keep_decisions(session, &listed, |merge| selection.has_merge(merge));
+    table::sort_records(&mut examination.changes.records, &rows);
+    let table = MergeTable::of(session, &rows, &examination.changes)?;
+    table::excuse_unmerged(tally, &examination.changes, &mut rows);
 
     let undecided = undecided(session, |id, subject| {
-        is_asked(subject) && belongs_to(&period, moments.of_entry(id))
+        is_asked(subject) && selection.has_proposal(id)
     })?;
     let changes: Vec<_> = changes(&rows).map(|row| row.dossier.proposal).collect();
     let sample = request.sample.as_ref().map(|(size, seed)| Sample {
@@ -293,20 +282,15 @@ fn report_on(
         of: changes.len(),
         drawn: draw(&changes, *size, seed),
     });
-    let is_about = |other: &RefName| name.as_ref().is_none_or(|name| name == other);
-    let violations = verified
-        .violations
-        .iter()
-        .map(|it| view_violation(session, it))
-        .chain(forge.forge_branches.iter().flat_map(BranchView::violations));
     let mut population = population(tally, &rows, outside_period, other_refs);
-    for moved in unexplained {
-        if is_about(&moved.name) && reaches_into(&period, session, &moments, &moved) {
-            population.unexplained.push(moved);
-        }
+    population.unexplained.clone_from(&examination.moves);
+    population.values.clone_from(&examination.values);
+    if !population.is_complete {
+        let mut findings = std::mem::take(&mut examination.conclusions.findings);
+        let text = "the counts of decisions do not add up, so this report may lack some";
+        findings.push(AuditFinding::new(FindingKind::Missing, text.to_owned()));
+        examination.conclude(findings);
     }
-    let values = verified.refs.iter().filter(|value| is_about(&value.name));
-    population.values = values.cloned().collect();
     let (_, charter) = session.charter()?;
     let exceptions = exceptions(&rows, charter.version().has_policy);
     let mut not_shown = Vec::new();
@@ -330,9 +314,7 @@ fn report_on(
         from: request.from.clone(),
         to: request.to.clone(),
         population,
-        violations: violations
-            .filter(|found| found.name.as_ref().is_none_or(is_about))
-            .collect(),
+        violations: examination.violations.clone(),
         faults: verified.faults.iter().map(FaultView::new).collect(),
         exceptions,
         undecided,
@@ -346,25 +328,13 @@ fn report_on(
         not_shown,
         name,
     };
-    let freshness = match earlier {
-        Some(_) => Freshness::default(),
-        None => Freshness::of(
-            session,
-            &verified.refs,
-            &forge.forge_branches,
-            &table.records,
-        )?,
-    };
-    Ok(ReportWithMerges {
-        early_commits: early_commits(session, &report.population.values)?,
+    Ok(Audited {
+        examination,
         report,
         forge,
         table,
-        earlier_ledgers: earlier_ledgers(session)?,
-        repository: repository::name_of(session)?,
-        freshness,
-        powers: charters::powers(tally),
-        has_records: true,
+        repository: Repository::of(session)?,
+        overriders: charters::overriders(tally),
     })
 }
 
@@ -378,20 +348,6 @@ fn mark_merged(rows: &mut [DecisionRow], forge: &ForgeReport) {
             row.commits = merge.intermediate.len() + 1;
         }
     }
-}
-
-/// Returns when a request was merged, which can be long after its clearance. `None` if its commit
-/// names no valid time. Then the clearance alone places it in a period.
-fn moment_of_merge(session: &Session, moments: &Moments<'_>, merge: &MergeView) -> Option<Moment> {
-    let cleared = moments.of_decision(merge.proposal)?;
-    let committed = session.loaded.objects().commit_time(merge.commit).ok()?;
-    let time = cleared.time.max(committed);
-    Some(Moment { time, ..cleared })
-}
-
-/// A decision without a moment cannot be placed, so it belongs to every period.
-fn belongs_to(period: &Period, moment: Option<Moment>) -> bool {
-    moment.is_none_or(|moment| period.contains(moment))
 }
 
 /// Counts what the ledger has, apart from the list of rows. Lists no values and no moves.
@@ -440,28 +396,6 @@ fn population(
         values: Vec::new(),
         unexplained: Vec::new(),
     }
-}
-
-/// Returns whether a move can have lasted into the period.
-///
-/// Nothing records the push. It came before the next decision, and after both the decision before
-/// it and the time that its commit claims. So no claim hides it from the next decision's period.
-fn reaches_into(
-    period: &Period,
-    session: &Session,
-    moments: &Moments<'_>,
-    moved: &UnexplainedMove,
-) -> bool {
-    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    let Some(end) = moments.of_decision(moved.before) else {
-        return true;
-    };
-    let base = tally.ref_change(moved.before).map(|change| change.base);
-    let decided = base.and_then(|id| Some(moments.of_decision(id)?.time));
-    // Without the time of the commit, the move can date back to the decision before it.
-    let committed = moved.found.and_then(|it| objects.commit_time(it).ok());
-    let time = decided.max(committed).unwrap_or(end.time).min(end.time);
-    period.overlaps(Moment { time, ..end }, end)
 }
 
 /// Lists proposals that were not decided, the earliest first. Leaves out those whose change was

@@ -14,7 +14,7 @@ use crate::client::changes::proposal::ProposalState;
 use crate::client::evidence::decision_record::{Dossier, Signer};
 use crate::client::evidence::fault::FaultView;
 pub use crate::client::evidence::unexplained::UnexplainedMove;
-use crate::client::evidence::verify::ViolationView;
+use crate::client::evidence::violation::ViolationView;
 use crate::consensus::Subject;
 use crate::id::EntryId;
 

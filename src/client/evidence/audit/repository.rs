@@ -5,18 +5,41 @@ use crate::client::session::service::has_service;
 use crate::client::session::{Session, usual_remote};
 use crate::repo::public_address;
 
-/// Names the forge or the server, or else this repository's directory.
-pub(super) fn name_of(session: &Session) -> Result<Option<String>> {
-    let repo = &session.repo;
-    let remote = if has_service(repo) {
-        session.forge_remote()?
-    } else {
-        usual_remote(repo)?
-    };
-    Ok(match remote {
-        Some(remote) => short_name(&repo.fetch_address(&remote)?),
-        None => short_name(&repo.work_dir().to_string_lossy()),
-    })
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Repository {
+    /// Names the forge or the server, or else this repository's directory.
+    pub name: Option<String>,
+    /// Without secrets. `None` for a directory of this machine.
+    pub address: Option<String>,
+}
+
+impl Repository {
+    pub(super) fn of(session: &Session) -> Result<Self> {
+        let repo = &session.repo;
+        let remote = if has_service(repo) {
+            session.forge_remote()?
+        } else {
+            usual_remote(repo)?
+        };
+        let address = match remote {
+            Some(remote) => public_address(&repo.fetch_address(&remote)?),
+            None => repo.work_dir().to_string_lossy().into_owned(),
+        };
+        let public = address
+            .split(['?', '#'])
+            .next()
+            .filter(|it| is_on_network(it));
+        Ok(Self {
+            name: short_name(&address),
+            address: public.map(str::to_owned),
+        })
+    }
+}
+
+fn is_on_network(address: &str) -> bool {
+    address
+        .split_once(':')
+        .is_some_and(|(start, _)| start != "file" && !start.contains('/'))
 }
 
 /// Keeps `OWNER/NAME` of an address, and the last part of a path. Reports get passed on, and the
@@ -30,7 +53,7 @@ fn short_name(address: &str) -> Option<String> {
         .filter(|it| !matches!(*it, "" | "."));
     let name = parts.next()?;
     Some(match parts.next() {
-        Some(owner) if address.contains(':') && !address.starts_with("file:") => {
+        Some(owner) if is_on_network(&address) => {
             format!("{owner}/{name}")
         }
         _ => name.to_owned(),

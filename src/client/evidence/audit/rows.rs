@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use super::period::{Moment, Moments};
 use super::questions::{Suspects, questions_about};
 use super::report::{DecisionRow, Question, UnexplainedMove};
 use crate::audit::weakening::{weakenings, weakens_policy};
@@ -11,9 +10,10 @@ use crate::charter::{Charter, MemberName};
 use crate::client::evidence::certificate::certificate_text;
 use crate::client::evidence::decision_record::dossier;
 use crate::client::evidence::fault::convicted;
+use crate::client::evidence::period::Moments;
 use crate::client::evidence::records::landings::landings;
 use crate::client::evidence::records::record::ChangeState;
-use crate::client::evidence::verify::problem_of;
+use crate::client::evidence::violation::problem_of;
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::EntryId;
@@ -25,8 +25,6 @@ pub(super) struct Decided<'a> {
     pub proposal: EntryId,
     /// The decision, which is the batch for a part of one.
     decision: &'a DecisionAudit,
-    /// When it was decided.
-    pub moment: Option<Moment>,
 }
 
 /// Returns the decided batch that carries a proposal. Returns `None` for a proposal that was decided
@@ -56,7 +54,7 @@ pub(super) fn decided<'a>(
     }
     all.sort_by_key(|(moment, decision)| (*moment, decision.proposal));
     let mut listed = Vec::new();
-    for (moment, decision) in all {
+    for (_, decision) in all {
         let batch = decision.proposal;
         let mut proposals = vec![batch];
         for part in tally.parts(batch) {
@@ -64,11 +62,11 @@ pub(super) fn decided<'a>(
                 proposals.push(*part);
             }
         }
-        listed.extend(proposals.into_iter().map(|proposal| Decided {
-            proposal,
-            decision,
-            moment,
-        }));
+        listed.extend(
+            proposals
+                .into_iter()
+                .map(|proposal| Decided { proposal, decision }),
+        );
     }
     listed
 }

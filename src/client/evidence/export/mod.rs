@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::audit::report::{CharterPeriod, Question, Report};
-use super::audit::{Audit, ReportWithMerges, report_of};
+use super::audit::{Audited, report_of};
 use super::certificate::certificate_text;
 use super::merges::report::ForgeReport;
 use crate::charter::Charter;
@@ -98,7 +98,7 @@ struct Manifest<'a> {
 /// A certificate has a signature for each key. No key occurs twice in a charter, because
 /// [`Charter`] cannot hold such a list.
 pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Answer<Exported>> {
-    let documents = |view: &ReportWithMerges, charters: &[CharterRecord]| {
+    let documents = |view: &Audited, charters: &[CharterRecord]| {
         (request.documents)(&Evidence {
             report: view.report.clone(),
             charters: charters.to_vec(),
@@ -112,12 +112,12 @@ pub(crate) fn export_with_merges(
     repo: Repo,
     context: &Context,
     directory: &Path,
-    documents: impl Fn(&ReportWithMerges, &[CharterRecord]) -> Result<Vec<Document>>,
+    documents: impl Fn(&Audited, &[CharterRecord]) -> Result<Vec<Document>>,
 ) -> Result<Answer<Exported>> {
     check_whole(&repo)?;
     let mut folder = NewDirectory::begin(directory)?;
     let session = Session::open_afresh(repo, context, None)?;
-    let audited = report_of(&session, &Audit::default())?;
+    let audited = report_of(&session)?;
     let report = &audited.report;
     let mut refs = refs_of(&session, report)?;
     add_forge_refs(&session, &audited.forge, &mut refs)?;

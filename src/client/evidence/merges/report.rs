@@ -42,9 +42,20 @@ pub(crate) struct ClearanceView {
 impl ForgeReport {
     /// Walks each period of one ref, or of all refs.
     pub fn of(session: &Session, asked: Option<&RefName>) -> Result<Self> {
+        Self::around(session, Vec::new(), |name| {
+            asked.is_none_or(|it| it == name)
+        })
+    }
+
+    /// Adds to the `present` periods that are walked already all other periods of the wanted refs.
+    pub fn around(
+        session: &Session,
+        present: Vec<BranchView>,
+        is_wanted: impl Fn(&RefName) -> bool,
+    ) -> Result<Self> {
         let tally = &session.loaded.tally;
         let mut names = forge_branch_names(tally);
-        names.retain(|name| asked.is_none_or(|asked| asked == *name));
+        names.retain(|name| is_wanted(name));
         let mut report = Self::default();
         for name in names {
             let found = session.forge_value(name)?;
@@ -53,12 +64,15 @@ impl ForgeReport {
                 let view = BranchView::of_earlier(session, &walk, &found)?;
                 report.forge_branches.push(view);
             }
-            if let Some(period) = tally.period(name) {
+            if let Some(period) = tally.period(name)
+                && present.iter().all(|it| it.name != *name)
+            {
                 let walk = walk_afresh(session, &period, found.value)?;
                 let view = BranchView::of(session, &walk, &found, None, usize::MAX)?;
                 report.forge_branches.push(view);
             }
         }
+        report.forge_branches.extend(present);
         Ok(report)
     }
 

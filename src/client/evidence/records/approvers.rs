@@ -187,7 +187,10 @@ fn own_approvals(dossier: &Dossier) -> Vec<&ReviewFact> {
 }
 
 /// Returns `None` for a request from an account that the charter links to no member.
-fn author_as_member<'a>(tally: &'a Tally, dossier: &'a Dossier) -> Option<&'a MemberName> {
+pub(super) fn author_as_member<'a>(
+    tally: &'a Tally,
+    dossier: &'a Dossier,
+) -> Option<&'a MemberName> {
     let Some(request) = tally.named_request(dossier.proposal) else {
         return Some(&dossier.proposer.name);
     };

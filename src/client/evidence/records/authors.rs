@@ -53,6 +53,24 @@ pub(super) fn add_author(
     };
 }
 
+/// Returns the author that the commit of a record names. A tool is the author of a renewal's merge,
+/// so the first version counts if it is here.
+pub(super) fn git_author(
+    tally: &Tally,
+    commits: &dyn Commits,
+    record: &ChangeRecord,
+) -> Option<String> {
+    let proposed = match record.change_id {
+        Some(id) if !tally.is_for_forge(id) => tally.ref_change(id)?.to,
+        _ => None,
+    };
+    let head = proposed
+        .into_iter()
+        .chain(record.commit)
+        .find_map(|it| commits.head(it).ok())?;
+    Some(head.author)
+}
+
 /// Returns the names in the trailers of the commits that a record stands for.
 pub(super) fn co_authors(
     tally: &Tally,

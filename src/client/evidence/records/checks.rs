@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
 use crate::charter::MemberName;
 use crate::client::evidence::decision_record::{CheckFact, Dossier};
-use crate::client::session::witnesses::Witnesses;
+use crate::client::session::witnesses::{Claim, Witnesses};
 use crate::consensus::{ConditionKind, Tally, head_of_report};
 use crate::id::Oid;
 use crate::ledger::Statement;
@@ -27,6 +27,9 @@ pub struct CheckRecord {
     /// The same for the runs that the forge skipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub skipped_runs: Option<String>,
+    /// Who waived it, with their sources apart.
+    #[serde(skip)]
+    pub(crate) waived_by: Vec<Claim>,
 }
 
 /// How a check ended.
@@ -72,12 +75,13 @@ pub(super) fn checks_of(tally: &Tally, dossier: &Dossier, head: Option<Oid>) -> 
         {
             let mut reports = Vec::from_iter(&dossier.checks);
             reports.retain(|it| it.name == name && applies(tally, it, head) == Some(true));
-            let outcome = outcome(&witnesses, &reports);
+            let (outcome, waived_by) = outcome(&witnesses, &reports);
             let mut record = CheckRecord {
                 name,
                 outcome,
                 passed_runs: None,
                 skipped_runs: None,
+                waived_by,
             };
             if matches!(record.outcome, CheckOutcome::Passed) {
                 add_runs(&mut record, &witnesses, &reports);
@@ -125,7 +129,8 @@ fn applies(tally: &Tally, fact: &CheckFact, head: Option<Oid>) -> Option<bool> {
     Some(fits && check.by.include(charter.member(&entry.member)?))
 }
 
-fn outcome(witnesses: &Witnesses<'_>, reports: &[&CheckFact]) -> CheckOutcome {
+/// Also returns who waived the check.
+fn outcome(witnesses: &Witnesses<'_>, reports: &[&CheckFact]) -> (CheckOutcome, Vec<Claim>) {
     let is_believed = |fact: &CheckFact| {
         !witnesses.include(&fact.member.name) || witnesses.confirm(&signers_of(fact, reports))
     };
@@ -137,15 +142,21 @@ fn outcome(witnesses: &Witnesses<'_>, reports: &[&CheckFact]) -> CheckOutcome {
         .iter()
         .filter(|it| !it.passed)
         .max_by_key(|it| is_believed(it))
-        .map(|it| witnesses.attribute(first_line(it), &signers_of(it, reports)));
+        .map(|it| {
+            witnesses
+                .attribute(first_line(it), &signers_of(it, reports))
+                .to_string()
+        });
     if let Some(waiver) = last.values().find(|it| it.by_hand) {
-        return CheckOutcome::Waived {
-            by: waived_by(witnesses, waiver, &signers_of(waiver, reports)),
+        let people = waived_by(witnesses, waiver, &signers_of(waiver, reports));
+        let outcome = CheckOutcome::Waived {
+            by: Claim::texts(&people),
             reason: waiver.text.clone(),
             failure,
         };
+        return (outcome, people);
     }
-    match (
+    let outcome = match (
         last.values().find(|it| it.passed && is_believed(it)),
         failure,
     ) {
@@ -155,7 +166,8 @@ fn outcome(witnesses: &Witnesses<'_>, reports: &[&CheckFact]) -> CheckOutcome {
         },
         (None, Some(failure)) => CheckOutcome::Failed { failure },
         (None, None) => CheckOutcome::NoResult,
-    }
+    };
+    (outcome, Vec::new())
 }
 
 /// Returns the members whose reports would give the same record as this one.
@@ -181,14 +193,10 @@ fn first_line(fact: &CheckFact) -> &str {
     fact.text.lines().next().unwrap_or_default()
 }
 
-fn waived_by(
-    witnesses: &Witnesses<'_>,
-    waiver: &CheckFact,
-    signers: &[&MemberName],
-) -> Vec<String> {
+fn waived_by(witnesses: &Witnesses<'_>, waiver: &CheckFact, signers: &[&MemberName]) -> Vec<Claim> {
     let acts = MaintainerAct::all_in(&waiver.evidence);
     if acts.is_empty() || !witnesses.include(&waiver.member.name) {
-        return vec![waiver.member.name.to_string()];
+        return vec![Claim::established(&waiver.member.name)];
     }
     acts.iter()
         .map(|it| witnesses.attribute(&it.login, signers))

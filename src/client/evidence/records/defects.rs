@@ -21,6 +21,7 @@ use crate::client::changes::request_versions::{
     equal_proposals, rejections_of_version, reviews_of_version,
 };
 use crate::client::changes::successor::replaced_changes;
+use crate::client::session::witnesses::Claim;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::store::charter_in_force;
@@ -45,6 +46,9 @@ pub struct KnownDefect {
     pub is_late: bool,
     /// The maintainers, or the members that overrode or overruled. Empty if nobody accepted it.
     pub accepted_by: Vec<String>,
+    /// The same, with their sources apart.
+    #[serde(skip)]
+    pub(crate) people: Vec<Claim>,
     /// The reason that they gave.
     pub reason: String,
     /// What has become of its line on the branch.
@@ -205,8 +209,11 @@ pub(super) fn known_defects(
             continue;
         }
         let reviewed = tally.ref_change(tracked.change);
-        let (accepted_by, reason) = match tracked.overruling_on(tally, dossier.proposal) {
-            Some(OverrulingReason { ruling, reason }) => (ruling.maintainers, reason),
+        let (people, reason) = match tracked.overruling_on(tally, dossier.proposal) {
+            Some(OverrulingReason { ruling, reason }) => (
+                ruling.maintainers.iter().map(Claim::established).collect(),
+                reason,
+            ),
             None => acceptance(testimony, &tracked.member).unwrap_or_default(),
         };
         defects.push(KnownDefect {
@@ -216,7 +223,8 @@ pub(super) fn known_defects(
             change_id: tracked.change,
             is_from_earlier_version: reviewed.map(|it| it.change) != merged.map(|it| it.change),
             is_late: is_late(testimony, tracked),
-            accepted_by,
+            accepted_by: Claim::texts(&people),
+            people,
             reason,
             now: LineNow::Unknown,
             commits: Vec::from_iter(reviewed.and_then(|it| it.to)),
@@ -243,7 +251,7 @@ fn is_late(testimony: &Testimony<'_>, tracked: &TrackedFinding) -> bool {
 pub(super) fn acceptance(
     testimony: &Testimony<'_>,
     objector: &MemberName,
-) -> Option<(Vec<String>, String)> {
+) -> Option<(Vec<Claim>, String)> {
     let Testimony { tally, dossier, .. } = *testimony;
     let last = dossier
         .reviews
@@ -270,7 +278,7 @@ pub(super) fn acceptance(
     }
     // Nobody has accepted a finding that was reported only after the override.
     amendments.retain(|it| !last.is_some_and(|review| follows(tally, review.entry, it.entry)));
-    let members = BTreeSet::from_iter(amendments.iter().map(|it| it.member.to_string()));
+    let members = BTreeSet::from_iter(amendments.iter().map(|it| Claim::established(&it.member)));
     Some((Vec::from_iter(members), amendments.first()?.reason.clone()))
 }
 

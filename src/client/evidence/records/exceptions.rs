@@ -14,6 +14,7 @@ use crate::client::changes::forge::relayed::{Relayed, RelayedAct, reason_in};
 use crate::client::changes::notice_format::{Notice, Observation, OverrulingReason};
 use crate::client::evidence::decision_record::Dossier;
 use crate::client::evidence::merges::cause::GapCause;
+use crate::client::session::witnesses::Claim;
 use crate::ledger::Verdict;
 use crate::wording::{with_and, with_commas};
 
@@ -27,6 +28,7 @@ impl ChangeException {
             },
             text: text.to_string(),
             responsible: Vec::new(),
+            people: Vec::new(),
             reason: String::new(),
             claimed_by: Vec::new(),
         }
@@ -48,9 +50,16 @@ impl ChangeException {
         }
     }
 
-    fn by(mut self, names: impl IntoIterator<Item = impl ToString>) -> Self {
-        self.responsible = names.into_iter().map(|it| it.to_string()).collect();
-        self
+    fn by(self, names: impl IntoIterator<Item = impl ToString>) -> Self {
+        self.attributed_to(names.into_iter().map(Claim::established).collect())
+    }
+
+    fn attributed_to(self, people: Vec<Claim>) -> Self {
+        Self {
+            responsible: Claim::texts(&people),
+            people,
+            ..self
+        }
     }
 
     fn because(mut self, reason: &str) -> Self {
@@ -146,14 +155,15 @@ fn amendments(testimony: &Testimony<'_>) -> Vec<ChangeException> {
         );
     }
     for OverrulingReason { ruling, reason } in &commands {
-        found.extend(of_ruling(ruling, &ruling.maintainers, reason));
+        let people = ruling.maintainers.iter().map(Claim::established).collect();
+        found.extend(of_ruling(ruling, people, reason));
     }
     for review in dossier.last_reviews() {
         if let Some(relayed) = review.relayed()
             && commands.iter().all(|it| it.ruling != relayed)
             && let Some(mut exception) = of_ruling(
                 &relayed,
-                &testimony.maintainers_in(&relayed),
+                testimony.maintainers_in(&relayed),
                 reason_in(&review.text),
             )
         {
@@ -166,7 +176,7 @@ fn amendments(testimony: &Testimony<'_>) -> Vec<ChangeException> {
     found
 }
 
-fn of_ruling(ruling: &Relayed, responsible: &[String], reason: &str) -> Option<ChangeException> {
+fn of_ruling(ruling: &Relayed, responsible: Vec<Claim>, reason: &str) -> Option<ChangeException> {
     let kind = match ruling.act {
         RelayedAct::Accepted => Kind::Accepted,
         RelayedAct::Dismissed => Kind::Dismissed,
@@ -174,7 +184,7 @@ fn of_ruling(ruling: &Relayed, responsible: &[String], reason: &str) -> Option<C
     };
     Some(
         ChangeException::new(kind, ruling)
-            .by(responsible)
+            .attributed_to(responsible)
             .because(reason),
     )
 }
@@ -250,16 +260,14 @@ fn checks(record: &ChangeRecord) -> impl Iterator<Item = ChangeException> {
                 ChangeException::new(Kind::OverFailedCheck, text).by(&record.merged_by)
             }
             CheckOutcome::Waived {
-                by,
-                reason,
-                failure,
+                reason, failure, ..
             } => {
                 let text = match failure {
                     Some(failure) => format!("{name} had failed: {failure}"),
                     None => format!("{name} was counted as passed without a run"),
                 };
                 ChangeException::new(Kind::Waiver, text)
-                    .by(by)
+                    .attributed_to(check.waived_by.clone())
                     .because(reason)
             }
             CheckOutcome::NotRun { cause } => ChangeException::new(Kind::NoCi, cause.reason()),

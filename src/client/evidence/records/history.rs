@@ -1,12 +1,13 @@
 //! Lists the changes of a ledger, each once (`ledger-spec/records.md`, section 5).
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use super::commits::Commits;
-use super::landings::landings;
+use super::landings::all_landings;
 use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
+use crate::audit::account::starts::Values;
 use crate::audit::{RefAudit, decisions_about};
 use crate::charter::RefName;
 use crate::client::Result;
@@ -20,6 +21,8 @@ use crate::id::{EntryId, Oid};
 pub(crate) struct LedgerFacts<'a> {
     pub tally: &'a Tally,
     pub values: Vec<RefAudit>,
+    /// The value of each ref's account, also if the ref is no longer protected.
+    pub ends: Values,
 }
 
 /// One period of a branch that a forge merges.
@@ -59,7 +62,7 @@ impl Records {
                     name,
                     newest_value(ledgers, &branches, name),
                 );
-                all.add_decisions(&recorder, &ledger.values)?;
+                all.add_decisions(&recorder, ledger)?;
             }
         }
         for branch in branches {
@@ -90,21 +93,26 @@ impl Records {
         Ok(all)
     }
 
-    fn add_decisions(&mut self, recorder: &Recorder<'_>, values: &[RefAudit]) -> Result<()> {
+    fn add_decisions(&mut self, recorder: &Recorder<'_>, ledger: &LedgerFacts<'_>) -> Result<()> {
         let Recorder {
             tally,
             commits,
             name,
             ..
         } = *recorder;
-        let states = landings(tally, commits, name, values);
+        let states = all_landings(
+            tally,
+            commits,
+            name,
+            &ledger.values,
+            ledger.ends.get(name).copied(),
+        );
         let mut listed = BTreeSet::new();
         for decision in decisions_about(tally, &Subject::Ref(name.clone())) {
-            // The others are from before the ref was renamed, or changed its mode.
             let state = states
                 .get(&decision)
                 .copied()
-                .unwrap_or(ChangeState::Landed);
+                .unwrap_or(ChangeState::Unknown);
             let list = match state {
                 ChangeState::Decided => &mut self.waiting,
                 _ => &mut self.records,
@@ -116,6 +124,16 @@ impl Records {
             }
         }
         Ok(())
+    }
+
+    /// Returns the record of each proposal. Its merge takes precedence over a gap that names it.
+    pub fn by_proposal(&self) -> HashMap<EntryId, &ChangeRecord> {
+        let (gaps, merges): (Vec<_>, Vec<_>) =
+            self.records.iter().partition(|it| it.gap().is_some());
+        gaps.into_iter()
+            .chain(merges)
+            .filter_map(|it| Some((it.proposal?, it)))
+            .collect()
     }
 
     pub fn retain(&mut self, is_wanted: impl Fn(&ChangeRecord) -> bool) {
@@ -138,7 +156,10 @@ fn newest_value(
 }
 
 /// Returns the last rejected version of each change that has not come in, the earliest first.
-fn rejected_changes<'a>(tally: &'a Tally, came_in: &[ChangeRecord]) -> Vec<&'a Proposal> {
+pub(crate) fn rejected_changes<'a>(
+    tally: &'a Tally,
+    came_in: &[ChangeRecord],
+) -> Vec<&'a Proposal> {
     let mut accepted = BTreeSet::from_iter(came_in.iter().filter_map(|it| it.change_id));
     let mut rejected = Vec::new();
     for proposal in tally.proposals() {

@@ -2,7 +2,9 @@
 
 use super::history::{BranchFacts, LedgerFacts, Records};
 use super::record::ForgeCommit;
-use crate::audit::RefAudit;
+use crate::audit::account::Books;
+use crate::audit::account::starts::Values;
+use crate::audit::{RefAudit, audit_ref};
 use crate::client::Result;
 use crate::client::evidence::earlier::Predecessor;
 use crate::client::evidence::merges::branch::BranchView;
@@ -13,16 +15,20 @@ use crate::client::session::Session;
 /// merges and gaps that its view lists.
 pub(crate) fn read_records(
     session: &Session,
+    predecessors: &[Predecessor],
+    books: &Books<'_>,
     values: &[RefAudit],
     views: &[BranchView],
 ) -> Result<Records> {
-    let predecessors = Predecessor::all(session)?;
+    let names = books.ledgers.iter().flat_map(|it| it.tally.proposed_refs());
+    let ends = Values::from_iter(names.filter_map(|it| Some((it.clone(), books.value(it)?))));
     let mut ledgers = Vec::new();
     let mut branches = Vec::new();
     for earlier in predecessors.iter().rev() {
         ledgers.push(LedgerFacts {
             tally: &earlier.session.loaded.tally,
-            values: earlier.values(),
+            values: values_taken_over(earlier, books),
+            ends: ends.clone(),
         });
         // The walk of a successor covers only the periods that it has taken over.
         let periods = ForgeReport::of(&earlier.session, None)?.forge_branches;
@@ -36,9 +42,29 @@ pub(crate) fn read_records(
     ledgers.push(LedgerFacts {
         tally: &session.loaded.tally,
         values: values.to_vec(),
+        ends,
     });
     branches.extend(views.iter().map(|it| facts_of(session, it)));
     Records::of(&ledgers, branches, session.loaded.objects())
+}
+
+/// Returns where the refs stood after an earlier ledger. Its successor names the last decisions,
+/// whether or not they have landed.
+fn values_taken_over(earlier: &Predecessor, books: &Books<'_>) -> Vec<RefAudit> {
+    let tally = &earlier.session.loaded.tally;
+    let mut values = earlier.values();
+    for audit in &mut values {
+        let found = books.value_after(earlier.session.ledger(), &audit.name);
+        // A commit that cannot be read is not in the ref.
+        let has_landed = found
+            .zip(audit.value)
+            .is_some_and(|(found, last)| books.objects.is_ancestor(last, found).unwrap_or(false));
+        if !has_landed && let Some(real) = audit_ref(tally, &audit.name, audit.place.clone(), found)
+        {
+            *audit = real;
+        }
+    }
+    values
 }
 
 fn facts_of(session: &Session, view: &BranchView) -> BranchFacts {

@@ -8,6 +8,7 @@ use super::checks::CheckRecord;
 use super::defects::{KnownDefect, by_line};
 use crate::charter::{MemberName, RefName};
 use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
+use crate::client::session::witnesses::Claim;
 use crate::id::{EntryId, Oid};
 
 /// A change of a protected ref, in either mode. Its texts are untrusted.
@@ -37,6 +38,9 @@ pub struct ChangeRecord {
     pub request: Option<RequestFact>,
     /// A login or a member. Without a proposal, it is the author that the commit claims.
     pub author: String,
+    /// The author that its commit names. Nothing proves it. Absent if the commit is not here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub git_author: Option<String>,
     /// The id of the author's account on the forge. Absent unless it is confirmed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub author_account: Option<String>,
@@ -58,6 +62,12 @@ pub struct ChangeRecord {
     /// Who approved it.
     #[serde(flatten)]
     pub approvers: Approvers,
+    /// Whether the approval of its own author counted for the quorum. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub own_approval_counted: bool,
+    /// Whether its author's pass on a batch counted for a check that excludes authors.
+    #[serde(skip)]
+    pub(crate) is_tested_by_author: bool,
     /// The members whose own last verdict is a rejection, whatever their tools have voted.
     pub rejections: Vec<Rejection>,
     /// The checks that the charter asked for. The forge's CI is the check `ci`.
@@ -85,7 +95,7 @@ pub enum ChangeState {
     Merged,
     /// It came into a forge's branch without a clearance.
     Gap,
-    /// It was decided, but somebody moved the ref without a decision, and the ref lacks it.
+    /// It was decided, but the ref lacks it, and has been moved past it or lost its protection.
     Missing,
     /// It is decided, and has not come in.
     Decided,
@@ -93,6 +103,8 @@ pub enum ChangeState {
     Rejected,
     /// It is neither decided nor rejected.
     Undecided,
+    /// It is decided, and nothing here shows whether it came in before the protection ended.
+    Unknown,
 }
 
 /// The size of a quorum.
@@ -127,6 +139,9 @@ pub struct ChangeException {
     pub text: String,
     /// The logins or members that chose this. Empty if they are unknown, or if a rule allowed it.
     pub responsible: Vec<String>,
+    /// The same, with their sources apart.
+    #[serde(skip)]
+    pub(crate) people: Vec<Claim>,
     /// The reason that they gave. Empty if they gave none.
     pub reason: String,
     /// The members on whose unconfirmed word it rests. Absent if it is established.

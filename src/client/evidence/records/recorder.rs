@@ -2,8 +2,8 @@
 
 use std::cell::OnceCell;
 
-use super::approvers::{Approvers, rejections};
-use super::authors::{add_author, co_authors};
+use super::approvers::{Approvers, author_as_member, rejections};
+use super::authors::{add_author, co_authors, git_author};
 use super::checks::checks_of;
 use super::commits::Commits;
 use super::defects::{blocking_findings, known_defects};
@@ -162,6 +162,10 @@ impl<'a> Recorder<'a> {
         record.title.clone_from(&dossier.title);
         add_author(record, &testimony, observation);
         record.approvers = Approvers::of(&testimony, observation);
+        let mut voters = dossier.decision.iter().flat_map(|it| &it.approvals);
+        record.own_approval_counted =
+            voters.any(|it| Some(&it.name) == author_as_member(self.tally, dossier));
+        record.is_tested_by_author = dossier.counted_passes().iter().any(|it| it.by_author);
         record.rejections = rejections(&testimony);
         record.checks = checks_of(self.tally, dossier, observation.map(|it| it.head));
         if matches!(record.state, ChangeState::Rejected | ChangeState::Undecided) {
@@ -181,6 +185,7 @@ impl<'a> Recorder<'a> {
     }
 
     fn finish(&self, mut record: ChangeRecord) -> ChangeRecord {
+        record.git_author = git_author(self.tally, self.commits, &record);
         record.co_authors = co_authors(self.tally, self.commits, &record);
         record.exceptions.sort_by_key(|it| it.kind);
         record
@@ -199,6 +204,7 @@ impl<'a> Recorder<'a> {
             decision: None,
             request: None,
             author: String::new(),
+            git_author: None,
             author_account: None,
             branch: None,
             co_authors: Vec::new(),
@@ -207,6 +213,8 @@ impl<'a> Recorder<'a> {
             has_forge_reviews: false,
             quorum: None,
             approvers: Approvers::default(),
+            own_approval_counted: false,
+            is_tested_by_author: false,
             rejections: Vec::new(),
             checks: Vec::new(),
             edited_tests: Vec::new(),

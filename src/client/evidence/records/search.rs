@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::defects::{KnownDefect, may_have_defects};
-use super::landings::landings;
+use super::landings::all_landings;
 use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
-use crate::audit::left_out::is_left_out;
+
 use crate::audit::{Location, audit_ref};
 use crate::charter::RefName;
 use crate::client::Result;
@@ -76,19 +76,17 @@ impl<'a> Search<'a> {
         if tally.is_for_forge(decision) {
             return ChangeState::Decided;
         }
-        let Some(audit) = audit_ref(tally, name, Location::Here, value) else {
-            return ChangeState::Landed;
-        };
+        let audit = audit_ref(tally, name, Location::Here, value);
         // The usual case must not cost a pass over the whole chain.
-        let is_passed = tally
-            .proposal(decision)
-            .is_some_and(|it| it.height < audit.landed);
-        if is_passed && !is_left_out(tally, self.session.loaded.objects(), decision, value) {
+        if let Some(commit) = tally.ref_change(decision).and_then(|it| it.to)
+            && let Some(unbroken) = tally.decision_with(name, commit)
+            && audit.as_ref().is_some_and(|it| unbroken.height < it.landed)
+        {
             return ChangeState::Landed;
         }
-        landings(tally, commits, name, &[audit])
+        all_landings(tally, commits, name, audit.as_slice(), value)
             .remove(&decision)
-            .unwrap_or(ChangeState::Landed)
+            .unwrap_or(ChangeState::Unknown)
     }
 
     fn of_origins(&self, origins: &[ForgeOrigin]) -> Result<Vec<ChangeRecord>> {

@@ -8,11 +8,10 @@ use crate::audit::provenance::panel_of;
 use crate::charter::{Charter, MemberName};
 use crate::client::changes::forge::relayed::Relayed;
 use crate::client::evidence::decision_record::{Dossier, ReviewFact};
-use crate::client::session::witnesses::Witnesses;
+use crate::client::session::witnesses::{Claim, Witnesses};
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{EntryIndex, Verdict};
-use crate::wording::with_and;
 
 /// What members have signed about one proposal.
 pub(crate) struct Testimony<'a> {
@@ -152,9 +151,9 @@ impl<'a> Testimony<'a> {
     }
 
     /// Returns the maintainers that an objector names, attributed unless it is believed.
-    pub(super) fn maintainers_in(&self, relayed: &Relayed) -> Vec<String> {
+    pub(super) fn maintainers_in(&self, relayed: &Relayed) -> Vec<Claim> {
         if self.speaks_for_forge(&relayed.member) {
-            return relayed.maintainers.clone();
+            return relayed.maintainers.iter().map(Claim::established).collect();
         }
         relayed
             .maintainers
@@ -164,15 +163,18 @@ impl<'a> Testimony<'a> {
     }
 
     /// Returns a claim with its signers, or with their machines.
-    pub(super) fn attribute(&self, claim: &str, signers: &[&MemberName]) -> String {
-        let names = BTreeSet::from_iter(signers.iter().map(|signer| {
+    pub(super) fn attribute(&self, claim: &str, signers: &[&MemberName]) -> Claim {
+        let sources = BTreeSet::from_iter(signers.iter().map(|signer| {
             let machine = self
                 .witnesses
                 .machines
                 .iter()
                 .find(|it| it.has_member(signer));
-            machine.map_or(*signer, |it| it.name)
+            machine.map_or(*signer, |it| it.name).clone()
         }));
-        format!("{claim} (according to {})", with_and(names))
+        Claim {
+            text: claim.to_owned(),
+            sources,
+        }
     }
 }

@@ -4,6 +4,7 @@
 //! single commit is a cherry-pick, and the forge's branch would never become an ancestor.
 
 use super::landed::{LandedBranch, rewritten_values};
+use crate::audit::account::MIRROR_MERGE;
 use crate::charter::MemberName;
 use crate::client::changes::draft::expected_value;
 use crate::client::changes::proposal::ProposalView;
@@ -222,7 +223,7 @@ fn goes_on(view: &ProposalView) -> bool {
 
 /// Returns the text of the proposal, which lists the newest commits.
 fn describe(session: &Session, commits: &[Oid]) -> Result<String> {
-    let mut text = "These commits reached the forge without a decision:\n".to_owned();
+    let mut text = format!("{MIRROR_MERGE}\n");
     for commit in commits.iter().take(SHOWN) {
         let head = session.loaded.objects().commit_head(*commit)?;
         let [author, title] =

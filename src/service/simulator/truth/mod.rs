@@ -92,6 +92,7 @@ fn ledger_at(tally: &Tally, value: Oid) -> LedgerFacts<'_> {
     LedgerFacts {
         tally,
         values: Vec::from_iter(audit),
+        ends: [(MAIN.parse().unwrap(), value)].into(),
     }
 }
 

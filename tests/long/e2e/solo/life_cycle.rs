@@ -56,8 +56,11 @@ fn a_successor_continues_after_lost_keys_and_after_a_lost_panel() {
     assert_ne!(solo.panel(), first);
     assert_ne!(author(), stolen);
     solo.lands("two");
-    let older = solo.app.no(6, "NO_DECISION", &["why", "one"]);
-    assert!(older.to_string().contains("Ask the earlier one"), "{older}");
+    let older = solo.app.ok(&["why", "one"]);
+    assert_ne!(
+        older["records"][0]["ledger"].as_str().unwrap(),
+        solo.app.git(&["config", "quorum.ledger"])
+    );
 
     solo.app.ok(&["stop"]);
     fs::remove_dir_all(solo.home()).unwrap();

@@ -331,6 +331,7 @@ fn play(world: World, voters: &'static [&'static str], seed: u64) -> Trial {
         script.tell();
     }
     let ledger = LedgerFacts {
+        ends: [].into(),
         tally: script.world.tally(),
         values: Vec::new(),
     };

@@ -1,7 +1,9 @@
 //! The period of a report: between two dates, or between two entries.
 
+use std::cell::OnceCell;
 use std::collections::HashMap;
 
+use crate::audit::account::dates::date_of;
 use crate::client::error::{Error, Result};
 use crate::client::session::find_id;
 use crate::client::{Code, NextStep};
@@ -12,7 +14,7 @@ use crate::time::parse_date;
 
 /// When something happened: its place in the history of entries, and the time that a member claims.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Moment {
+pub(crate) struct Moment {
     /// The place of the entry among all entries. An entry comes after everything that it cites.
     pub place: usize,
     /// The time in seconds since 1970.
@@ -20,23 +22,27 @@ pub(super) struct Moment {
 }
 
 /// The moments of all entries.
-pub(super) struct Moments<'a> {
+pub(crate) struct Moments<'a> {
     tally: &'a Tally,
-    places: HashMap<EntryIndex, usize>,
+    places: OnceCell<HashMap<EntryIndex, usize>>,
 }
 
 impl<'a> Moments<'a> {
     pub fn new(tally: &'a Tally) -> Self {
-        let history = tally.dag().history().into_iter().enumerate();
-        let places = history.map(|(place, index)| (index, place)).collect();
-        Self { tally, places }
+        Self {
+            tally,
+            places: OnceCell::new(),
+        }
     }
 
     /// The moment of an entry.
     pub fn of_entry(&self, id: EntryId) -> Option<Moment> {
         let index = self.tally.dag().find(id)?;
+        let places = self
+            .places
+            .get_or_init(|| self.tally.dag().history().into_iter().zip(0..).collect());
         Some(Moment {
-            place: *self.places.get(&index)?,
+            place: *places.get(&index)?,
             time: self.tally.dag().entry(index).time,
         })
     }
@@ -49,7 +55,10 @@ impl<'a> Moments<'a> {
         votes.sort_unstable();
         let charter = self.tally.dag().charter(decision.charter)?;
         let last = charter.charter.threshold().q.checked_sub(1)?;
-        votes.get(last).copied()
+        Some(Moment {
+            place: votes.get(last)?.place,
+            time: date_of(self.tally, id)?,
+        })
     }
 
     /// The moment of the decision for a decided proposal, and otherwise that of the entry.
@@ -70,7 +79,7 @@ enum Bound {
 
 /// The period of a report. Both ends belong to it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Period {
+pub(crate) struct Period {
     from: Option<Bound>,
     to: Option<Bound>,
 }

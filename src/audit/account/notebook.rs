@@ -1,0 +1,61 @@
+//! The starts and sightings of one clone, whether or not anybody has signed them. Each has a file of
+//! its own, so that worktrees need no lock.
+
+use std::fs;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use super::notices::Seen;
+use crate::charter::MemberName;
+use crate::id::{Digest, EntryId};
+use crate::repo::{FileKind, Repo, Sharing};
+
+/// Something that this clone has seen.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Noted {
+    pub seen: Seen,
+    /// Who signs it. `None` stands for each member that works in this clone.
+    pub signer: Option<MemberName>,
+    /// In seconds since 1970.
+    pub time: u64,
+}
+
+pub(crate) struct Notebook(PathBuf);
+
+impl Notebook {
+    pub fn of(repo: &Repo, ledger: EntryId) -> Self {
+        Self(repo.git_dir().join(format!("quorum/seen/{ledger}")))
+    }
+
+    pub fn directory(&self) -> &Path {
+        &self.0
+    }
+
+    pub fn read(&self) -> io::Result<Vec<Noted>> {
+        let files = match fs::read_dir(&self.0) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+            files => files?,
+        };
+        let mut all: Vec<Noted> = Vec::new();
+        for file in files {
+            let path = file?.path();
+            if path.extension().is_some_and(|it| it == "json") {
+                // A file that a crash has cut off counts as not written.
+                all.extend(serde_json::from_slice::<Noted>(&fs::read(path)?));
+            }
+        }
+        all.sort_by(|a, b| (a.seen.topic(), &a.signer).cmp(&(b.seen.topic(), &b.signer)));
+        Ok(all)
+    }
+
+    pub fn write(&self, sharing: Sharing, noted: &Noted) -> io::Result<()> {
+        let name = Digest::of(&serde_json::to_vec(&(noted.seen.topic(), &noted.signer))?);
+        sharing.create_folder(&self.0)?;
+        let mut file = sharing.temporary(&self.0, ".new", FileKind::Plain)?;
+        file.write_all(&serde_json::to_vec(noted)?)?;
+        file.persist(self.0.join(format!("{name}.json")))?;
+        Ok(())
+    }
+}

@@ -1,0 +1,124 @@
+//! The two notices in which members say what their remote showed. Ledgers hold the labels and the
+//! names of the fields, so these cannot change.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::charter::RefName;
+use crate::consensus::{Discount, Tally};
+use crate::id::{EntryId, Oid};
+use crate::ledger::{Comment, Entry, Statement};
+
+const START: &str = "refs stood at: ";
+const SIGHTING: &str = "saw an undecided value: ";
+
+/// Where the refs stood that a charter begins or ceases to protect.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Start {
+    pub charter: EntryId,
+    /// They stand for the refs that did not fit. Empty if all did.
+    pub digests: Vec<String>,
+    pub refs: BTreeMap<RefName, Oid>,
+}
+
+/// A value of a protected ref that nothing explained.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Sighting {
+    /// The last decision about the ref, or else its root.
+    pub after: EntryId,
+    #[serde(rename = "ref")]
+    pub name: RefName,
+    pub value: Option<Oid>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Seen {
+    Start(Start),
+    Sighting(Sighting),
+}
+
+/// What a member says only once.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub(crate) enum Topic<'a> {
+    Start(EntryId),
+    Sighting(EntryId, &'a RefName),
+}
+
+impl Seen {
+    /// Returns `None` for an ordinary comment or a malformed notice.
+    pub fn parse(text: &str) -> Option<Self> {
+        if let Some(json) = text.strip_prefix(START) {
+            return serde_json::from_str(json).ok().map(Self::Start);
+        }
+        serde_json::from_str(text.strip_prefix(SIGHTING)?)
+            .ok()
+            .map(Self::Sighting)
+    }
+
+    pub fn is_in(statement: &Statement) -> bool {
+        matches!(statement, Statement::Comment(it) if Self::parse(&it.text).is_some())
+    }
+
+    /// Returns the notice as a comment on a charter.
+    pub fn on(&self, proposal: EntryId) -> Statement {
+        let json = match self {
+            Self::Start(start) => format!("{START}{}", json!(start)),
+            Self::Sighting(sighting) => format!("{SIGHTING}{}", json!(sighting)),
+        };
+        // The server chooses the names of refs, and an entry must not contain every character.
+        let mut text = String::new();
+        for unit in json.encode_utf16() {
+            match u8::try_from(unit) {
+                Ok(byte @ b' '..=b'~') => text.push(char::from(byte)),
+                _ => text += &format!("\\u{unit:04x}"),
+            }
+        }
+        Statement::Comment(Comment { proposal, text })
+    }
+
+    pub fn topic(&self) -> Topic<'_> {
+        match self {
+            Self::Start(start) => Topic::Start(start.charter),
+            Self::Sighting(sighting) => Topic::Sighting(sighting.after, &sighting.name),
+        }
+    }
+
+    /// Returns the notices of a ledger, sorted by member and then by their order in its lane.
+    pub fn signed_in(tally: &Tally) -> Vec<(&Entry, Self)> {
+        let dag = tally.dag();
+        let charters = dag.lineage(tally.charter_in_force());
+        let mut comments = Vec::from_iter(charters.flat_map(|(id, _)| tally.comments(id)));
+        // A genesis is no proposal, so no rule counts a comment on it.
+        for found in tally.discounted() {
+            let entry = dag.entry(found.place.entry);
+            if matches!(found.discount, Discount::UnknownProposal(_))
+                && let Some(Statement::Comment(comment)) =
+                    entry.statements.get(found.place.statement)
+                && comment.proposal == dag.ledger()
+            {
+                comments.push((entry, comment));
+            }
+        }
+        comments
+            .sort_by_key(|&(entry, comment)| (&entry.member, entry.seq, entry.id, &comment.text));
+        comments
+            .into_iter()
+            .filter_map(|(entry, it)| Some((entry, Self::parse(&it.text)?)))
+            .collect()
+    }
+}
+
+/// Returns whether an honest voter knew an entry when it precommitted a decision.
+pub(super) fn came_before(tally: &Tally, entry: &Entry, decision: EntryId) -> bool {
+    let dag = tally.dag();
+    let Some((index, decision)) = dag.find(entry.id).zip(tally.decision(decision)) else {
+        return false;
+    };
+    let votes = decision.precommits.values().filter_map(|it| dag.find(*it));
+    let knowing = votes.filter(|vote| dag.reaches(index, *vote)).count();
+    dag.charter(decision.charter)
+        .is_some_and(|it| knowing > it.charter.threshold().f)
+}

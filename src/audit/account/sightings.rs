@@ -1,0 +1,207 @@
+//! Finds the values of a remote that nothing explains, and weighs what members say about them
+//! (`ledger-spec/accounts.md`, section 6).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::books::Book;
+use super::dates::date_of;
+use super::notebook::Noted;
+use super::notices::{Seen, Sighting, came_before};
+use crate::charter::{MemberName, RefName};
+use crate::consensus::{Slot, Subject, Tally};
+use crate::id::{EntryId, Oid};
+use crate::repo::{Ancestry, Objects};
+
+/// How many sightings with one `after` a clone notes. A server can create any number of tags.
+pub(crate) const MOST_SIGHTINGS: usize = 16;
+
+impl Sighting {
+    /// Returns `None` unless the ref is in direct mode, and no decision of its chain leads to the
+    /// value. Every fetch asks this, so it reads no commit.
+    pub fn unless_backed(tally: &Tally, name: &RefName, value: Option<Oid>) -> Option<Self> {
+        let progress = tally.ref_progress(name, value)?;
+        if progress.landed > 0 || tally.period(name).is_some() {
+            return None;
+        }
+        let after = progress.ahead.last().copied().unwrap_or(progress.root);
+        Some(Self {
+            after,
+            name: name.clone(),
+            value,
+        })
+    }
+
+    pub fn is_explained(&self, book: &Book<'_>, objects: &Objects) -> bool {
+        let tally = book.tally;
+        let subject = Subject::Ref(self.name.clone());
+        let mut decided = tally
+            .decided_about(&subject)
+            .filter_map(|id| tally.ref_change(id));
+        if decided.any(|it| it.from == self.value || it.to == self.value) {
+            return true;
+        }
+        let Some(base) = tally.chain(&subject).map(|it| it.root) else {
+            return true;
+        };
+        let first = tally.decided_in(&Slot {
+            subject: subject.clone(),
+            base,
+        });
+        let mut starts = Vec::from_iter(
+            first
+                .iter()
+                .filter_map(|id| Some(tally.ref_change(*id)?.from)),
+        );
+        if let Some(start) = book.starts.of(objects, base, &self.name)
+            && start.is_timely
+        {
+            starts.push(start.value);
+        }
+        if base == tally.dag().ledger() {
+            starts.extend(book.handover(&self.name).map(|it| it.value));
+        }
+        if starts.is_empty() || starts.contains(&self.value) {
+            return true;
+        }
+        let Some(value) = self.value else {
+            return false;
+        };
+        starts
+            .into_iter()
+            .flatten()
+            .any(|start| match objects.peel(start) {
+                // The ancestors of a commit that is here are here too.
+                Ok(start) => objects.is_ancestor(value, start).unwrap_or(false),
+                Err(_) => first.is_empty(),
+            })
+    }
+
+    /// Returns a decision that had led to the value before `time`. A restored or a published ledger
+    /// can lag behind its branch.
+    fn decision_before(&self, tally: &Tally, time: u64) -> Option<EntryId> {
+        let subject = Subject::Ref(self.name.clone());
+        tally.decided_about(&subject).find(|id| {
+            tally.ref_change(*id).is_some_and(|it| it.to == self.value)
+                && date_of(tally, *id).is_some_and(|date| date < time)
+        })
+    }
+}
+
+/// The sightings of one ref after one decision.
+#[derive(Debug, Clone)]
+pub(crate) struct Sighted {
+    pub name: RefName,
+    pub values: BTreeSet<Option<Oid>>,
+    /// The last decision, or else the root.
+    after: EntryId,
+    /// The signers, each with its entry.
+    pub signed: BTreeMap<MemberName, EntryId>,
+    /// When this clone saw it. `None` if it did not, or if its member has signed that.
+    pub seen_here: Option<u64>,
+    /// Whether more than f voters or this clone saw it. Otherwise it is a claim.
+    pub is_established: bool,
+}
+
+impl Sighted {
+    /// Groups the signed sightings, and those that the clone of `member` has `noted`.
+    pub fn all(tally: &Tally, noted: &[Noted], member: Option<&MemberName>) -> Vec<Self> {
+        let mut groups = BTreeMap::new();
+        for (entry, seen) in Seen::signed_in(tally) {
+            if let Seen::Sighting(sighting) = seen
+                && sighting
+                    .decision_before(tally, entry.time)
+                    .is_none_or(|id| came_before(tally, entry, id))
+            {
+                Self::add(&mut groups, &sighting)
+                    .signed
+                    .entry(entry.member.clone())
+                    .or_insert(entry.id);
+            }
+        }
+        for Noted { seen, time, .. } in noted {
+            if let Seen::Sighting(sighting) = seen
+                && sighting.decision_before(tally, *time).is_none()
+            {
+                let group = Self::add(&mut groups, sighting);
+                if member.is_none_or(|it| !group.signed.contains_key(it)) {
+                    group.seen_here = Some(*time);
+                }
+            }
+        }
+        for group in groups.values_mut() {
+            group.is_established = group.seen_here.is_some() || group.has_honest_signer(tally);
+        }
+        groups.into_values().collect()
+    }
+
+    /// Returns the sighted commits that are here, and that the ref lacked before.
+    pub fn commits(&self, tally: &Tally, objects: &Objects) -> Vec<Oid> {
+        let slot = Slot {
+            subject: Subject::Ref(self.name.clone()),
+            base: self.after,
+        };
+        let before = match tally.ref_change(self.after) {
+            Some(last) => last.to,
+            None => tally
+                .decided_in(&slot)
+                .pop()
+                .and_then(|id| tally.ref_change(id)?.from),
+        };
+        let mut ancestry = Ancestry::new(objects);
+        let mut commits = Vec::new();
+        for value in self.values.iter().flatten() {
+            let Ok(tip) = ancestry.peel(*value) else {
+                continue;
+            };
+            commits.push(tip);
+            if before.is_some()
+                && let Ok((new, _)) = ancestry.latest_new(tip, before, usize::MAX)
+            {
+                commits.extend(new);
+            }
+        }
+        let mut listed = BTreeSet::new();
+        commits.retain(|it| listed.insert(*it));
+        commits
+    }
+
+    pub fn witnesses(&self) -> impl Iterator<Item = &str> {
+        self.signed
+            .keys()
+            .map(MemberName::as_str)
+            .chain(self.seen_here.map(|_| "this clone"))
+    }
+
+    fn add<'a>(
+        groups: &'a mut BTreeMap<(RefName, EntryId), Self>,
+        sighting: &Sighting,
+    ) -> &'a mut Self {
+        let group = groups
+            .entry((sighting.name.clone(), sighting.after))
+            .or_insert_with(|| Self {
+                name: sighting.name.clone(),
+                values: BTreeSet::new(),
+                after: sighting.after,
+                signed: BTreeMap::new(),
+                seen_here: None,
+                is_established: false,
+            });
+        group.values.insert(sighting.value);
+        group
+    }
+
+    fn has_honest_signer(&self, tally: &Tally) -> bool {
+        let after = self.after;
+        let dag = tally.dag();
+        let Some(first) = dag
+            .charter(after)
+            .or_else(|| dag.charter(tally.decision(after)?.charter))
+        else {
+            return false;
+        };
+        dag.lineage(tally.charter_in_force()).any(|(_, node)| {
+            let voters = self.signed.keys().filter(|it| node.charter.votes(it));
+            node.depth >= first.depth && voters.count() > node.charter.threshold().f
+        })
+    }
+}

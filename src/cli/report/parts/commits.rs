@@ -1,0 +1,128 @@
+//! The accounts: how many commits have each status, and on request a row for each commit.
+
+use crate::audit::account::CommitStatus;
+use crate::cli::report::document::{Block, Row, Section, Table};
+use crate::client::evidence::accounts::{AccountView, CommitRow};
+use crate::client::evidence::examination::Conclusions;
+use crate::client::evidence::words::{OPEN, day};
+use crate::wording::{counted, with_commas};
+
+/// Returns `None` for an account without counts or without commits.
+pub fn summary(account: &AccountView) -> Option<String> {
+    let counts = account.counts.as_ref()?;
+    let parts = with_commas(
+        counts
+            .iter()
+            .map(|(status, count)| format!("{count} {}", status_words(*status))),
+    );
+    let end = if account.is_protected {
+        ""
+    } else {
+        ", where its protection ended"
+    };
+    let start = match (account.start, &account.start_recorded_by) {
+        (Some(start), Some(member)) => {
+            format!(" It started at {}, as {member} recorded.", start.short())
+        }
+        (Some(start), None) => format!(" It started at {}.", start.short()),
+        (None, _) => String::new(),
+    };
+    Some(format!(
+        "{} has {} up to {}{end}: {parts}.{start}",
+        account.name.short(),
+        counted(counts.values().sum(), "commit"),
+        account.value?.short()
+    ))
+}
+
+fn status_words(status: CommitStatus) -> &'static str {
+    match status {
+        CommitStatus::BeforeLedger => "before the ledger",
+        _ => status.code(),
+    }
+}
+
+/// Returns a table for each ref, if the commits were asked for.
+pub fn tables(conclusions: &Conclusions) -> Vec<Section> {
+    let mut by_ref = conclusions
+        .commits
+        .as_deref()
+        .unwrap_or_default()
+        .chunk_by(|a, b| a.name == b.name)
+        .peekable();
+    let mut sections = Vec::new();
+    for account in &conclusions.accounts {
+        let Some(rows) =
+            by_ref.next_if(|rows| rows.first().is_some_and(|it| it.name == account.name))
+        else {
+            continue;
+        };
+        let head = [
+            "Commit",
+            "Status",
+            "Date",
+            "Change id",
+            "Proposer",
+            "Approved by",
+            "Git author",
+            "Title",
+        ];
+        let mut lines = Vec::from_iter(summary(account));
+        if rows.iter().any(|it| it.is_carried) {
+            lines.push(
+                "A part was carried by its change, which was reviewed only as a whole.".to_owned(),
+            );
+        }
+        let blocks = vec![
+            Block::Lines(lines),
+            Block::Table(Table::new(&head, rows.iter().map(row).collect())),
+        ];
+        sections.extend(Section::of(
+            format!("Commits of {}", account.name.short()),
+            blocks,
+        ));
+    }
+    sections
+}
+
+fn row(commit: &CommitRow) -> Row {
+    let mut notes = Vec::from_iter(commit.findings.iter().map(|it| format!("see above: {it}")));
+    notes.extend(remarks(commit));
+    let change = match commit.change_id {
+        Some(id) if commit.is_carried => format!("{} (part)", id.short()),
+        Some(id) => id.short(),
+        None => String::new(),
+    };
+    let (author, _address) = commit.head.author.split_once(" <").unwrap_or_default();
+    Row::new([
+        commit.head.commit.short(),
+        status_words(commit.status).to_owned(),
+        day(&commit.head.time).to_owned(),
+        change,
+        commit.proposer.clone().unwrap_or_default(),
+        with_commas(&commit.approved_by),
+        author.to_owned(),
+        commit.head.title.clone(),
+    ])
+    .with_notes(notes)
+}
+
+/// Says what qualifies the status of a commit.
+pub fn remarks(commit: &CommitRow) -> Vec<String> {
+    let mut lines = Vec::from_iter(
+        commit
+            .inherited_from
+            .iter()
+            .map(|it| format!("inherited from {}", it.short())),
+    );
+
+    if commit.is_by_date {
+        lines.push("by date only".to_owned());
+    }
+    match &commit.accepted {
+        Some(accepted) => lines.push(accepted.words()),
+        None if commit.status == CommitStatus::Bypass => lines.push(OPEN.to_owned()),
+        None => {}
+    }
+    lines
+}

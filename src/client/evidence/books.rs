@@ -1,0 +1,59 @@
+//! Reads from a repository what the accounts rest on.
+
+use std::collections::BTreeSet;
+
+use super::earlier::Predecessor;
+use crate::audit::account::Books;
+use crate::audit::account::starts::Values;
+use crate::charter::RefName;
+use crate::client::Result;
+use crate::client::session::{Session, usual_remote};
+use crate::id::Oid;
+
+/// Opens a ledger with its predecessors, the latest of which comes first. `values` are those of the
+/// protected refs.
+pub(super) fn open_books<'a>(
+    session: &'a Session,
+    predecessors: &'a [Predecessor],
+    mut values: Values,
+) -> Result<Books<'a>> {
+    let sessions = Vec::from_iter(
+        predecessors
+            .iter()
+            .rev()
+            .map(|it| &it.session)
+            .chain([session]),
+    );
+    let (_, charter) = session.charter()?;
+    for name in BTreeSet::from_iter(
+        sessions
+            .iter()
+            .flat_map(|it| it.loaded.tally.proposed_refs()),
+    ) {
+        if !charter.protects(name)
+            && let Some(value) = fetched_value(session, name)?
+        {
+            values.insert(name.clone(), value);
+        }
+    }
+    let ledgers = sessions
+        .into_iter()
+        .map(|it| it.book(&values))
+        .collect::<Result<_>>()?;
+    Ok(Books {
+        ledgers,
+        objects: session.loaded.objects(),
+        values,
+    })
+}
+
+/// Returns the value that Git has fetched for a ref, because a sync fetches only protected ones.
+fn fetched_value(session: &Session, name: &RefName) -> Result<Option<Oid>> {
+    let repo = &session.repo;
+    if let Some(remote) = usual_remote(repo)?
+        && let Some(tracking) = repo.tracking_refs(&remote, name.as_str())?.first()
+    {
+        return Ok(repo.read(&tracking.name)?);
+    }
+    Ok(repo.read(name.as_str())?)
+}

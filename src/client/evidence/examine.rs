@@ -1,0 +1,244 @@
+//! Builds the examination: the records of changes, the accounts, and then the findings.
+
+use super::accounts::{AccountView, Rows, forge_moves};
+use super::books::open_books;
+use super::earlier::{Predecessor, earlier_ledgers};
+use super::examination::{Conclusions, Examination, Extent};
+use super::findings::{changes, ledger, refs::RefFinder};
+use super::freshness::Freshness;
+use super::merges::branch::BranchView;
+use super::records::reader::read_records;
+use super::records::record::ChangeState;
+use super::selection::Selection;
+use super::unexplained::unexplained_moves;
+use super::violation::{ViolationKind, ViolationView, view_violation};
+use crate::audit::account::starts::Values;
+use crate::audit::account::{Account, Accountant, CommitStatus, Way};
+use crate::audit::{Backing, Location, ObjectCheck, Verification};
+use crate::client::Result;
+use crate::client::session::published::Refresh;
+use crate::client::session::{Session, usual_remote};
+use crate::consensus::Tally;
+use crate::repo::Ancestry;
+
+/// What a command has checked and walked.
+pub(super) struct Material<'a> {
+    pub verification: &'a Verification,
+    pub branches: Vec<BranchView>,
+    pub fetched: &'a Refresh,
+    /// Whether the caller has named a commit, which need not be on the ref.
+    pub is_at_commit: bool,
+    pub lists_commits: bool,
+}
+
+pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Result<Examination> {
+    let session = selection.session;
+    let tally = &session.loaded.tally;
+    let verification = material.verification;
+    let predecessors = Predecessor::all(session)?;
+    let books = open_books(session, &predecessors, present_values(session, &material)?)?;
+    let records = read_records(
+        session,
+        &predecessors,
+        &books,
+        &verification.refs,
+        &material.branches,
+    )?;
+    let mut freshness = Freshness::default();
+    if !material.fetched.has_fetched {
+        freshness = Freshness::of(
+            session,
+            &verification.refs,
+            &material.branches,
+            &records.records,
+        )?;
+    }
+
+    let mut accountant = Accountant::new(&books, Ancestry::new(books.objects));
+    accountant.forge = forge_moves(books.objects, &records.records, &freshness)?;
+    let is_synced = knows_all_refs(session)?;
+    for (name, value) in &books.values {
+        if !is_synced
+            || freshness.may_precede(name, *value)
+            || (material.is_at_commit && selection.has_ref(name))
+        {
+            accountant.unsynced.insert(name.clone());
+        }
+    }
+    let mut accounts = accountant.accounts(|name| {
+        selection.names.contains(name)
+            || name.as_str().starts_with("refs/heads/")
+            || (material.lists_commits && selection.has_ref(name))
+    });
+    accounts.retain(|it| selection.has_ref(&it.name));
+    doubt_false_decisions(tally, verification, &mut accounts);
+
+    let mut found = Examination {
+        ledger: session.ledger(),
+        is_pinned: session.pinned,
+        entries: tally.dag().entries().len(),
+        extent: if selection.has_all_times() {
+            Extent::All
+        } else {
+            Extent::Period
+        },
+        freshness,
+        values: verification.refs.clone(),
+        violations: verification
+            .violations
+            .iter()
+            .map(|it| view_violation(session, it))
+            .collect(),
+        branches: material.branches,
+        changes: records,
+        moves: unexplained_moves(session)?,
+        faults: verification.faults.clone(),
+        earlier: earlier_ledgers(session, &predecessors)?,
+        conclusions: Conclusions::default(),
+    };
+    if material.is_at_commit {
+        for violation in &mut found.violations {
+            excuse_inner_commit(tally, &accounts, violation);
+        }
+        found
+            .changes
+            .retain(|it| !matches!(it.state, ChangeState::Decided | ChangeState::Missing));
+    }
+    found
+        .violations
+        .extend(found.branches.iter().flat_map(BranchView::violations));
+    if material.lists_commits {
+        found.conclusions.commits =
+            Some(Rows::new(selection, &books, &found.changes.records).of(&accounts));
+    }
+    let of_rejected =
+        changes::take_rejected_commits(&mut found.changes, &accounts, &books, selection);
+    narrow(&mut found, selection);
+
+    let mut finder = RefFinder {
+        selection,
+        books: &books,
+        found: &found,
+        findings: ledger::of_violations(&found),
+    };
+    finder.add_moves();
+    for account in &accounts {
+        finder.add_commits(account);
+    }
+    if !material.is_at_commit && is_synced {
+        finder.add_starts(&accounts);
+    }
+    for ledger in predecessors.iter().map(|it| &it.session).chain([session]) {
+        finder.add_sightings(ledger)?;
+    }
+    finder.add_forge()?;
+    let mut findings = finder.findings;
+    findings.extend(ledger::of_members(&found, selection));
+    findings.extend(ledger::of_charters(&books, selection));
+    findings.extend(ledger::of_copy(session, material.fetched)?);
+    findings.extend(of_rejected);
+    findings.extend(changes::of_records(&found, verification, selection));
+    Rows::mark(found.conclusions.commits.iter_mut().flatten(), &findings);
+    found.conclusions.accounts = accounts
+        .iter()
+        .map(|it| AccountView::of(it, &books))
+        .collect();
+    found.conclude(findings);
+    Ok(found)
+}
+
+/// Chooses one value for each protected ref. A clone's own branch can hold work that nobody has
+/// proposed, so the values of remotes count, and of those the one with the most to explain.
+fn present_values(session: &Session, material: &Material<'_>) -> Result<Values> {
+    let mut values = session.protected_values()?;
+    let mut checked = Vec::from_iter(
+        material
+            .verification
+            .refs
+            .iter()
+            .filter(|it| it.place != Location::Here),
+    );
+    checked.sort_by_key(|it| (it.backing == Backing::NotBacked, it.landed, &it.place));
+    let direct = checked.iter().map(|it| (&it.name, it.value));
+    let merged = material
+        .branches
+        .iter()
+        .filter(|it| !it.has_ended)
+        .map(|it| (&it.name, it.at.or(it.value)));
+    for (name, value) in direct.chain(merged) {
+        match value {
+            Some(value) => values.insert(name.clone(), value),
+            None => values.remove(name),
+        };
+    }
+    Ok(values)
+}
+
+/// Returns whether this repository is the home of the refs, or has synced with it.
+fn knows_all_refs(session: &Session) -> Result<bool> {
+    Ok(match usual_remote(&session.repo)? {
+        Some(remote) if !session.repo.is_bare() => {
+            session.kept_remotes(&session.loaded.tips)?.holds(&remote)
+        }
+        _ => true,
+    })
+}
+
+/// No approval covers the commits of a decision that differ from what was decided.
+fn doubt_false_decisions(tally: &Tally, verification: &Verification, accounts: &mut [Account]) {
+    for decision in &verification.decisions {
+        if matches!(decision.objects, ObjectCheck::Differs(_)) {
+            let parts = tally.parts_or_itself(decision.proposal);
+            for (_, cause) in accounts.iter_mut().flat_map(|it| &mut it.commits) {
+                if cause.way == Way::Decision
+                    && cause.decision.is_some_and(|it| parts.contains(&it))
+                {
+                    cause.status = CommitStatus::Unknown;
+                }
+            }
+        }
+    }
+}
+
+/// Rewords the violation of a commit that a decision has brought, but that is not its last one.
+fn excuse_inner_commit(tally: &Tally, accounts: &[Account], violation: &mut ViolationView) {
+    if violation.kind == ViolationKind::NotBacked
+        && let Some((commit, cause)) = accounts.first().and_then(|it| it.commits.first())
+        && cause.status == CommitStatus::Approved
+        && cause.inherited_from.is_none()
+        && let Some(decision) = cause
+            .decision
+            .map(|id| tally.deciding_batch(id).unwrap_or(id))
+        && let Some(end) = tally.ref_change(decision).and_then(|it| it.to)
+        && end != *commit
+    {
+        let kind = if tally.parts(decision).is_empty() {
+            "change"
+        } else {
+            "batch"
+        };
+        violation.text = format!(
+            "{} is inside the approved {kind} {}. Only the end of that {kind}, {}, was decided and could be tested.",
+            commit.short(),
+            decision.short(),
+            end.short()
+        );
+        violation.decisions = vec![decision];
+        violation.content = None;
+    }
+}
+
+/// Drops what is about other refs or other times.
+fn narrow(found: &mut Examination, selection: &Selection<'_>) {
+    found.values.retain(|it| selection.has_ref(&it.name));
+    found.branches.retain(|it| selection.has_ref(&it.name));
+    found
+        .changes
+        .retain(|it| selection.has_ref(&it.name) && selection.has_time_of(it));
+    found
+        .violations
+        .retain(|it| it.name.as_ref().is_none_or(|name| selection.has_ref(name)));
+    found
+        .moves
+        .retain(|it| selection.has_ref(&it.name) && selection.has_move(it.found, Some(it.before)));
+}

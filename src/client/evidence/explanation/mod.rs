@@ -1,0 +1,380 @@
+//! Why a protected ref has a line or a commit: its status in the ref's account, and its change.
+
+mod lines;
+pub(crate) mod model;
+mod query;
+mod remarks;
+mod trace;
+
+use std::collections::BTreeSet;
+
+use super::books::open_books;
+use super::decision_record::dossier;
+use super::freshness::Freshness;
+use super::merges::commits::RequestFact;
+use super::merges::origins::Periods;
+use super::records::defects::KnownDefect;
+use super::records::record::{ChangeRecord, ChangeState};
+use super::records::recorder::Recorder;
+use super::records::search::Search;
+use crate::audit::account::CommitStatus;
+use crate::audit::{RefHistory, known_values};
+use crate::charter::{RefName, RefPattern};
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::session::{Session, check_whole, usual_remote};
+use crate::client::{Answer, Code, Error, NextStep, Note, Result, SHOWN};
+use crate::id::{EntryId, Oid};
+use crate::quote;
+use lines::Lines;
+use model::{Explanation, Source, Why};
+use query::{Query, parse_query};
+use trace::{Tracer, cause_of_tag};
+
+/// Explains lines of a file, a commit, a tag or a proposal. The result is negative if a part of it
+/// is not approved.
+pub(crate) fn explain(session: &Session, request: &Why) -> Result<Answer<Explanation>> {
+    check_whole(&session.repo)?;
+    let mut answer = match proposal_with_prefix(session, &request.asked)? {
+        Some(id) => explain_proposal(session, id)?,
+        None => explain_in_ref(session, request)?,
+    };
+    answer.view.design = answer
+        .view
+        .decisions
+        .first()
+        .and_then(|it| session.design_before(it.proposal));
+    answer.notes.splice(..0, session.notes.clone());
+    Ok(answer)
+}
+
+fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation>> {
+    let (name, value) = asked_ref(session, request)?;
+    let mut tracer = Tracer::new(session, &name, value)?;
+    let mut notes = Vec::new();
+    let found = match parse_query(session, request, value)? {
+        Query::Commit(commit) => explain_commit(&mut tracer, commit)?,
+        Query::Tag(tag, value) => explain_tag(&mut tracer, &tag, value)?,
+        Query::File(path, ranges) => {
+            let lines = Lines::new(session, value, &path, &ranges)?;
+            let found = explain_lines(&mut tracer, &lines)?;
+            for (commit, earlier) in lines
+                .ignored_commits(&found.sources)
+                .into_iter()
+                .flatten()
+                .take(SHOWN)
+            {
+                notes.push(Note::ToDo(format!(
+                    "blame.ignoreRevsFile lists commit {}, which made the last change. For the \
+                     earlier origin, run: git quorum why {earlier} --ref {}",
+                    commit.short(),
+                    quote::shell_word(name.as_str())
+                )));
+            }
+            found
+        }
+    };
+    let has = |status| found.sources.iter().any(|it| it.status() == Some(status));
+    if has(CommitStatus::Unknown) {
+        notes.extend(session.note_on_earlier_ledger()?);
+    }
+    let is_approved = found
+        .sources
+        .iter()
+        .all(|it| it.status() == Some(CommitStatus::Approved));
+    let mut next = suggest_other_branch(session, request, &found)?;
+    if is_approved {
+        let mut own = found
+            .decisions
+            .iter()
+            .filter(|it| session.loaded.tally.proposal(it.proposal).is_some());
+        next = own
+            .nth(1)
+            .map(|it| NextStep::Why(session.change_id(it.proposal)));
+    } else if next.is_none() && found.forge.iter().any(|it| it.gap.is_some()) {
+        next = Some(NextStep::Do(
+            "to examine the gaps: git quorum audit".to_owned(),
+        ));
+    }
+    let answer = if is_approved {
+        Answer::yes(found)
+    } else {
+        Answer::no(Code::NoDecision, found)
+    };
+    Ok(answer.next(next).notes(notes))
+}
+
+fn explain_commit(tracer: &mut Tracer<'_>, commit: Oid) -> Result<Explanation> {
+    let source = tracer.source_of(commit)?;
+    with_records(tracer, vec![source])
+}
+
+/// An old tag has no decision of its own, so it stands for its commit on the `branch`.
+fn explain_tag(branch: &mut Tracer<'_>, tag: &RefName, value: Oid) -> Result<Explanation> {
+    let session = branch.session;
+    let commit = session.loaded.objects().peel(value)?;
+    let Some(cause) = cause_of_tag(session, tag, value)? else {
+        return explain_commit(branch, commit);
+    };
+    let mut source = Source {
+        cause: Some(cause),
+        ..Source::of(Some(commit))
+    };
+    let status = branch
+        .source_of(commit)?
+        .status()
+        .map_or("absent", CommitStatus::code);
+    source.remarks.push(format!(
+        "this is about the tag; the status of its commit on {} is: {status}",
+        branch.name.short()
+    ));
+    with_records(&Tracer::new(session, tag, value)?, vec![source])
+}
+
+fn explain_lines(tracer: &mut Tracer<'_>, lines: &Lines<'_>) -> Result<Explanation> {
+    let session = tracer.session;
+    let mut history = RefHistory::new(&session.loaded.tally, session.loaded.objects(), tracer.name);
+    let mut sources = lines.sources(&mut history)?;
+    let commits = sources
+        .iter()
+        .flat_map(|it| it.commit.iter().chain(it.earlier.keys()));
+    let causes = tracer.causes(commits.copied().collect(), history.into_ancestry())?;
+    for source in &mut sources {
+        source.cause = source.commit.and_then(|it| causes.get(&it)).cloned();
+        for (commit, path) in &source.earlier {
+            let status = causes
+                .get(commit)
+                .map_or(CommitStatus::Unknown, |it| it.status);
+            source.remarks.push(format!(
+                "moved or copied from {}, where commit {} wrote it ({})",
+                quote::path(path),
+                commit.short(),
+                status.code()
+            ));
+        }
+    }
+    // An ordinary rename says nothing about single lines.
+    sources.retain(|it| {
+        lines.is_whole_file
+            || !it.lines.is_empty()
+            || it.status().is_some_and(CommitStatus::needs_attention)
+    });
+    let mut found = with_records(tracer, sources)?;
+    let earlier = found
+        .sources
+        .iter()
+        .flat_map(|it| it.moved_from.iter().chain(it.earlier.values()));
+    let paths = earlier.map(String::as_str).chain([lines.path]).collect();
+    let defects = Search::new(session, tracer.name, Some(tracer.value)).defects_in(
+        &paths,
+        &tracer.periods,
+        &found.records,
+    )?;
+    found.known_defects = lines.defects_among(defects)?;
+    found.path = Some(lines.path.to_owned());
+    found.differs_here = lines.differs_here()?;
+    Ok(found)
+}
+
+/// Adds to traced commits what the ledger says about them and their changes.
+fn with_records(tracer: &Tracer<'_>, mut sources: Vec<Source>) -> Result<Explanation> {
+    let Tracer {
+        session,
+        name,
+        value,
+        ..
+    } = *tracer;
+    let objects = session.loaded.objects();
+    remarks::add_remarks(tracer, &mut sources)?;
+    let mut forge = Vec::new();
+    for source in &mut sources {
+        if let Some(commit) = source.commit {
+            source.head = objects.commit_head(commit)?;
+            forge.extend(tracer.forge.iter().find(|it| it.commit == commit).cloned());
+        }
+    }
+    let search = Search::new(session, name, Some(value));
+    let mut records = search.records(&forge, &[])?;
+    let mut decisions = Vec::new();
+    let is_in_ref = sources
+        .iter()
+        .all(|it| !it.is_outside && it.cherry_pick.is_none());
+    for id in BTreeSet::from_iter(sources.iter().filter_map(Source::change)) {
+        let Some(tally) = tracer.ledger_with(id).map(|it| &it.loaded.tally) else {
+            continue;
+        };
+        decisions.extend(dossier(tally, objects, id));
+        if !is_in_ref {
+            records.extend(search.of_proposal(id)?);
+        } else if !tally.is_for_forge(id) {
+            records.push(
+                Recorder::new(tally, objects, name, Some(value))
+                    .of_proposal(id, ChangeState::Landed)?,
+            );
+        }
+    }
+    Ok(Explanation {
+        name: Some(name.clone()),
+        value: Some(value),
+        known_defects: defects_of(&records),
+        freshness: Freshness::of_gaps(session, Some(value), &records)?,
+        sources,
+        decisions,
+        forge,
+        records,
+        ..Explanation::default()
+    })
+}
+
+/// Explains a proposal that was asked about by its id. A batch stands for its parts.
+fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<Explanation>> {
+    let tally = &session.loaded.tally;
+    let Some(dossier) = dossier(tally, session.loaded.objects(), id) else {
+        return Err(Error::internal(format!("Proposal {id} is not known.")));
+    };
+    let is_decided = dossier.decision.is_some();
+    let mut found = Explanation {
+        decisions: vec![dossier],
+        freshness: Freshness::of_gaps(session, None, &[])?,
+        ..Explanation::default()
+    };
+    let mut note = None;
+    if is_decided && let Some(period) = tally.period_of(id) {
+        let value = session.forge_value(&period.name)?.value;
+        found
+            .forge
+            .extend(Periods::of(session, &period.name, value)?.origin_of_clearance(id));
+        if found.forge.is_empty() {
+            let of = RequestFact::of(tally, id).map_or(String::new(), |it| {
+                format!(" of pull request #{}", it.number)
+            });
+            note = Some(Note::ToDo(format!(
+                "This clearance{of} backs no commit of {}.",
+                period.name
+            )));
+        }
+    }
+    if let Some(change) = tally.ref_change(id) {
+        let search = Search::new(session, &change.name, present_value(session, &change.name)?);
+        found.records = search.records(&found.forge, &[])?;
+        if found.records.is_empty() {
+            for part in tally.parts_or_itself(id) {
+                found.records.extend(search.of_proposal(part)?);
+            }
+        }
+    }
+    found.known_defects = defects_of(&found.records);
+    if is_decided {
+        return Ok(Answer::yes(found).notes(note));
+    }
+    Ok(Answer::no(Code::NoDecision, found).next(NextStep::Status(session.change_id(id))))
+}
+
+fn defects_of(records: &[ChangeRecord]) -> Vec<KnownDefect> {
+    records
+        .iter()
+        .flat_map(|it| it.known_defects.clone())
+        .collect()
+}
+
+/// Suggests another protected branch if this one lacks what was asked about.
+fn suggest_other_branch(
+    session: &Session,
+    request: &Why,
+    found: &Explanation,
+) -> Result<Option<NextStep>> {
+    let Some(missing) = found.sources.iter().find(|it| it.cause.is_none()) else {
+        return Ok(None);
+    };
+    if !session.protects_several_branches()? {
+        return Ok(None);
+    }
+    let mut name = "BRANCH".to_owned();
+    if let Some(commit) = missing.commit {
+        for (branch, value) in session.protected_branches()? {
+            if session.loaded.objects().is_ancestor(commit, value)? {
+                name = branch.as_str().to_owned();
+                break;
+            }
+        }
+    }
+    let asked = request.asked.clone();
+    Ok(Some(NextStep::WhyOnRef { asked, name }))
+}
+
+/// The proposal whose id begins with these digits. `None` if there is none.
+///
+/// # Errors
+/// If several proposals, or a proposal and a commit, begin with them.
+fn proposal_with_prefix(session: &Session, typed: &str) -> Result<Option<EntryId>> {
+    let id = match session.change(typed) {
+        Ok(id) => id,
+        Err(error) if error.code == Code::Ambiguous => return Err(error),
+        Err(_) => return Ok(None),
+    };
+    if id.to_string() != typed && session.repo.resolve(typed)?.is_some() {
+        let message = format!("Both a proposal and a commit are called {typed}.");
+        return Err(Error::new(Code::Ambiguous, message).next(NextStep::MoreDigits));
+    }
+    Ok(Some(id))
+}
+
+/// Returns the ref that the caller names or works on, or else the first one, with its value.
+fn asked_ref(session: &Session, request: &Why) -> Result<(RefName, Oid)> {
+    let asked = match &request.name {
+        Some(asked) => asked.clone(),
+        None => match session.branch_of("HEAD")? {
+            Some(own) if session.is_shared(&own)? => own,
+            _ => return first_ref(session),
+        },
+    };
+    let name = choose_ref(session, Some(&asked))?;
+    let value = existing_value(session, &name)?;
+    Ok((name, value))
+}
+
+fn present_value(session: &Session, name: &RefName) -> Result<Option<Oid>> {
+    match session.loaded.tally.period(name) {
+        Some(_) => Ok(session.forge_value(name)?.value),
+        None if session.charter()?.1.protects(name) => session.ref_value(name.as_str()),
+        None => Ok(open_books(session, &[], session.protected_values()?)?.value(name)),
+    }
+}
+
+fn existing_value(session: &Session, name: &RefName) -> Result<Oid> {
+    present_value(session, name)?.ok_or_else(|| {
+        let message = format!("{name} is absent, so it has no lines and no commits.");
+        Error::new(Code::NotFound, message).next(NextStep::Sync)
+    })
+}
+
+/// The first protected ref that exists, in the order of the charter, and its value.
+fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
+    let (_, charter) = session.charter()?;
+    // Only a pattern needs a listing of all refs.
+    let named: Vec<_> = charter
+        .protected()
+        .iter()
+        .map_while(RefPattern::exact)
+        .collect();
+    let values = session.ref_values(named.iter().map(|name| name.as_str()))?;
+    for name in &named {
+        if values.contains_key(name.as_str()) {
+            return Ok((name.clone(), existing_value(session, name)?));
+        }
+    }
+    let kept = session.kept_remotes(&session.loaded.tips)?;
+    let remote = usual_remote(&session.repo)?;
+    let known = known_values(&session.loaded, &kept, remote.as_deref())?;
+    let names: BTreeSet<_> = known
+        .into_iter()
+        .filter(|found| found.value.is_some())
+        .map(|found| found.name)
+        .collect();
+    for pattern in charter.protected() {
+        if let Some(name) = names.iter().find(|name| pattern.matches(name.as_str())) {
+            return Ok((name.clone(), existing_value(session, name)?));
+        }
+    }
+    let message = "No protected ref exists here, so there are no lines and no commits.";
+    Err(Error::new(Code::NotFound, message).next(NextStep::Sync))
+}

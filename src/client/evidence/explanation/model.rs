@@ -1,0 +1,124 @@
+//! What `why` has found.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::audit::account::{Cause, CommitStatus, Way};
+use crate::charter::RefName;
+use crate::client::Bounded;
+use crate::client::evidence::decision_record::Dossier;
+use crate::client::evidence::freshness::Freshness;
+use crate::client::evidence::merges::origins::ForgeOrigin;
+use crate::client::evidence::records::defects::KnownDefect;
+use crate::client::evidence::records::record::ChangeRecord;
+use crate::client::questions::design_list::DesignDecisionView;
+use crate::id::{EntryId, Oid};
+use crate::repo::CommitHead;
+
+/// What to explain.
+#[derive(Debug, Clone)]
+pub struct Why {
+    /// `PATH`, `PATH:LINE`, `PATH:LINE,LINE`, a commit, a protected tag, or the first digits
+    /// of a proposal's id.
+    pub asked: String,
+    /// The directory of the working tree that paths are relative to. Empty for the top directory.
+    pub folder: String,
+    /// The protected ref, as a full name or as a branch. `None` means the protected branch that
+    /// HEAD belongs to, or the first ref that exists.
+    pub name: Option<String>,
+}
+
+/// A range of lines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct LineRange {
+    /// The first line, from 1.
+    pub first: usize,
+    /// The last line.
+    pub last: usize,
+}
+
+/// The rows of an account that were asked about, with the records of their changes.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Explanation {
+    /// `None` if a proposal was asked about.
+    pub name: Option<RefName>,
+    pub value: Option<Oid>,
+    pub path: Option<String>,
+    /// Whether a whole file was asked about, and the one that is checked out differs from the ref's.
+    pub differs_here: bool,
+    pub sources: Vec<Source>,
+    pub decisions: Vec<Dossier>,
+    pub forge: Vec<ForgeOrigin>,
+    pub records: Vec<ChangeRecord>,
+    pub known_defects: Vec<KnownDefect>,
+    /// The design decisions that were made before the first of `decisions`.
+    pub design: Option<Bounded<DesignDecisionView>>,
+    pub freshness: Freshness,
+}
+
+/// A commit, or lines without one.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Source {
+    pub commit: Option<Oid>,
+    pub head: CommitHead,
+    /// `None` if it never came into the ref, and is not decided for it.
+    pub cause: Option<Cause>,
+    /// Whether the ref has neither the commit nor a copy that a tool or a forge made of it.
+    pub is_outside: bool,
+    /// The lines that it changed last. Empty if it only renamed the file, or removed lines.
+    pub lines: Vec<LineRange>,
+    /// The first of these lines.
+    pub text: Option<String>,
+    /// The path that the file had in the commit, if it was another one.
+    pub moved_from: Option<String>,
+    /// The commits that wrote the lines which this one moved or copied, each with its path.
+    pub earlier: BTreeMap<Oid, String>,
+    pub cherry_pick: Option<Oid>,
+    /// What a reader must know beside the status, a line each.
+    pub remarks: Vec<String>,
+}
+
+impl Source {
+    pub(super) fn of(commit: Option<Oid>) -> Self {
+        Self {
+            commit,
+            ..Self::default()
+        }
+    }
+
+    pub fn status(&self) -> Option<CommitStatus> {
+        Some(self.cause.as_ref()?.status)
+    }
+
+    /// Returns the approved change that brought it.
+    pub fn change(&self) -> Option<EntryId> {
+        self.cause
+            .as_ref()
+            .filter(|it| it.status == CommitStatus::Approved)?
+            .decision
+    }
+
+    /// Adds a line that comes after those that are there.
+    pub(super) fn push_line(&mut self, line: usize) {
+        match self.lines.last_mut() {
+            Some(range) if range.last.checked_add(1) == Some(line) => range.last = line,
+            _ => self.lines.push(LineRange {
+                first: line,
+                last: line,
+            }),
+        }
+    }
+}
+
+impl Explanation {
+    /// Returns the change or the gap that brought a commit.
+    pub fn record_of(&self, source: &Source) -> Option<&ChangeRecord> {
+        if let Way::Forge(carrier) = source.cause.as_ref()?.way {
+            return self.records.iter().find(|it| it.commit == Some(carrier));
+        }
+        let change = source.change()?;
+        self.records.iter().find(|it| it.proposal == Some(change))
+    }
+}

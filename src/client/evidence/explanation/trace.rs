@@ -1,0 +1,228 @@
+//! Looks commits up in the account of a ref, and reads no more of the history than they need.
+
+use std::collections::BTreeSet;
+
+use super::model::Source;
+use crate::audit::account::{Accountant, Cause, Causes, CommitStatus, Way, look_up};
+use crate::audit::cherry_picks::cherry_picks;
+use crate::audit::{Arrival, RefHistory, arrivals, decisions_about};
+use crate::charter::RefName;
+use crate::client::Result;
+use crate::client::evidence::books::open_books;
+use crate::client::evidence::earlier::Predecessor;
+use crate::client::evidence::merges::cause::GapCause;
+use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
+use crate::client::session::Session;
+use crate::consensus::{Subject, Tally};
+use crate::id::{EntryId, Oid};
+use crate::repo::{Ancestry, Objects};
+
+pub(super) struct Tracer<'a> {
+    pub session: &'a Session,
+    pub name: &'a RefName,
+    pub value: Oid,
+    pub periods: Periods<'a>,
+    /// The merges and gaps that were found so far.
+    pub forge: Vec<ForgeOrigin>,
+    /// Empty until a commit is older than this ledger.
+    predecessors: Vec<Predecessor>,
+}
+
+impl<'a> Tracer<'a> {
+    pub fn new(session: &'a Session, name: &'a RefName, value: Oid) -> Result<Self> {
+        Ok(Self {
+            session,
+            name,
+            value,
+            periods: Periods::of(session, name, Some(value))?,
+            forge: Vec::new(),
+            predecessors: Vec::new(),
+        })
+    }
+
+    /// Returns the ledger that has a proposal, among those that were read.
+    pub fn ledger_with(&self, id: EntryId) -> Option<&Session> {
+        let earlier = self.predecessors.iter().map(|it| &it.session);
+        earlier
+            .chain([self.session])
+            .find(|it| it.loaded.tally.proposal(id).is_some())
+    }
+
+    /// Returns the causes of commits that the ref contains.
+    pub fn causes(&mut self, commits: BTreeSet<Oid>, mut ancestry: Ancestry<'_>) -> Result<Causes> {
+        let session = self.session;
+        let mut causes = Causes::new();
+        let mut others = BTreeSet::new();
+        for commit in commits {
+            if let Some(cause) = look_up(
+                &session.loaded.tally,
+                &mut ancestry,
+                self.name,
+                self.value,
+                commit,
+            ) {
+                causes.insert(commit, cause);
+            } else if let Some(origin) = self.periods.origin_of(commit)? {
+                causes.insert(commit, self.add_merge(origin));
+            } else {
+                others.insert(commit);
+            }
+        }
+        if others.is_empty() {
+            return Ok(causes);
+        }
+        let mut values = session.protected_values()?;
+        values.insert(self.name.clone(), self.value);
+        let books = open_books(session, &[], values.clone())?;
+        let mut found = Accountant::new(&books, ancestry).causes(self.name, others.clone());
+        if found.values().any(|it| it.way != Way::Decision) && session.succession()?.is_some() {
+            self.predecessors = Predecessor::all(session)?;
+            let books = open_books(session, &self.predecessors, values)?;
+            found = Accountant::new(&books, Ancestry::new(books.objects)).causes(self.name, others);
+        }
+        // The accountant was given no walks, so a forge branch must speak for what it passes on.
+        for other in BTreeSet::from_iter(found.values().filter_map(|it| it.inherited_from.clone()))
+        {
+            let periods = Periods::of(session, &other, books.value(&other))?;
+            for (commit, cause) in &mut found {
+                if cause.inherited_from.as_ref() == Some(&other)
+                    && let Some(origin) = periods.origin_of(*commit)?
+                {
+                    *cause = self.add_merge(origin);
+                }
+            }
+        }
+        causes.extend(found);
+        Ok(causes)
+    }
+
+    fn add_merge(&mut self, origin: ForgeOrigin) -> Cause {
+        let status = match &origin.gap {
+            None => CommitStatus::Approved,
+            Some(gap) if gap.cause == GapCause::MissingObjects => CommitStatus::Unknown,
+            Some(_) => CommitStatus::Bypass,
+        };
+        let way = Way::Forge(origin.carrier().unwrap_or(origin.commit));
+        let clearance = origin
+            .merge
+            .as_ref()
+            .map(|it| it.follow_up.unwrap_or(it.proposal));
+        self.forge.push(origin);
+        Cause::new(status, way, clearance)
+    }
+
+    /// Traces a commit that the caller has named. The ref may have only a copy of it, or have yet to
+    /// get it, or have lost it.
+    pub fn source_of(&mut self, commit: Oid) -> Result<Source> {
+        let tally = &self.session.loaded.tally;
+        let objects = self.session.loaded.objects();
+        let mut ancestry = Ancestry::new(objects);
+        let mut source = Source::of(Some(commit));
+        if look_up(tally, &mut ancestry, self.name, self.value, commit).is_some()
+            || ancestry.contains(self.value, commit)?
+        {
+            source.cause = self.causes([commit].into(), ancestry)?.remove(&commit);
+        } else if let Some(origin) = self.periods.origin_of_head(commit) {
+            source.cause = Some(self.add_merge(origin));
+        } else if let Some((id, pick)) = decided_cherry_pick(tally, objects, self.name, commit) {
+            source.cherry_pick = Some(pick);
+            source.cause = Some(approved_in(id));
+        } else {
+            source.is_outside = true;
+            source.cause = match arrivals(RefHistory::new(tally, objects, self.name), [commit])
+                .found
+                .remove(&commit)
+            {
+                Some(Arrival::Decided(id)) => Some(approved_in(
+                    part_with(tally, objects, id, commit)?.unwrap_or(id),
+                )),
+                Some(Arrival::Unexplained(id)) => {
+                    Some(Cause::new(CommitStatus::Bypass, Way::Undecided, Some(id)))
+                }
+                Some(Arrival::OlderThan(_)) | None => None,
+            };
+        }
+        Ok(source)
+    }
+}
+
+fn approved_in(id: EntryId) -> Cause {
+    Cause::new(CommitStatus::Approved, Way::Decision, Some(id))
+}
+
+/// Returns how a protected tag got its value. `None` if it had that before its protection.
+pub(super) fn cause_of_tag(session: &Session, name: &RefName, value: Oid) -> Result<Option<Cause>> {
+    if let Some(id) = session
+        .loaded
+        .tally
+        .ref_progress(name, Some(value))
+        .and_then(|it| it.last_landed)
+    {
+        return Ok(Some(approved_in(id)));
+    }
+    let books = open_books(session, &[], session.protected_values()?)?;
+    let commit = books.objects.peel(value)?;
+    let own = Accountant::new(&books, Ancestry::new(books.objects))
+        .own_causes(name, Some(value), [commit].into())
+        .remove(&commit);
+    let has_left_start = books
+        .starts(name)
+        .pop()
+        .flatten()
+        .is_some_and(|it| it.value != Some(value));
+    Ok(match own {
+        Some(cause) if cause.status == CommitStatus::Bypass => Some(cause),
+        Some(cause) if has_left_start || cause.status == CommitStatus::Approved => {
+            Some(Cause::new(CommitStatus::Bypass, Way::Undecided, None))
+        }
+        _ => None,
+    })
+}
+
+/// The part of a decided batch that brought a commit. `None` if the decision is not a batch, or if
+/// the commit is one of the merges that join the parts.
+fn part_with(
+    tally: &Tally,
+    objects: &Objects,
+    decided: EntryId,
+    commit: Oid,
+) -> Result<Option<EntryId>> {
+    let picks = cherry_picks(tally, objects, decided);
+    for part in tally.parts(decided) {
+        if let Some(pick) = picks.get(part) {
+            if pick.commit == commit {
+                return Ok(Some(*part));
+            }
+        } else if let Some(change) = tally.ref_change(*part)
+            && let Some(to) = change.to
+            && objects.is_ancestor(commit, to)?
+        {
+            return Ok(Some(*part));
+        }
+    }
+    Ok(None)
+}
+
+/// Finds the latest decided cherry-pick of a proposed commit. Returns the renewal or the part of the
+/// batch, and the cherry-pick.
+fn decided_cherry_pick(
+    tally: &Tally,
+    objects: &Objects,
+    name: &RefName,
+    commit: Oid,
+) -> Option<(EntryId, Oid)> {
+    let decisions = decisions_about(tally, &Subject::Ref(name.clone()));
+    for decided in decisions.into_iter().rev() {
+        for id in tally.parts_or_itself(decided) {
+            let first = tally.first_version(id);
+            if tally
+                .ref_change(first)
+                .is_some_and(|change| change.to == Some(commit))
+                && let Some(pick) = cherry_picks(tally, objects, decided).get(&first)
+            {
+                return Some((id, pick.commit));
+            }
+        }
+    }
+    None
+}

@@ -1,0 +1,146 @@
+//! Phrases that both the findings and the commands use. They can contain untrusted text.
+
+use super::earlier::EarlierLedger;
+use super::merges::commits::{AcceptedRange, AcknowledgementView};
+use super::records::record::ChangeRecord;
+use super::unexplained::{MoveContent, UnexplainedMove};
+use crate::client::Bounded;
+use crate::id::Oid;
+use crate::quote;
+use crate::wording::{and_more, counted, with_commas};
+
+/// How many commits and files a text names.
+pub const NAMED: usize = 10;
+
+/// What stands below a bypass without an acceptance.
+pub const OPEN: &str = "open: nobody has accepted it";
+
+/// Returns the day of a time in RFC 3339.
+pub fn day(time: &str) -> &str {
+    time.split_once('T').map_or("no date", |(day, _)| day)
+}
+
+pub fn commit(record: &ChangeRecord) -> String {
+    record.commit.map_or("deletion".to_owned(), |it| it.short())
+}
+
+/// Returns the title, after the number of the request if there is one.
+pub fn title(record: &ChangeRecord) -> String {
+    format!("{}{}", number(record), record.title)
+}
+
+/// The same, for a sentence.
+pub fn quoted_title(record: &ChangeRecord) -> String {
+    format!("{}\"{}\"", number(record), record.title)
+}
+
+fn number(record: &ChangeRecord) -> String {
+    record
+        .request
+        .as_ref()
+        .map_or(String::new(), |it| format!("#{} ", it.number))
+}
+
+/// Says which decision followed a move, and what it did about it.
+pub fn outcome(moved: &UnexplainedMove) -> String {
+    let verb = if moved.is_undone { "undid" } else { "accepted" };
+    let event = moved.found.map_or("deleted".to_owned(), |oid| {
+        format!("moved to {}", oid.short())
+    });
+    format!(
+        "{} was {event} without approval; the members {verb} that later (decision {})",
+        moved.name.short(),
+        moved.before.short()
+    )
+}
+
+/// Returns a line for each commit.
+pub fn commit_lines(content: &MoveContent) -> Vec<String> {
+    let commits = &content.commits;
+    let mut lines = Vec::new();
+    for commit in commits.shown.iter().take(NAMED) {
+        lines.push(format!(
+            "commit {} by {}, {}: {}",
+            commit.commit.short(),
+            quote::line(&commit.author),
+            day(&commit.time),
+            quote::line(&commit.title)
+        ));
+    }
+    let more_commits = commits.shown.len().saturating_sub(NAMED) + commits.more;
+    if more_commits > 0 {
+        lines.push(format!("… and {}", counted(more_commits, "more commit")));
+    }
+    lines
+}
+
+/// Returns a line for each commit, one for the files, and one for what could not be read.
+pub fn content_lines(content: &MoveContent) -> Vec<String> {
+    let files = &content.files;
+    let mut lines = commit_lines(content);
+    if !files.shown.is_empty() {
+        let more = and_more(files.shown.len().saturating_sub(NAMED) + files.more);
+        let paths = quote::paths(files.shown.iter().take(NAMED));
+        lines.push(format!("changed files: {paths}{more}"));
+    }
+    if let Some(why) = &content.unreadable {
+        lines.push(format!("not all of it could be read: {}", quote::line(why)));
+    }
+    lines
+}
+
+/// Says what an acknowledgement accepts.
+pub fn range(range: &AcceptedRange) -> String {
+    let commits = match (range.from, range.to) {
+        (Some(from), Some(to)) => format!("the gaps in {}..{}", from.short(), to.short()),
+        (Some(from), None) => format!("all gaps after {}", from.short()),
+        (None, Some(to)) => format!("the whole history up to {}", to.short()),
+        (None, None) => "nothing".to_owned(),
+    };
+    if range.paths.is_empty() {
+        return commits;
+    }
+    let paths = quote::line(&with_commas(&range.paths));
+    format!("{commits} that change only {paths}")
+}
+
+/// Says who accepted what, and why.
+pub fn acknowledgement(found: &AcknowledgementView) -> String {
+    format!(
+        "{} acknowledged {}: {}",
+        found.member,
+        range(&found.range),
+        quote::line(&found.text)
+    )
+}
+
+/// Names the values that a branch has lost.
+pub fn lost(commits: &Bounded<Oid>) -> String {
+    let named = with_commas(commits.shown.iter().take(NAMED).map(Oid::short));
+    let more = and_more(commits.shown.len().saturating_sub(NAMED) + commits.more);
+    format!("lost values of the branch: {named}{more}")
+}
+
+/// Returns the result for an earlier ledger in one line.
+pub fn earlier_ledger(earlier: &EarlierLedger) -> String {
+    let result = if earlier.passes() {
+        "verified up to the handover"
+    } else if earlier.findings.is_empty() {
+        "evidence is MISSING"
+    } else {
+        "has FINDINGS"
+    };
+    let mut line = format!(
+        "earlier ledger {}: {}, {result}",
+        earlier.ledger,
+        counted(earlier.decisions, "decision")
+    );
+    if earlier.decisions > 0 {
+        let id = earlier.ledger.short();
+        line += &format!("; audit lists its decisions with --earlier {id}");
+    }
+    if let Some(consent) = &earlier.handover {
+        line += &format!(". {consent}");
+    }
+    line
+}

@@ -1,0 +1,228 @@
+//! Notes what the home remote shows of protected refs, and says which of that a member still has to
+//! sign (`ledger-spec/accounts.md`, sections 5 and 6).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Session;
+use crate::audit::account::Book;
+use crate::audit::account::notebook::{Notebook, Noted};
+use crate::audit::account::notices::{Seen, Sighting, Topic};
+use crate::audit::account::sightings::MOST_SIGHTINGS;
+use crate::audit::account::starts::{Starts, Transition, Values};
+use crate::charter::{MemberName, RefName, Version};
+use crate::client::clock::{Clock as _, SystemClock};
+use crate::client::{Error, Result};
+use crate::consensus::{Slot, State, Subject};
+use crate::id::{EntryId, Oid};
+use crate::ledger::{Statement, Verdict};
+use crate::store::{Exchange, LaneEvent};
+
+impl Session {
+    /// Returns the starts and sightings of this clone.
+    pub(crate) fn noted(&self) -> Result<Vec<Noted>> {
+        let notebook = Notebook::of(&self.repo, self.ledger());
+        notebook
+            .read()
+            .map_err(|error| Error::file(notebook.directory(), error))
+    }
+
+    fn write_down(&self, seen: Seen, signer: Option<&MemberName>) -> Result<()> {
+        let notebook = Notebook::of(&self.repo, self.ledger());
+        let noted = Noted {
+            seen,
+            signer: signer.cloned(),
+            time: SystemClock::default().entry_time(),
+        };
+        let written = notebook.write(self.repo.sharing()?, &noted);
+        written.map_err(|error| Error::file(notebook.directory(), error))
+    }
+
+    /// Returns this ledger with its starts. `present` are the values of the protected refs.
+    pub(crate) fn book(&self, present: &Values) -> Result<Book<'_>> {
+        let tally = &self.loaded.tally;
+        Ok(Book {
+            tally,
+            starts: Starts::read(tally, &self.noted()?, present),
+            succession: self.succession()?,
+        })
+    }
+
+    /// Returns the protected refs that a remote had at the last fetch.
+    pub(super) fn refs_last_shown(&self, remote: &str) -> BTreeSet<RefName> {
+        let refs = &self.loaded.refs;
+        let prefix = refs.incoming_prefix(remote);
+        let fetched = self.loaded.tips.keys().filter(|it| it.starts_with(&prefix));
+        fetched
+            .filter_map(|it| refs.read_incoming(it)?.name.parse().ok())
+            .collect()
+    }
+
+    /// Returns the values in a fetch that nothing explains, and that this clone has yet to note.
+    /// `earlier` are the refs that the remote had before.
+    pub(super) fn new_sightings(
+        &self,
+        found: &Exchange,
+        earlier: &BTreeSet<RefName>,
+    ) -> Result<Vec<Sighting>> {
+        let tally = &self.loaded.tally;
+        let shown = values_among(&found.remote_refs);
+        let mut names = BTreeSet::from_iter(shown.keys());
+        // A server without the ledger is a new one, on which nobody has deleted anything.
+        if found.remote_refs.contains_key(&self.loaded.refs.genesis()) {
+            names.extend(earlier);
+        }
+        let unbacked = Vec::from_iter(
+            names
+                .into_iter()
+                .filter_map(|it| Sighting::unless_backed(tally, it, shown.get(it).copied())),
+        );
+        if unbacked.is_empty() {
+            return Ok(unbacked);
+        }
+        let mut known: BTreeMap<EntryId, BTreeSet<RefName>> = BTreeMap::new();
+        for noted in self.noted()? {
+            if let Seen::Sighting(sighting) = noted.seen {
+                known
+                    .entry(sighting.after)
+                    .or_default()
+                    .insert(sighting.name);
+            }
+        }
+        let book = self.book(&shown)?;
+        let mut new = Vec::new();
+        for sighting in unbacked {
+            let names = known.entry(sighting.after).or_default();
+            let is_named = self
+                .charter()?
+                .1
+                .protected()
+                .iter()
+                .any(|it| it.as_str() == sighting.name.as_str());
+            if (is_named || names.len() < MOST_SIGHTINGS)
+                && !names.contains(&sighting.name)
+                && !sighting.is_explained(&book, self.loaded.objects())
+                && !self.may_lack_votes(&sighting, found)
+            {
+                names.insert(sighting.name.clone());
+                new.push(sighting);
+            }
+        }
+        Ok(new)
+    }
+
+    /// Returns whether the votes for a value may be among what a fetch or a restored server lacks.
+    fn may_lack_votes(&self, sighting: &Sighting, found: &Exchange) -> bool {
+        let tally = &self.loaded.tally;
+        let slot = Slot {
+            subject: Subject::Ref(sighting.name.clone()),
+            base: sighting.after,
+        };
+        found.events.iter().any(|event| match event {
+            LaneEvent::NotFetched { .. } => true,
+            LaneEvent::WentBack { .. } => tally.rivals(&slot).any(|it| {
+                tally.state(it.id) == Some(State::Approved)
+                    && tally
+                        .ref_change(it.id)
+                        .is_some_and(|change| change.to == sighting.value)
+            }),
+            _ => false,
+        })
+    }
+
+    /// Notes the sightings that a `second` fetch has not explained.
+    pub(super) fn note_sightings(&self, sightings: Vec<Sighting>, second: &Exchange) -> Result<()> {
+        let book = self.book(&values_among(&second.remote_refs))?;
+        for sighting in sightings {
+            if !sighting.is_explained(&book, self.loaded.objects())
+                && !self.may_lack_votes(&sighting, second)
+            {
+                self.write_down(Seen::Sighting(sighting), None)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes where the refs stand that a charter begins or ceases to protect, unless the member has
+    /// done so, or sees what the proposer saw. Without a `remote`, this repository is their home.
+    pub(crate) fn note_start(
+        &self,
+        member: &MemberName,
+        charter: EntryId,
+        remote: Option<&str>,
+    ) -> Result<()> {
+        let tally = &self.loaded.tally;
+        let Some(transition) = Transition::to(tally, charter) else {
+            return Ok(());
+        };
+        let patterns = Vec::from_iter(transition.patterns().iter().map(|it| it.as_str()));
+        let is_own = |it: &Noted| {
+            it.signer.as_ref() == Some(member) && it.seen.topic() == Topic::Start(charter)
+        };
+        if patterns.is_empty() || self.noted()?.iter().any(is_own) {
+            return Ok(());
+        }
+        let mut shown = values_among(&match remote {
+            Some(remote) => self.repo.ls_remote(remote, &patterns)?,
+            None => self.repo.list(&["refs/"])?,
+        });
+        if charter == self.ledger() && shown.is_empty() {
+            // The creator has yet to push her project.
+            shown = values_among(&self.repo.list(&["refs/heads/"])?);
+        }
+        let start = transition.start(shown);
+
+        let proposer = tally.proposal(charter).map(|it| &it.proposer);
+        let agrees = Seen::signed_in(tally).iter().any(|(entry, seen)| {
+            Some(&entry.member) == proposer
+                && matches!(seen, Seen::Start(proposed) if *proposed == start)
+        });
+        if agrees {
+            return Ok(());
+        }
+        self.write_down(Seen::Start(start), Some(member))
+    }
+
+    /// Notes a start for each undecided charter that a member has proposed, or approves with these
+    /// statements.
+    pub(super) fn note_starts(
+        &self,
+        member: &MemberName,
+        statements: &[Statement],
+        remote: Option<&str>,
+    ) -> Result<()> {
+        let tally = &self.loaded.tally;
+        let slot = Slot {
+            subject: Subject::Charter,
+            base: tally.charter_in_force(),
+        };
+        for proposal in tally.rivals(&slot) {
+            let approves = statements.iter().any(|it| {
+                matches!(it, Statement::Review(review) if review.proposal == proposal.id && review.verdict == Verdict::Approve)
+            });
+            if (approves || proposal.proposer == *member) && self.reaches_home(remote)? {
+                self.note_start(member, proposal.id, remote)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns what this clone has noted for a member, and the ledger lacks.
+    pub(crate) fn unsigned(&self, member: &MemberName) -> Result<Vec<Seen>> {
+        let mut noted = self.noted()?;
+        noted.retain(|it| it.signer.as_ref().is_none_or(|signer| signer == member));
+        if noted.is_empty() || self.charter()?.1.version() == Version::ONE {
+            return Ok(Vec::new());
+        }
+        for (entry, seen) in Seen::signed_in(&self.loaded.tally) {
+            noted.retain(|it| entry.member != *member || it.seen.topic() != seen.topic());
+        }
+        Ok(noted.into_iter().map(|it| it.seen).collect())
+    }
+}
+
+/// Leaves out the refs whose names no proposal can have.
+fn values_among(refs: &BTreeMap<String, Oid>) -> Values {
+    refs.iter()
+        .filter_map(|(name, value)| Some((name.parse().ok()?, *value)))
+        .collect()
+}

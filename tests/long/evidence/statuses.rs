@@ -1,0 +1,189 @@
+//! The answers of `why`, `verify --at` and `attest` that the generated histories do not ask for.
+
+use testutils::fixtures::bypass::{slip, team};
+use testutils::world::{Seat, Team, id};
+
+const CHECK: &str = "check_that_the_caller_owns_the_account(account)\ncheck_the_balance(amount)\n";
+const PAY: &str = "transfer_the_money_to_the_caller(amount)\n";
+
+fn land(seat: &Seat, options: &[&str]) -> String {
+    let change = id(&seat.ok(&[&["propose", "-m", "Work"], options].concat()));
+    seat.ok(&["land", &change]);
+    change
+}
+
+#[test]
+fn why_answers_for_a_bypass_that_only_moves_renames_or_removes() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    alice.commit("pay", &format!("{CHECK}{PAY}"));
+    alice.commit("rules", "deny strangers\npermit all\n");
+    land(alice, &[]);
+    let moved = alice.commit("pay", &format!("{PAY}{CHECK}"));
+    let removed = alice.commit("rules", "permit all\n");
+    alice.git(&["mv", "first", "live"]);
+    let renamed = alice.commit("other", "other");
+    alice.git(&["push", "-q", "origin", "HEAD:main"]);
+    alice.sync();
+    for (asked, commit) in [("pay:1", moved), ("rules", removed), ("live:1", renamed)] {
+        let run = alice.run(&["why", asked]);
+        assert!(run.code == 6 && run.out.contains(&commit[..12]), "{run:?}");
+    }
+    assert!(
+        alice
+            .run(&["why", "pay:1"])
+            .out
+            .contains("moved or copied from pay")
+    );
+    alice.ok(&["why", &format!("{}/pay:2:7", alice.dir.display())]);
+    alice.no(2, "USAGE", &["why", "/elsewhere/pay:2"]);
+}
+
+#[test]
+fn why_says_that_the_checked_out_file_differs() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    assert!(alice.ok(&["why", "first"])["differs_here"].is_null());
+    std::fs::write(alice.dir.join("first"), "edited").unwrap();
+    assert_eq!(alice.ok(&["why", "first"])["differs_here"], true);
+}
+
+#[test]
+fn a_tag_has_its_own_decision_and_hides_no_bypass_below_it() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    alice.ok(&["charter", "protect", "refs/tags/*"]);
+    slip(alice);
+    alice.git(&["tag", "-a", "v1", "-m", "v1"]);
+    let release = land(alice, &["v1", "--onto", "refs/tags/v1"]);
+    assert_eq!(alice.ok(&["why", "v1"])["records"][0]["proposal"], release);
+    alice.ok(&["verify", "v1", "--at", "HEAD"]);
+    alice.git(&["push", "-q", "origin", "HEAD~:refs/heads/v1"]);
+    assert!(
+        alice
+            .run(&["verify", "origin/v1"])
+            .err
+            .contains("AMBIGUOUS")
+    );
+    alice.no(6, "NO_DECISION", &["why", "slip:1", "--ref", "v1"]);
+    assert_eq!(alice.ok(&["verify", "v1"])["findings"][0]["kind"], "bypass");
+}
+
+#[test]
+fn a_commit_inside_a_decision_fails_and_accuses_nobody() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    let inner = alice.commit("one", "one");
+    alice.commit("two", "two");
+    land(alice, &["--keep-commits"]);
+    let run = alice.run(&["verify", "main", "--at", &inner]);
+    assert!(
+        run.code == 7
+            && run.out.starts_with("Not verified")
+            && run.out.contains("Inside a decision"),
+        "{run:?}"
+    );
+    assert!(!run.err.contains("--rewrite"), "{run:?}");
+}
+
+#[test]
+fn a_slow_clock_gives_a_decision_no_second_date() {
+    let mut team = Team::new(&["alice", "bob"]);
+    for slow in 0..2 {
+        for (index, seat) in team.seats.iter_mut().enumerate() {
+            *seat = seat.with(
+                "GIT_QUORUM_TIME",
+                if index == slow {
+                    "1900000000"
+                } else {
+                    "2000000000"
+                },
+            );
+        }
+        team.decide(&format!("change{slow}"));
+    }
+    let report = team.seats[0].ok(&["audit", "--from", "2033-05-18", "--to", "2033-05-18"]);
+    assert_eq!(report["records"].as_array().unwrap().len(), 2);
+}
+
+#[test]
+fn a_lower_quorum_is_a_finding_and_a_higher_one_is_not() {
+    let team = Team::new(&["alice", "bob", "carol"]);
+    let alice = &team.seats[0];
+    for (quorum, findings) in [("3", 0), ("2", 1)] {
+        let charter = id(&alice.ok(&["charter", "set", "--quorum", quorum]));
+        let shown = alice.ok(&["charter", "show", &charter]);
+        for seat in &team.seats[1..] {
+            seat.ok(&[
+                "approve",
+                &charter,
+                "--seen",
+                shown["digest"].as_str().unwrap(),
+            ]);
+        }
+        team.settle(&charter);
+        assert_eq!(
+            alice.ok(&["verify"])["findings"].as_array().unwrap().len(),
+            findings
+        );
+    }
+}
+
+#[test]
+fn attest_gives_a_pem_key_and_warns_until_all_tags_are_protected() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    let key = team.world.key("auditor");
+    let attest = |file, level| {
+        alice.ok(&[
+            "attest",
+            "main",
+            "--key",
+            key.to_str().unwrap(),
+            "-o",
+            file,
+            "--level",
+            level,
+        ])
+    };
+    assert!(attest("../1", "1")["caveat"].is_null());
+    assert!(
+        attest("../2", "2")["caveat"]
+            .as_str()
+            .unwrap()
+            .contains("tags")
+    );
+    alice.ok(&["charter", "protect", "refs/tags/*"]);
+    let attested = attest("../3", "3");
+    assert!(attested["caveat"].is_null());
+    assert!(
+        attested["pem"]
+            .as_str()
+            .unwrap()
+            .starts_with("-----BEGIN PUBLIC KEY-----\n")
+    );
+}
+
+#[test]
+fn dates_excuse_only_the_commit_that_announces_the_ledger_and_nothing_below_it() {
+    let team = Team::new(&["alice"]);
+    let alice = &team.seats[0];
+    // An earlier release records no start.
+    std::fs::remove_dir_all(alice.dir.join(".git/quorum/seen")).unwrap();
+    std::fs::create_dir(alice.dir.join(".quorum")).unwrap();
+    let ledger = alice.git(&["config", "quorum.ledger"]);
+    for file in ["below", ".quorum/ledger", "AGENTS.md"] {
+        alice.commit(file, &ledger);
+        let mut amend = team.world.command("git", &alice.dir);
+        amend.args(["commit", "-q", "--amend", "--no-edit"]);
+        amend.env("GIT_COMMITTER_DATE", "2099-01-01T00:00:00Z");
+        assert!(amend.status().unwrap().success());
+    }
+    alice.git(&["push", "-q", "origin", "HEAD:main"]);
+    alice.sync();
+    let rows = &alice.ok(&["audit", "--commits"])["commits"];
+    assert_eq!(
+        [0, 1, 2].map(|it| rows[it]["is_by_date"] == true),
+        [true, false, true]
+    );
+}
