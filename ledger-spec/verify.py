@@ -3,13 +3,14 @@
 
     verify.py CLONE [--ledger ID] [--stock]   prints what the ledger in a clone has decided, as one
               [--remote NAME] [--at COMMIT]   JSON object, and walks each forge branch
+              [--accounts]
     verify.py --vectors FOLDER...             checks the vectors/ folder, or a folder of ledgers
 
 This file shares no line with the program. It needs the directory second_verifier/ beside it, Python
 3.11, stock git, and PyNaCl (pip install pynacl==1.6.2). With --stock, git and ssh-keygen check every
 entry's signature as well.
 
-For a ref in direct mode, the verifier reads entries only. It does not check what the ref holds, or
+For a ref in direct mode, the verifier reads entries only, unless you add --accounts. It never checks
 whether a proposal matches its objects (change.md). For a forge branch, it recomputes each merge from
 the objects (pull-requests.md). It fetches nothing, so fetch the ledger first and the branch afterwards.
 
@@ -24,6 +25,8 @@ The printed object has the fields of vectors/README.md, and these:
     no_entries  the commits that refs lead to and that are not entries, with the reasons
     population  for each ref in direct mode, its decisions in the order of their chain
     clearances  the ids of the decided forge proposals, which have no chain
+    accounts    with --accounts: the status of each commit of each ref (accounts.md). Null if a forge
+                has ever merged a branch. It does not change the exit status
     branches    for each forge branch: the result of each commit, the code of each receipt, the open
                 gaps, whether the branch is rewritten, and whether it passes
 
@@ -72,6 +75,7 @@ from typing import Any, NamedTuple
 from nacl.bindings import crypto_core_ed25519_is_valid_point, crypto_sign_open
 from nacl.exceptions import CryptoError
 
+from second_verifier.accounts import Accounts
 from second_verifier.lines import merge_lines
 from second_verifier.objects import Missing, Objects
 from second_verifier.patterns import covers, covers_ref
@@ -1288,7 +1292,16 @@ def walk_branches(clone: Clone, ledger: Ledger, remote: str | None, at: str | No
             branches[ref]["passes_at"] = result.passes_at(at)
     return branches
 
-def judge_clone(path: str, told: str | None, stock: bool, remote: str | None, at: str | None) -> int:
+def accounts_of(clone: Clone, ledger: Ledger, remote: str | None) -> dict[str, dict[str, str]] | None:
+    refs = dict(line.split(" ") for line in clone.run("for-each-ref", "--format=%(refname) %(objectname)").split("\n"))
+    if remote:
+        refs = {name.replace(f"refs/remotes/{remote}/", "refs/heads/", 1): oid for name, oid in refs.items() if not name.startswith("refs/heads/")}
+    try:
+        return Accounts(ledger, clone.older, refs, Objects(ledger.format.name, clone.object)).report()
+    except Missing as lost:
+        raise Stop("INCOMPLETE_CLONE", f"{lost.oid} is missing or damaged, so there are no accounts") from None
+
+def judge_clone(path: str, told: str | None, stock: bool, remote: str | None, at: str | None, accounts: bool) -> int:
     clone = Clone(path)
     wanted = told or clone.run("config", "quorum.ledger") or None
     ledger = clone.find(wanted)
@@ -1309,6 +1322,8 @@ def judge_clone(path: str, told: str | None, stock: bool, remote: str | None, at
     report["clearances"] = [each["proposal"] for each in report["decisions"] if ledger.proposals[each["proposal"]].for_forge]
     report |= {"ledger": ledger.id, "pinned": wanted is not None, "entries": len(ledger.entries)}
     report["branches"] = walk_branches(clone, ledger, remote, at)
+    if accounts:
+        report["accounts"] = accounts_of(clone, ledger, remote)
     print(json.dumps(report | {"no_entries": refused}, sort_keys=True, indent=1))
     branches = report["branches"].values()
     passes = any(branch["passes_at"] for branch in branches) if at else all(branch["passes"] for branch in branches)
@@ -1349,17 +1364,26 @@ def check_ledger(vector: dict) -> Any:
     same_members = "upgrade" in report or {e[:4] for e in named} == {e[:4] for e in pairs}
     return differ + ([] if same_members and named <= pairs else ["evidence"])
 
-def walked(vector: dict[str, Any]) -> dict[str, Any] | None:
-    """Walks the branch of a vector. Returns what it finds in the form of `expected`."""
+def repository_of(vector: dict[str, Any]) -> tuple[Ledger, dict[str, Ledger], Objects]:
+    """Returns the ledger of a vector, the one that it continues, and the objects."""
     ledger = ledger_of([raw.encode() for raw in vector["entries"]])
     old = [ledger_of([raw.encode() for raw in vector["old_entries"]])] if vector["old_entries"] else []
     stored = {}
     for oid, written in vector["objects"].items():
         [(kind, text)] = written.items()
         stored[oid] = kind, bytes.fromhex(text) if kind == "tree" else text.encode()
-    objects = Objects(ledger.format.name, stored.get)
+    return ledger, {each.id: each for each in old}, Objects(ledger.format.name, stored.get)
+
+def check_accounts(vector: dict[str, Any]) -> Any:
+    ledger, old, objects = repository_of(vector)
+    found = Accounts(ledger, old.get, vector["refs"], objects).report() or {}
+    return [ref for ref in found | vector["accounts"] if found.get(ref) != vector["accounts"].get(ref)]
+
+def walked(vector: dict[str, Any]) -> dict[str, Any] | None:
+    """Walks the branch of a vector. Returns what it finds in the form of `expected`."""
+    ledger, old, objects = repository_of(vector)
     try:
-        result = walk(ledger, vector["ref"], vector["value"], objects, {each.id: each for each in old}.get)
+        result = walk(ledger, vector["ref"], vector["value"], objects, old.get)
     except Missing:
         return None
     report = result.report()
@@ -1400,7 +1424,9 @@ def check_vectors(folders: list[str]) -> int:
     checked, differ = Counter(), 0
     for path in sorted(path for named in map(Path, folders) for path in ([named] if named.is_file() else named.rglob("*.json"))):
         vector, kind = json.loads(path.read_bytes()), path.parent.name
-        if "objects" in vector:
+        if "accounts" in vector:
+            kind, difference = "accounts", check_accounts(vector)
+        elif "objects" in vector:
             kind, difference = "walks", check_walk(vector)
         elif "entries" in vector:
             kind, difference = "ledgers", check_ledger(vector)
@@ -1425,8 +1451,9 @@ def main() -> int:
     parser.add_argument("clone", nargs="?", help="any repository with refs/quorum/")
     parser.add_argument("--ledger", metavar="ID", help="the ledger id that you were told")
     parser.add_argument("--stock", action="store_true", help="git and ssh-keygen check every entry too")
-    parser.add_argument("--remote", metavar="NAME", help="take forge branches from refs/remotes/NAME/, not from refs/heads/")
+    parser.add_argument("--remote", metavar="NAME", help="take branches from refs/remotes/NAME/, not from refs/heads/")
     parser.add_argument("--at", metavar="COMMIT", help="verify this earlier commit of a forge branch, given by its full id")
+    parser.add_argument("--accounts", action="store_true", help="give each commit of the refs in direct mode its status")
     parser.add_argument("--vectors", metavar="FOLDER", nargs="+", help="check these vectors, or those below these folders, instead")
     args = parser.parse_args()
     if (args.clone is None) == (args.vectors is None) or not fits(args.ledger, (None, ID)):
@@ -1436,7 +1463,7 @@ def main() -> int:
     try:
         if args.vectors:
             return check_vectors(args.vectors)
-        return judge_clone(args.clone, args.ledger, args.stock, args.remote, args.at)
+        return judge_clone(args.clone, args.ledger, args.stock, args.remote, args.at, args.accounts)
     except Stop as why:
         code, message = why.args
     except OSError as why:
