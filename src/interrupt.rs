@@ -19,7 +19,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Signal, getpgrp};
+use rustix::process::Signal;
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 use signal_hook::iterator::Signals;
@@ -196,9 +196,10 @@ fn adopt_orphans() {
 /// left the group is meant to keep running. Returns the number of asked processes.
 fn end_children() -> usize {
     let own = std::process::id();
-    let group = getpgrp().as_raw_nonzero().get().unsigned_abs();
     let mut running = processes::running();
-    running.retain(|process| process.group == group);
+    // Not `getpgrp`, which cannot return the 0 of a group outside of this PID namespace.
+    let group = running.iter().find(|it| it.id == own).map(|it| it.group);
+    running.retain(|process| Some(process.group) == group);
     let mut below = processes::trees(&running, &[own]);
     below.retain(|process| process.id != own);
     for process in &below {
