@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::exchange::ExchangeError;
-use super::lacking::first_versions_to_push;
+use super::lacking::{first_versions_to_push, others_refs_to_push};
 use super::loaded::Loaded;
 use super::probe::accepts_pushes;
 use super::push::{RefUpdate, own_refs, push_together};
@@ -74,6 +74,14 @@ impl MemberPush<'_> {
         self.refused.clear();
         let mut lanes = self.lacking();
         let whole = self.push(lanes.clone(), updates)?;
+        if whole.is_proposal_missing() {
+            // A server that lags asks for the ref of a settled proposal, until it has the votes.
+            let others = others_refs_to_push(self.loaded, self.remote_refs, self.member)?;
+            if !others.is_empty() {
+                lanes.extend(others);
+                return self.push(lanes, updates);
+            }
+        }
         if !whole.is_refused_by_host() {
             return Ok(whole);
         }
