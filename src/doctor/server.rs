@@ -7,7 +7,7 @@ use super::names::examine_names;
 use super::settings::{
     examine_permissions, examine_receiving, examine_repository, report_silenced,
 };
-use super::sharing::examine_sharing;
+use super::sharing::{examine_sharing, examine_writers};
 use super::single_hook::{INSTALL, LoneHook, examine_script, lone_script, try_without_push};
 use super::targets::{targets, throw_away};
 use crate::audit::{Backing, Holder, Location, audit_ref, set_back_from};
@@ -70,6 +70,7 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
         None => hooks.join("proc-receive"),
     };
     examine_permissions(&[repo.git_dir(), &config, &hooks, &script], &mut findings);
+    examine_writers(repo, &mut findings);
     examine_sharing(repo, &mut findings)?;
     Ok(Diagnosis {
         kind: RepositoryKind::Server,

@@ -1,11 +1,13 @@
-//! Examines whether all users of a shared repository can use its files.
+//! Examines whether all users of a shared repository can use its files, and who can write to a
+//! server.
 //!
 //! Reads permissions instead of trying, because only root can act as another user.
 
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
-use super::findings::{Findings, Wording};
+use super::findings::{Findings, Status, Weight, Wording};
+use crate::quote::shell_path;
 use crate::repo::{Repo, RepoError, Sharing};
 use crate::wording::and_more;
 
@@ -49,6 +51,60 @@ pub(super) fn examine_sharing(repo: &Repo, findings: &mut Findings) -> Result<()
     let mend = mend(git_dir, group, sharing);
     findings.need("shared-files", closed.is_empty(), wording, &mend);
     Ok(())
+}
+
+/// Warns if other users than its owner can write to a server, because they need not ask the gate.
+pub(super) fn examine_writers(repo: &Repo, findings: &mut Findings) {
+    let git_dir = repo.git_dir();
+    // Other findings report a repository or a file that cannot be read.
+    let Ok(owner) = git_dir.metadata().map(|it| it.uid()) else {
+        return;
+    };
+    let private_group = private_group(owner);
+    let is_open = |path: &PathBuf| {
+        path.metadata().is_ok_and(|file| {
+            let others = if Some(file.gid()) == private_group {
+                0o002
+            } else {
+                0o022
+            };
+            file.mode() & others != 0 || ![owner, 0].contains(&file.uid())
+        })
+    };
+    let mut paths = Vec::from_iter(needed_paths(git_dir).into_iter().map(|it| it.path));
+    paths.extend(["config", "packed-refs"].map(|name| git_dir.join(name)));
+    paths.extend(
+        ["refs", "reftable"]
+            .iter()
+            .flat_map(|it| paths_below(&git_dir.join(it))),
+    );
+    let Some(open) = paths.into_iter().find(is_open) else {
+        return;
+    };
+    let found = format!(
+        "other users can write to {}, so the gate cannot stop them",
+        shell_path(&open)
+    );
+    let mend = format!(
+        "let members push over SSH or HTTP, then: git --git-dir={0} config core.sharedRepository false && \
+         chown -R {owner} {0} && chmod -R go-w {0}",
+        shell_path(git_dir)
+    );
+    findings.add(
+        "other-writers",
+        Weight::Advised,
+        Status::Missing,
+        found,
+        &mend,
+    );
+}
+
+/// Returns the group that many systems make for one user alone. Such users have the umask 002.
+/// Root's group is not private, because containers put their users into it.
+fn private_group(user: u32) -> Option<u32> {
+    let groups = std::fs::read_to_string("/etc/group").ok()?;
+    let has_no_members = groups.lines().any(|it| it.ends_with(&format!(":{user}:")));
+    (user != 0 && has_no_members).then_some(user)
 }
 
 /// Returns what git and the gate must write or run: the directories of objects and refs, our own
