@@ -115,13 +115,22 @@ fn undecided(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
     let Some((_, state, id)) = ranked.into_iter().min() else {
         return no_proposal(scene, name, new);
     };
+    explain_state(scene, id, state)
+}
+
+/// Explains why a proposal in this state moves no ref.
+pub(super) fn explain_state(scene: &Scene<'_>, id: EntryId, state: State) -> Refusal {
+    let is_stopped = state == State::Open && !scene.tally.objections(id).is_empty();
     let reason = match state {
+        State::Rejected => return final_rejection(scene, id),
+        State::Open if is_stopped && scene.rejecters(id).is_some() => {
+            return final_rejection(scene, id);
+        }
         State::Superseded | State::Queued => return superseded(scene, id, state),
         State::Decided => format!(
             "{} was decided before the ref's present chain of decisions began",
             scene.titled(id)
         ),
-        State::Rejected => rejected(scene, id),
         State::Withdrawn => withdrawn(scene, id),
         State::Stale => hidden_reason(scene, id).unwrap_or_else(|| {
             format!(
@@ -157,6 +166,12 @@ fn no_proposal(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
     let help = "if you have proposed this, push the proposal first: git quorum sync";
     let propose = scene.propose_command(name.as_str(), &proposed(new));
     Refusal::new(RefusalCode::NoProposal, reason, help).then(propose)
+}
+
+/// More approvals would not help such a proposal, so the refusal does not count them.
+fn final_rejection(scene: &Scene<'_>, id: EntryId) -> Refusal {
+    let help = "read the reasons, and propose a corrected change";
+    Refusal::new(RefusalCode::NotDecided, rejected(scene, id), help).then(status_command(id))
 }
 
 fn rejected(scene: &Scene<'_>, id: EntryId) -> String {
@@ -211,7 +226,7 @@ fn superseded(scene: &Scene<'_>, id: EntryId, state: State) -> Refusal {
 }
 
 /// Orders states by how close they are to a decision, the closest first.
-fn rank(state: State) -> u8 {
+pub(super) fn rank(state: State) -> u8 {
     match state {
         State::Decided => 0,
         State::Approved => 1,

@@ -257,6 +257,11 @@ impl Repo {
         Ok(self.resolve(rev)?.and(self.rev_parse(rev, "")?))
     }
 
+    /// Returns the tree that the last merge in this working tree has computed.
+    pub(crate) fn merged_tree(&self) -> Result<Option<Oid>, RepoError> {
+        self.rev_parse("AUTO_MERGE", "^{tree}")
+    }
+
     fn rev_parse(&self, rev: &str, peel: &str) -> Result<Option<Oid>, RepoError> {
         if rev.is_empty() || rev.starts_with('^') || rev.contains('\0') {
             return Ok(None);

@@ -90,6 +90,14 @@ impl Repo {
         text.lines().last()?.split(' ').nth(1)?.parse().ok()
     }
 
+    /// Returns the tip of the branch that `git merge --squash` has staged here.
+    pub(crate) fn squashed_commit(&self) -> Option<Oid> {
+        let message = std::fs::read(self.own_dir.join("SQUASH_MSG")).ok()?;
+        let text = String::from_utf8_lossy(&message);
+        text.lines()
+            .find_map(|it| it.strip_prefix("commit ")?.parse().ok())
+    }
+
     /// Returns whether a cherry-pick or a revert has stopped here.
     pub(crate) fn is_picking(&self) -> bool {
         ["CHERRY_PICK_HEAD", "REVERT_HEAD", "sequencer"]

@@ -7,8 +7,11 @@ use git_quorum_forge::GitAddress;
 
 use super::forge;
 use super::forge_branch;
+use super::merge::Merge;
 use super::protected_list;
-use super::recovery::{Stopped, is_amend, with_merge_abort, with_proposal, with_way_back};
+use super::recovery::{
+    Stopped, for_merged_proposal, is_amend, with_merge_abort, with_proposal, with_way_back,
+};
 use super::rule;
 use super::state::{
     CloneState, Protected, ledger_remote, may_be_protected, read_and_update_list, read_values,
@@ -80,6 +83,17 @@ pub fn judge_transaction(
             judged = forge::judge_pull(repo, &update.name, |state| {
                 judge_update(repo, state, update, &remote, &values, stopped)
             });
+        } else if let Err(refusal) = &judged
+            && matches!(
+                refusal.code,
+                RefusalCode::NoProposal | RefusalCode::NotDecided | RefusalCode::Superseded
+            )
+            && !state.is_forge_branch(&update.name)
+            && let Some(explained) = state.with_scene(&[], &values, |it| {
+                for_merged_proposal(repo, it, update, stopped)
+            })
+        {
+            return Err(explained);
         }
         judged.map_err(|refusal| with_way_back(repo, refusal, update, stopped))?;
     }
@@ -187,6 +201,14 @@ fn for_a_clone(
         (RefusalCode::NoProposal, _) if matches!(is_amend(repo, moved), Ok(true)) => refusal
             .with_help("its commits cannot be amended; make a new one on a branch, and propose it")
             .then("git switch -c NAME"),
+        // A pull that names its refs brings tags without the lanes.
+        (RefusalCode::NoProposal, _)
+            if stopped == Stopped::Merge && name.starts_with("refs/tags/") =>
+        {
+            refusal
+                .with_help("this clone may lack the decision on that tag; fetch it, and pull again")
+                .then("git quorum sync")
+        }
         (RefusalCode::NoProposal, Some(commit)) => {
             let help =
                 "if a quorum has approved this commit, `git quorum sync` fetches the approvals";
@@ -200,6 +222,11 @@ fn for_a_clone(
 /// Refuses a merge commit on a protected branch before Git makes it: nobody can have decided on a
 /// commit that does not exist yet.
 pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
+    judge_merge_of(repo, &[])
+}
+
+/// The same as [`judge_merge`], where the commits that are merged are known.
+pub(crate) fn judge_merge_of(repo: &Repo, merged: &[Oid]) -> Result<(), Refusal> {
     let Some(branch) = repo.head().map_err(unreadable)? else {
         return Ok(());
     };
@@ -217,9 +244,19 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
     let reason = format!(
         "{branch} is protected, and a merge made here is a commit that nobody has approved"
     );
-    let help = "to ask for approval, propose the other branch";
+    let help = "if the other branch is proposed already, `git quorum sync` fetches that\n\
+                to ask for approval, propose it";
     state.with_scene(&[], &BTreeMap::new(), |scene| {
-        let propose = scene.propose_command(&branch, "BRANCH --merge");
+        let mut other = "BRANCH".to_owned();
+        if let [commit] = merged {
+            if let Some(merge) = Merge::before_commit(repo, *commit)
+                && let Some(found) = merge.recognize(scene)
+            {
+                return Err(found.after(with_merge_abort).about(&branch));
+            }
+            other = commit.short();
+        }
+        let propose = scene.propose_command(&branch, &format!("{other} --merge"));
         let refusal = Refusal::new(RefusalCode::NoProposal, reason, help).then(propose);
         Err(with_merge_abort(refusal))
     })

@@ -5,6 +5,7 @@
 //! - `state` reads what the clone knows. `hooks` asks the rule.
 //! - `forge` asks it about a push to the forge that a panel mirrors to.
 //! - `forge_branch` takes the place of the rule for a branch in pull-request mode.
+//! - `merge` finds the proposal behind a refused merge.
 //! - `protected_list` keeps the list by which the hooks' scripts know whether to ask at all.
 //!
 //! Knows nothing of the terminal, and nothing of how Git is led to the hooks.
@@ -12,6 +13,7 @@
 mod forge;
 mod forge_branch;
 mod hooks;
+mod merge;
 mod protected_list;
 mod recovery;
 mod rule;
@@ -19,6 +21,7 @@ mod state;
 mod transaction;
 
 pub(crate) use forge::{PANEL_KEY, POLL_HEADER};
+pub(crate) use hooks::judge_merge_of;
 pub(super) use hooks::leaves_as_is;
 pub use hooks::{PushTarget, judge_merge, judge_push, judge_transaction};
 pub use protected_list::lines_of;

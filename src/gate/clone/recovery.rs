@@ -1,6 +1,7 @@
 //! The commands that save the user's work after a refusal. Git changes files, the index and other refs before
 //! it asks the hook, so they depend on the command that was stopped.
 
+use super::merge::Merge;
 use super::state::unreadable;
 use super::transaction::{NewValue, Update};
 use crate::charter::RefName;
@@ -48,7 +49,8 @@ pub(super) fn with_proposal(
     commit: Oid,
     stopped: Stopped,
 ) -> Result<Refusal, Refusal> {
-    if stopped == Stopped::Merge {
+    // A refused tag has changed no file, and its object stays.
+    if stopped == Stopped::Merge || !name.starts_with("refs/heads/") {
         let propose = scene.propose_command(name, &commit.short());
         return Ok(with_step(refusal, "to ask for approval", propose));
     }
@@ -151,6 +153,35 @@ pub(super) fn with_way_back(
         return refusal;
     }
     with_undo(repo, refusal, &update.name, commit, stopped)
+}
+
+/// Explains a refused move that merges a proposal, with the way back. `None` for other moves.
+pub(super) fn for_merged_proposal(
+    repo: &Repo,
+    scene: &Scene<'_>,
+    update: &Update,
+    stopped: Stopped,
+) -> Option<Refusal> {
+    let NewValue::Object(commit) = update.new else {
+        return None;
+    };
+    let is_by_hand = stopped == Stopped::Other;
+    if is_by_hand
+        && repo.squashed_commit().is_none()
+        && !matches!(repo.resolve("MERGE_HEAD"), Ok(Some(_)))
+    {
+        return None;
+    }
+    let found = Merge::ending_in(repo, &update.name, commit)?.recognize(scene)?;
+    let may_hold_work = is_by_hand && !found.is_exact;
+    let mut refusal = found.after(|it| with_undo(repo, it, &update.name, commit, stopped));
+    if may_hold_work && let Some(NextCommand::Here(command)) = &mut refusal.next {
+        let branch = format!("refused-{}", commit.short());
+        command.insert_str(0, &format!("git branch {branch} {commit} && "));
+        refusal.help +=
+            &format!("\nyour commit differs from the proposal, so the branch {branch} keeps it");
+    }
+    Some(refusal.about(&update.name))
 }
 
 /// Adds the command that undoes a refused move to `commit`, and keeps uncommitted work.

@@ -4,4 +4,5 @@
 mod allowed;
 mod chained;
 mod closed;
+mod merges;
 mod way_back;

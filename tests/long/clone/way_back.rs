@@ -1,7 +1,7 @@
 //! A refusal in a clone names one next step, and following it loses nothing.
 
 use testutils::fixtures::clone::desk::{Git, MAIN};
-use testutils::fixtures::hints::typed;
+use testutils::fixtures::hints::{typed, works};
 use testutils::world::{Seat, Team};
 
 testutils::with_each_git!(
@@ -9,18 +9,12 @@ testutils::with_each_git!(
     a_refused_commit_is_kept_on_a_branch_and_proposed,
 );
 
-fn works(seat: &Seat, line: &str) -> String {
-    let (succeeded, text) = typed(seat, line);
-    assert!(succeeded, "{line}: {text}");
-    text
-}
-
-/// A team whose first clone has the hooks and three branches. `proposed` has an open proposal.
+/// A team whose first clone has the hooks and four branches. `proposed` has an open proposal.
 fn team(git: &Git) -> Team {
     let team = git.team_of_four();
     let seat = &team.seats[0];
     seat.ok(&["install"]);
-    for name in ["topic", "side", "proposed"] {
+    for name in ["topic", "side", "other", "proposed"] {
         seat.git(&["switch", "-qc", name, "main"]);
         seat.commit(&format!("{name}.txt"), name);
     }
@@ -70,10 +64,7 @@ fn a_refused_merge_is_undone_and_uncommitted_work_stays(git: &Git) {
 
     for refusal in [true_merge, fast_forward] {
         let propose = &refusal[refusal.find("git quorum propose").unwrap()..];
-        works(
-            seat,
-            &propose.lines().next().unwrap().replace("BRANCH", "side"),
-        );
+        works(seat, propose.lines().next().unwrap());
     }
 }
 
@@ -92,8 +83,8 @@ fn a_refused_commit_is_kept_on_a_branch_and_proposed(git: &Git) {
             "side.txt",
         ),
         (
-            "git merge --no-ff --no-commit side && git commit -m Merge",
-            "side.txt",
+            "git merge --no-ff --no-commit other && git commit -m Merge",
+            "other.txt",
         ),
         ("git rebase --autostash topic", "topic.txt"),
     ] {

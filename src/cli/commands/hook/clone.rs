@@ -6,7 +6,7 @@ use crate::cli::hints::Hint;
 use crate::cli::{CommandResult, Failure, Reply};
 use crate::client::{Code, has_service};
 use crate::gate::clone::{
-    PushTarget, StrangeLine, judge_merge, judge_push, judge_transaction, pushes, updates,
+    PushTarget, StrangeLine, judge_merge_of, judge_push, judge_transaction, pushes, updates,
 };
 use crate::gate::{NextCommand, Refusal};
 use crate::repo::Repo;
@@ -19,7 +19,12 @@ pub fn reference_transaction() -> CommandResult {
 }
 
 pub fn pre_merge_commit() -> CommandResult {
-    answer(judge_merge)
+    // Git writes MERGE_HEAD only later, but names each merged commit in a variable.
+    let merged = Vec::from_iter(
+        std::env::vars_os()
+            .filter_map(|(name, _)| name.to_str()?.strip_prefix("GITHEAD_")?.parse().ok()),
+    );
+    answer(|repo| judge_merge_of(repo, &merged))
 }
 
 pub fn pre_push(args: &[std::ffi::OsString]) -> CommandResult {
