@@ -339,10 +339,7 @@ fn verify(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
     let (server, ledger) = (play.server_path(), cast.ledger.to_string());
     play.show(&Cue::git("", &["clone", "--quiet", &server, READER]))?;
     play.show(&Cue::quorum(READER, &["join", "--genesis", &ledger]))?;
-    let lines = [
-        "Verified…a quorum approved",
-        "Needs attention: FAULTY MEMBER",
-    ];
+    let lines = ["Verified…a quorum approved"];
     play.show(&Cue::quorum(READER, &["verify"]).prints(&lines))?;
     let found = &play.ask(READER, &["verify"], "")?;
     play.check("pinned", &found["pinned"], true)?;
@@ -350,7 +347,9 @@ fn verify(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
     let backed = items(shown(found, "refs")).all(|r| r["backing"] == "backed");
     play.check("backed", backed, true)?;
     let convicted = texts_of(shown(found, "evidence"), "member");
-    play.check("convicted", convicted, [FAULTY])
+    play.check("convicted", convicted, [FAULTY])?;
+    let verdict = "So both changes are approved. The exception is that dave's key voted twice, which did no harm.";
+    play.print("    ", "    ", verdict)
 }
 
 /// Returns the proposal with this title in a status. `by` is its proposer.
