@@ -152,6 +152,10 @@ pub const SETTINGS: &[Row] = &[
         "The percentage of decided changes that `next` offers for a spot check, and the seed of that sample.",
     ),
     (
+        "quorum.requestedKey",
+        "The key file of `join --request`. The clone joins with it once the charter lists it.",
+    ),
+    (
         "quorum.team.keys, quorum.team.NAME.folder",
         "Where `team new` put the keys, and the directory of a member.",
     ),

@@ -2,7 +2,7 @@
 
 use super::hints;
 use super::texts::bypass;
-use crate::charter::{Holders, Threshold};
+use crate::charter::Holders;
 use crate::client::{
     CharterWarning, Note, describe_lane_event, describe_refused_proposal, replace_refused,
 };
@@ -309,7 +309,7 @@ fn sentences(note: &Note) -> String {
         ),
         Note::OneUser => {
             "Every program that runs as your user can sign with all of these keys. \
-             docs/guides/agents.md says how to keep the members apart."
+             To keep the members apart, let each make its own key: git quorum team new --help"
                 .to_owned()
         }
         Note::NeedsGate => {
@@ -381,13 +381,8 @@ pub fn describe_warning(warning: &CharterWarning) -> String {
     match warning {
         CharterWarning::ToleratesNone { n } => {
             let members = if *n == 1 { "member" } else { "members" };
-            let away = if Threshold::of(*n).q < *n {
-                "With the smallest quorum, one may be away."
-            } else {
-                "None may be away."
-            };
             format!(
-                "With {n} voting {members}, no lying member is tolerated. {away} Four is the \
+                "With {n} voting {members}, no lying member is tolerated. Four is the \
                  smallest number that tolerates one that lies."
             )
         }

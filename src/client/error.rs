@@ -113,7 +113,7 @@ impl Error {
         Self { obstacle, ..self }
     }
 
-    fn caused_by(self, source: impl std::error::Error + Send + Sync + 'static) -> Self {
+    pub(super) fn caused_by(self, source: impl std::error::Error + Send + Sync + 'static) -> Self {
         Self {
             source: Some(Box::new(source)),
             ..self

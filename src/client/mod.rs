@@ -27,6 +27,7 @@ mod list;
 mod next_step;
 pub(crate) mod note;
 pub mod overview;
+mod pasted_key;
 pub mod questions;
 mod released_paths;
 pub mod runtime;
@@ -52,6 +53,7 @@ pub use list::{Bounded, SHOWN};
 pub use next_step::{NextStep, Repeat, Replacement, Ruling};
 pub use note::{CharterWarning, Note, describe_lane_event};
 pub(crate) use note::{describe_refused_proposal, replace_refused};
+pub(crate) use pasted_key::pasted_key;
 #[doc(hidden)]
 pub use released_paths::{
     actions, charter_edit, charter_file, charter_first_check, charter_workflow, owed, reviewer,

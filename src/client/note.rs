@@ -421,7 +421,7 @@ pub fn describe_lane_event(event: &LaneEvent, remote: &str) -> String {
         ),
         LaneEvent::AfterRemoval { member } => format!(
             "{remote}: the lane of former member {member} goes on after the last entry that counts. \
-             The rest was not accepted."
+             The rest was not accepted, so you need do nothing. A late vote on the removal has this effect."
         ),
     }
 }

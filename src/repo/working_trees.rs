@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::process::git::{GitCommand, parse_oid};
 use super::{HOOKS_PATH, Repo, RepoError};
@@ -33,6 +33,16 @@ impl Repo {
             .chain(usual)
             .map(|name| format!("refs/heads/{name}"));
         Ok(full.chain(self.head()?).collect())
+    }
+
+    /// Returns the top directories of all working trees, also of deleted ones.
+    pub(crate) fn working_tree_paths(&self) -> Result<Vec<PathBuf>, RepoError> {
+        let list = self.git("worktree").args(["list", "--porcelain", "-z"]);
+        let text = list.run()?.text();
+        let paths = text
+            .split('\0')
+            .filter_map(|it| it.strip_prefix("worktree "));
+        Ok(paths.map(PathBuf::from).collect())
     }
 
     /// Opens the working tree whose top is `directory`. Returns `None` if the directory has no

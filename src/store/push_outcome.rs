@@ -63,11 +63,20 @@ impl PushOutcome {
 
     /// Returns whether a gate refused a lane because one of its proposals lacks its ref.
     pub(super) fn is_proposal_missing(&self) -> bool {
+        self.is_refused_with("PROPOSAL_MISSING")
+    }
+
+    /// Returns whether a gate refused a lane because its member was removed.
+    pub(crate) fn is_member_removed(&self) -> bool {
+        self.is_refused_with("MEMBER_REMOVED")
+    }
+
+    fn is_refused_with(&self, code: &str) -> bool {
         let Self::Refused { reasons, lines } = self else {
             return false;
         };
         let mut texts = reasons.values().chain(lines);
-        texts.any(|text| text.contains("PROPOSAL_MISSING"))
+        texts.any(|text| text.contains(code))
     }
 
     /// Returns the outcome of a push that failed. `lines` are the output of the remote's hooks.

@@ -440,3 +440,21 @@ fn the_service_leaves_the_search_for_the_program_to_systemd() {
     let unit = include_str!("../../docs/server/git-quorum-land.service");
     assert!(unit.contains("\nExecStart=git-quorum watch"), "{unit}");
 }
+
+#[test]
+#[cfg_attr(not(has_systemd), ignore = "systemd-analyze is not installed")]
+fn systemd_accepts_the_unit_of_a_member() {
+    let unit = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/docs/server/git-quorum-team.service"
+    );
+    let output = std::process::Command::new("systemd-analyze")
+        .args(["verify", unit])
+        .output()
+        .unwrap();
+    let complaints = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        output.status.success() && !complaints.contains("git-quorum"),
+        "{complaints}"
+    );
+}

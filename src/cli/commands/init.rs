@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use super::join::KEEP_WATCHING;
 use super::man;
 use super::policy_args::PolicyArgs;
+use crate::analysis::absences::describe_absences;
 use crate::charter::{Charter, Member, MemberKind, Policy, Version};
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
@@ -16,16 +18,19 @@ use crate::client::charter::file::{
 use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
 use crate::client::charter::policy::parse_kind;
 use crate::client::charter::policy::{inherited_policy, note_on_lists};
+use crate::client::charter::warnings::open_points;
 use crate::client::charter::workflow::parse_paths;
 use crate::client::setup::handover::inherited_forge;
 use crate::client::setup::init::{Founded, Init, init};
 use crate::client::setup::switch_ledger::found_successor;
-use crate::client::{Code, Note, Result, Session, parse_name, public_key};
+use crate::client::{Code, Note, Result, Session, parse_name, pasted_key};
 use crate::quote;
 use crate::repo::Repo;
 use crate::wording::{counted, quorum_size, with_commas};
 
 /// Create a ledger in this repository and push it.
+///
+/// `git quorum team new` does this for you, and needs fewer options.
 ///
 /// With n voting members, f = floor((n-1)/3) may be faulty, and q = floor((n+f)/2)+1 make a quorum.
 #[derive(Debug, clap::Args)]
@@ -65,7 +70,7 @@ pub struct InitArgs {
     #[arg(long, conflicts_with = "charter")]
     allow_concentrated_domains: bool,
     /// Require a check `tests` with this shell command. Members run it for each other with
-    /// `git quorum watch --checks`.
+    /// `git quorum team watch`.
     #[arg(long, value_name = "COMMAND", conflicts_with = "charter")]
     check: Option<String>,
     /// Paths whose changes keep their approvals when lines are merged and the tests pass, as in
@@ -138,6 +143,8 @@ pub fn run(args: InitArgs) -> CommandResult {
     if args.charter.is_none() && args.format.is_none() && *charter.policy() == Policy::default() {
         advice.push(Note::NoPolicy);
     }
+    advice.push(Note::ToDo(describe_absences(&charter)));
+    advice.extend(open_points(&charter).into_iter().map(Note::ToDo));
     let request = Init {
         charter,
         founder: parse_name(&args.founder)?,
@@ -153,6 +160,7 @@ pub fn run(args: InitArgs) -> CommandResult {
             reply(founded.notes(advice), text, never)
         }
         None => {
+            advice.push(Note::ToDo(KEEP_WATCHING.to_owned()));
             let founded = init(&repo, &shell::context(), &request)?;
             Ok(reply(founded.notes(advice), text_for_members, never)?.with_notes(man::advice()))
         }
@@ -289,7 +297,7 @@ fn parse_member(text: &str) -> std::result::Result<Member, Failure> {
     };
     let name = parse_name(name)?;
     let mut parts = rest.split(',');
-    let key = public_key(Path::new(parts.next().unwrap_or_default()))?;
+    let key = pasted_key(parts.next().unwrap_or_default())?;
     let mut member = Member {
         domain: name.clone(),
         key,

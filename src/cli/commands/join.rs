@@ -1,15 +1,16 @@
 //! `git quorum join`: takes part in a ledger from this clone, or follows it as an observer.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
-use crate::cli::hints::Hint;
-use crate::cli::reply::{incomplete, reply};
+use crate::cli::hints::{self, Hint};
+use crate::cli::reply::{incomplete, never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, Reply};
+use crate::cli::{CommandResult, Failure};
+use crate::client::session::configured_member;
+use crate::client::session::own_key::OwnKey;
 use crate::client::setup::join::{Join, Joined, join};
-use crate::client::{Code, WriteOptions, parse_name, public_key};
+use crate::client::setup::join_request::{JoinRequest, RequestNeeds, request_to_join};
+use crate::client::{Answer, Code, Session, WriteOptions, has_service, parse_name};
+use crate::quote;
 use crate::wording::describe_threshold;
 
 /// Join a ledger as a member or as an observer.
@@ -22,35 +23,81 @@ pub struct JoinArgs {
     /// pinned.
     #[arg(long, value_name = "ID")]
     genesis: Option<String>,
-    /// Do not join yet. Print the command with which a member proposes you as a new member. Needs
-    /// --as and --key.
+    /// Do not join yet. Make a key, unless --key names one, and print what to send to the team.
+    /// A new member needs --as. Running it again prints the same key.
     #[arg(long, conflicts_with = "genesis")]
     request: bool,
+    /// With --request: ask to replace the key that you have. You get a new name too, such as bob-2.
+    #[arg(long, requires = "request")]
+    new_key: bool,
     #[command(flatten)]
     write: WriteArgs,
 }
 
-/// How somebody becomes a member.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct JoinRequest {
-    /// What a member runs.
-    command: String,
-}
+/// What each member of a team does after joining.
+pub(super) const KEEP_WATCHING: &str =
+    "Each member votes, tests and lands by keeping this running: git quorum team watch";
 
-/// Makes the command with which a member proposes to add this user.
-fn request(args: &WriteArgs) -> CommandResult {
-    let (Some(member), Some(key)) = (&args.member, &args.key) else {
-        let failure = Failure::of_code(Code::Usage, "--request needs a name and a key.");
-        return Err(failure.hint("git quorum join --as NAME --key FILE --request"));
+fn request(options: &WriteOptions, wants_new_key: bool) -> CommandResult {
+    let opened = shell::open_repo();
+    let known = match (&options.member, &opened) {
+        (None, Ok(repo)) => configured_member(repo)?,
+        (given, _) => given.clone(),
+    };
+    let Some(member) = &known else {
+        let failure = Failure::of_code(Code::Usage, "--request needs a name.");
+        return Err(failure.hint("git quorum join --as NAME --request"));
     };
     let name = parse_name(member)?;
-    let key = public_key(key)?;
-    let command = format!("git quorum charter add-member {name} '{key}'");
-    let text = format!("send this line to a member, who can propose you with it:\n{command}");
-    Reply::new(&JoinRequest { command }, text)
+    let mut answer = match (opened, &options.key) {
+        (Ok(repo), _) => request_to_join(&repo, &shell::context(), &name, options, wants_new_key)?,
+        // A key that exists can be passed on without a clone.
+        (Err(_), Some(file)) => Answer::yes(JoinRequest {
+            needs: RequestNeeds::Proposal,
+            ..JoinRequest::new(&name, OwnKey::read(file.clone())?, None)
+        }),
+        (Err(failure), None) => return Err(failure),
+    };
+    let JoinRequest {
+        command,
+        argument,
+        key,
+        needs,
+    } = &answer.view;
+    let mut notes = Vec::new();
+    let text = match needs {
+        RequestNeeds::Team => {
+            notes.push(
+                "Send this line to whoever creates the team, as an argument for `team new`."
+                    .to_owned(),
+            );
+            argument.clone()
+        }
+        RequestNeeds::Proposal => {
+            format!("send this line to a member, who can propose you with it:\n{command}")
+        }
+        RequestNeeds::Nothing => {
+            "The team has your key already. To replace it, add --new-key.".to_owned()
+        }
+    };
+    if options.key.is_none() {
+        notes.push(format!("Your private key stays in {}.", quote::path(key)));
+    }
+    // Standard output ends with the line to send, so the next step is a note.
+    notes.extend(
+        answer
+            .next
+            .take()
+            .map(|it| format!("Next, {}", hints::step(&it).text)),
+    );
+    Ok(reply(answer, |_| text, never)?.with_notes(notes))
 }
 
 pub const EXAMPLES: Examples = &[
+    (
+        "git quorum join --as bob --request",
+        "Make a key, and print what to send to the team.",
+    ),
     (
         "git quorum join --as bob --key ../keys/bob --genesis ID",
         "Join as bob, with the ledger id that its creator gave you.",
@@ -63,21 +110,17 @@ pub const EXAMPLES: Examples = &[
         "git quorum join --genesis ID",
         "Follow a ledger without a key, to verify it.",
     ),
-    (
-        "git quorum join --as erin --key ../keys/erin --request",
-        "What erin sends to a member in order to be proposed.",
-    ),
 ];
 
 pub const DATA: Data = Data::either::<Joined, JoinRequest>();
 
 pub fn run(args: JoinArgs) -> CommandResult {
-    if args.request {
-        return request(&args.write);
-    }
-    let repo = shell::open_repo()?;
     let mut options = WriteOptions::from(args.write);
     options.key = options.key.as_deref().map(shell::absolute).transpose()?;
+    if args.request {
+        return request(&options, args.new_key);
+    }
+    let repo = shell::open_repo()?;
     let request = Join {
         genesis: args.genesis,
         options,
@@ -87,7 +130,11 @@ pub fn run(args: JoinArgs) -> CommandResult {
         Some(_) => "git quorum next",
         None => "git quorum status",
     };
-    let joined = reply(answer, text, incomplete)?;
+    let is_in_team = answer.view.member.is_some()
+        && !has_service(&repo)
+        && !Session::open(repo, &shell::context())?.has_panel_elsewhere();
+    let advice = is_in_team.then(|| KEEP_WATCHING.to_owned());
+    let joined = reply(answer, text, incomplete)?.with_notes(advice);
     Ok(joined.with_next(Some(Hint::command(next))))
 }
 

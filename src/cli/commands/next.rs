@@ -5,6 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::analysis::absences::describe_absences;
 use crate::charter::MemberName;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
@@ -16,15 +17,17 @@ use crate::client::changes::attention::NeedKind;
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
+use crate::client::changes::show::charter_difference;
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_with_requests};
 use crate::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
+use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::quote;
 use crate::service::attention::{attention, dismiss};
 use crate::service::health::{PanelHealth, PanelState};
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
-/// at most 500, beside the findings of its first task.
+/// at most 500, beside the findings or the charter of its first task.
 pub const ROOM: usize = 400;
 
 /// The longest title in a line, in characters.
@@ -122,6 +125,18 @@ struct ListedTask {
     /// What the command deletes or drops. Absent if it does neither.
     #[serde(skip_serializing_if = "Option::is_none")]
     warning: Option<String>,
+    /// What a proposed charter changes. Absent for other tasks, for long changes, and with --wait.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    charter: Option<CharterToReview>,
+}
+
+/// A proposed charter.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+struct CharterToReview {
+    /// All that it changes, and how many members may be away afterwards.
+    changes: Vec<String>,
+    /// The command that approves exactly these changes.
+    approval: String,
 }
 
 impl Listed {
@@ -145,6 +160,28 @@ impl Listed {
     pub fn add_requests(&mut self, requests: &Requests) {
         for listed in &mut self.tasks.shown {
             listed.request = requests.get(&listed.task.proposal).cloned();
+        }
+    }
+
+    /// Adds the changes of each charter to review, if they are short enough to show in full.
+    fn add_charters(&mut self, tally: &Tally) {
+        for listed in &mut self.tasks.shown {
+            let proposal = listed.task.proposal;
+            let (TaskKind::Review, Some(node)) = (listed.task.kind, tally.dag().charter(proposal))
+            else {
+                continue;
+            };
+            let mut changes = charter_difference(tally, proposal);
+            changes.push(describe_absences(&node.charter));
+            let step = NextStep::ApproveCharter {
+                proposal,
+                seen: node.digest,
+            };
+            if changes.concat().len() <= ROOM
+                && let Some(approval) = hints::step(&step).command
+            {
+                listed.charter = Some(CharterToReview { changes, approval });
+            }
         }
     }
 
@@ -182,6 +219,7 @@ fn with_command(task: Task) -> ListedTask {
         request: None,
         command,
         warning: hint.warning,
+        charter: None,
     }
 }
 
@@ -229,6 +267,7 @@ pub fn run(args: NextArgs) -> CommandResult {
     let requests = session.requests_of(&found.view)?;
     let mut answer = found.map(Listed::of);
     answer.view.add_requests(&requests);
+    answer.view.add_charters(&session.loaded.tally);
     answer.view.forge_branches = session.forge_branches()?;
     if let Some(owner) = owner {
         answer
@@ -438,11 +477,18 @@ fn line(listed: &ListedTask, longest_reason: usize) -> String {
     } else {
         format!(" ({})", start_of(&task.reason, longest_reason))
     };
-    let advice = match &task.step {
+    let mut advice = match &task.step {
         NextStep::Repeat(repeat) => hints::repeat_advice(*repeat),
         NextStep::CatchUp { .. } => hints::step(&task.step).text,
+        NextStep::Withdraw(_) if task.kind == TaskKind::ProposeAgain => {
+            format!("repeat the command that made it, and close the old one: {command}")
+        }
         _ => command.clone(),
     };
+    if let Some(CharterToReview { changes, approval }) = &listed.charter {
+        advice += &texts::patch::indented(changes);
+        advice += &format!("\n  if you agree with all of it: {approval}");
+    }
     let findings: Vec<_> = task
         .findings
         .iter()

@@ -129,7 +129,7 @@ fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
         && !conditions.any(|condition| condition.by.include(member))
 }
 
-/// The remote-tracking branch at which a topic starts, as a word of a command.
+/// The branch at which a topic starts, as a word of a command.
 fn start_point(session: &Session) -> Result<String, Failure> {
     let (_, charter) = session.charter()?;
     let patterns = charter.protected().iter();
@@ -142,6 +142,9 @@ fn start_point(session: &Session) -> Result<String, Failure> {
         _ if branches.contains(&"main") => "main",
         _ => "BRANCH",
     };
+    if !session.repo.has_remotes()? {
+        return Ok(quote::shell_word(branch));
+    }
     let remote = configured_remote(&session.repo, None)?.unwrap_or("origin".to_owned());
     Ok(quote::shell_word(&format!("{remote}/{branch}")))
 }

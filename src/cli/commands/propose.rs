@@ -265,8 +265,9 @@ fn run_and_wait(
         if must_explain && so_far.stage == Stage::Pending && started.elapsed() >= EXPLAIN_AFTER {
             must_explain = false;
             note_if_possible(format!(
-                "{summary}\nStill waiting. If nothing happens, check that the reviewers are \
-                 running, and in a team also `git quorum team watch`."
+                "{summary}\nStill waiting. If nothing happens, ask the members to review it \
+                 (`git quorum next`), and to keep `git quorum team watch` running. If a tester is \
+                 away, the next one takes over, by default after a minute."
             ));
         }
         progress::say(&summary);

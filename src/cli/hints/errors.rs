@@ -90,7 +90,7 @@ pub fn usual(code: Code) -> Hint {
             "check that the file can be read and that its directory can be written, then run the command again",
         ),
         Code::Key => Hint::words(
-            "--key FILE names another key, --agent signs with an ssh-agent; `git quorum keygen NAME` makes a key",
+            "--key FILE names another key, --agent signs with an ssh-agent; `git quorum join --as NAME --request` makes a key",
         ),
         Code::Locked => {
             Hint::words("run the command again; what was signed is kept and published then")

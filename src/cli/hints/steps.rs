@@ -91,7 +91,7 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::ApproveCharter { proposal, seen } => Hint::after(
             "if you agree with all of it",
             format!(
-                "git quorum approve {} --seen {} -m TEXT",
+                "git quorum approve {} --seen {}",
                 proposal.short(),
                 seen.short()
             ),
@@ -297,7 +297,10 @@ pub fn step(next: &NextStep) -> Hint {
             Hint::command(format!("git quorum join --genesis {ledger}"))
         }
         NextStep::JoinGenesis(None) => Hint::command("git quorum join --genesis ID"),
-        NextStep::Join => Hint::command("git quorum join --as NAME --key FILE"),
+        NextStep::Join => Hint::both(
+            "if you have no key file at hand, use `git quorum join --as NAME --request`",
+            "git quorum join --as NAME --key FILE",
+        ),
         NextStep::JoinAs(member) => Hint::both(
             format!("git quorum join --as {member} --key FILE, or --agent"),
             format!("git quorum join --as {member} --key FILE"),
@@ -305,7 +308,7 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::FindKey(member) => Hint::both(
             format!(
                 "if the file is elsewhere: git quorum join --as {member} --key FILE\nif the key is \
-                 lost, another member replaces it: git quorum charter rotate {member} NEW.pub"
+                 lost, ask for a new one: git quorum join --as {member} --request"
             ),
             format!("git quorum join --as {member} --key FILE"),
         ),
@@ -326,7 +329,7 @@ pub fn step(next: &NextStep) -> Hint {
         // `join` needs no key, and says how to begin if the remote has no ledger either.
         NextStep::JoinOrInit => Hint::both(
             "if the project is not protected yet, use `git quorum team new NAME...` or `git quorum start`\n\
-             otherwise fetch its ledger, which git clone leaves out; members add --as NAME --key FILE",
+             otherwise fetch its ledger, which git clone leaves out; to take part, add --as NAME --request",
             "git quorum join",
         ),
         NextStep::TellMembers(ledger) => Hint::both(
@@ -375,7 +378,7 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::Found => Hint::both(
             format!(
                 "{WAYS_TO_BEGIN}\n\
-                 if the members have keys of their own: git quorum init -h\n\
+                 if somebody else creates the team: git quorum join --as NAME --request\n\
                  if another remote has the ledger: git quorum join --remote NAME"
             ),
             "git quorum team new NAME...",

@@ -1,13 +1,15 @@
 //! The notes that every daily command adds to its output.
 
 use super::status::is_pending;
+use crate::analysis::absences::describe_absences;
 use crate::audit::weakening::{takes_override_from, weakenings};
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
 use crate::client::session::Session;
-use crate::client::{Answer, NextStep, Note};
+use crate::client::{Answer, NextStep, Note, has_service};
 use crate::consensus::{Subject, own_tips};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
+use crate::store::LaneEvent;
 
 impl Session {
     /// Returns a positive result with its next step, and the daily notes for this clone's member.
@@ -18,6 +20,22 @@ impl Session {
     /// Returns the notes of this session, and what nobody may miss: bypassed refs, and charters that
     /// weaken a rule that the member holds. `None` means the member of this clone.
     pub(crate) fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {
+        let mut notes = self.notes_after_sync(member);
+        // A late vote on one's own removal stays on the server for ever, and needs no action.
+        notes.retain(|it| {
+            !matches!(
+                it,
+                Note::Remote {
+                    event: LaneEvent::AfterRemoval { .. },
+                    ..
+                }
+            )
+        });
+        notes
+    }
+
+    /// The same, with everything that was irregular about the remote.
+    pub(crate) fn notes_after_sync(&self, member: Option<&MemberName>) -> Vec<Note> {
         let mut notes = self.notes.clone();
         // The command has done its work, so a note that cannot be made must not fail it.
         let bypasses = self.bypasses().unwrap_or_else(|error| {
@@ -32,6 +50,18 @@ impl Session {
             }
         }
         notes
+    }
+
+    /// Says how many members may be away under a proposed charter. `None` with a panel, whose
+    /// members are all in one service.
+    pub(crate) fn note_on_absences(&self, next: &Charter) -> Option<Note> {
+        if has_service(&self.repo) {
+            return None;
+        }
+        Some(Note::ToDo(format!(
+            "With this charter: {}",
+            describe_absences(next)
+        )))
     }
 
     /// Returns the charters that were decided since the member's last entry, and the open proposals

@@ -65,7 +65,8 @@ impl Session {
         }
         Ok(match usual_remote(&self.repo)? {
             Some(remote) => self.kept_remotes(&self.loaded.tips)?.holds(&remote),
-            None => !self.repo.has_remotes()?,
+            // Another member may have decided and landed since the ledger was read.
+            None => !self.repo.has_remotes()? && !self.has_moved()?,
         })
     }
 

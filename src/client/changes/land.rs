@@ -1,5 +1,7 @@
 //! Moving protected refs to their decisions. Needs no signature.
 
+use std::path::Path;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -12,7 +14,8 @@ use crate::client::session::remote::{PUSH_TRIES, PushReply};
 use crate::client::{Code, NextStep};
 use crate::consensus::landing::{furthest, path};
 use crate::id::{EntryId, Oid};
-use crate::repo::{RefEdit, obstacle_behind};
+use crate::quote::shell_path;
+use crate::repo::{RefEdit, Repo, obstacle_behind};
 use crate::store::{BindingError, PushOutcome, RefUpdate, check_binding};
 use crate::wording::{approval_count, override_clause};
 
@@ -108,11 +111,10 @@ fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<La
     for _ in 0..PUSH_TRIES {
         // Entries go first: the gate of a forge judges a ref by the entries that it holds.
         participant.finish(&[])?;
-        let found = plan(participant, proposal)?;
         if !participant.has_remote() {
-            land_here(participant, &found.moving)?;
-            return Ok(found);
+            return land_here(participant, proposal);
         }
+        let found = plan(participant, proposal)?;
         if found.moving.is_empty() {
             return Ok(found);
         }
@@ -328,34 +330,65 @@ fn cannot_check(decision: EntryId, error: &BindingError) -> Error {
     }
 }
 
-fn land_here(participant: &Participant, landings: &[Landing]) -> Result<()> {
-    let repo = &participant.session().repo;
-    let checked_out = repo.checked_out()?;
-    for Landing { update, .. } in landings {
-        let Some(worktree) = checked_out.get(&update.name) else {
-            continue;
-        };
-        let is_here = !repo.is_bare() && repo.head()?.as_deref() == Some(&update.name);
-        let (message, next) = if is_here {
-            let message = format!("{} is the checked-out branch of this clone.", update.name);
-            (message, NextStep::FastForward(update.value))
-        } else {
-            let directory = worktree.display();
-            let message = format!("{} is checked out in {directory}.", update.name);
-            let next = NextStep::FastForwardIn(worktree.clone(), update.value);
-            (message, next)
-        };
-        return Err(Error::new(Code::CheckedOut, message).next(next));
+/// Moves the refs of this repository. One that a working tree holds up does not stop the others.
+fn land_here(participant: &Participant, proposal: Option<&str>) -> Result<Landings> {
+    let session = participant.session();
+    let repo = &session.repo;
+    // All members of a team come here at once.
+    let mut lock = repo.clone_lock("landing");
+    lock.acquire_unless(|_| false);
+    let mut found = plan(participant, proposal)?;
+    if !found.stuck.is_empty() && session.has_moved()? {
+        // Another member may have landed a decision that this one has not read yet.
+        found.stuck.retain(|it| !it.rivals.is_empty());
     }
-    let edits: Vec<_> = landings
-        .iter()
-        .map(|landing| {
-            RefEdit::change(
-                landing.update.name.clone(),
-                landing.old,
-                landing.update.value,
-            )
-        })
-        .collect();
-    Ok(repo.transaction(&edits)?)
+    let checked_out = repo.checked_out()?;
+    let mut edits = Vec::new();
+    let mut outcome = Ok(());
+    for Landing { update, old, .. } in &found.moving {
+        match checked_out.get(&update.name) {
+            Some(worktree) => outcome = outcome.and(land_in_tree(repo, update, worktree)),
+            None => edits.push(RefEdit::change(update.name.clone(), *old, update.value)),
+        }
+    }
+    repo.transaction(&edits)?;
+    outcome.map(|()| found)
+}
+
+/// Fast-forwards a clean working tree, if there is no server to land on. Otherwise the error names
+/// the command.
+fn land_in_tree(repo: &Repo, update: &RefUpdate, worktree: &Path) -> Result<()> {
+    let RefUpdate {
+        name,
+        value,
+        rewrite,
+    } = update;
+    let mut obstacle = String::new();
+    if let Some(to) = value
+        && !rewrite
+        && !repo.has_remotes()?
+    {
+        let moved = repo.catch_up(name, *to)?;
+        if moved.is_ok() {
+            return Ok(());
+        }
+        // A watch prints only the message, so that has the command too.
+        obstacle = format!(
+            " Stash or finish the work there, or run: git -C {} merge --ff-only {to}",
+            shell_path(worktree)
+        );
+    }
+    let is_here = !repo.is_bare() && repo.head()?.as_ref() == Some(name);
+    let (mut message, next) = if is_here {
+        let message = format!("{name} is the checked-out branch of this clone.");
+        (message, NextStep::FastForward(*value))
+    } else {
+        let message = format!("{name} is checked out in {}.", worktree.display());
+        (
+            message,
+            NextStep::FastForwardIn(worktree.to_owned(), *value),
+        )
+    };
+    message += &obstacle;
+    Err(Error::new(Code::CheckedOut, message).next(next))
 }

@@ -16,7 +16,9 @@ use crate::client::excerpt::REASON;
 pub use crate::client::excerpt::start_of;
 use crate::client::input::known_author;
 use crate::client::list::{Bounded, SHOWN};
+use crate::client::note::Note;
 use crate::client::session::Session;
+use crate::client::session::identity::{how_to_go_on, replacement};
 use crate::client::session::service::step_to_a_member;
 use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, ConditionReport};
@@ -106,8 +108,16 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     let mut agenda = session.agenda(&member, &open, limit)?;
     session.name_contained_changes(&mut agenda.tasks.shown);
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
+    let departure = match replacement(&session.loaded.tally, &member) {
+        Some(new) => Some(how_to_go_on(&member, new)),
+        None if session.charter()?.1.member(&member).is_none() => {
+            Some(format!("{member} is not a member any more."))
+        }
+        None => None,
+    };
     Ok(Answer::yes(agenda)
         .next(next)
+        .notes(departure.map(Note::ToDo))
         .notes(session.notes_on_forge()?)
         .notes(session.daily_notes(Some(&member))))
 }

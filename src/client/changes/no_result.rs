@@ -1,6 +1,8 @@
 //! Tells authors that a check had no result (`ledger-spec/steps.md`, "Running checks"). The
 //! notice is a comment, which no rule reads.
 
+use std::error::Error as _;
+
 use super::notice_format::Notice;
 use crate::charter::MemberName;
 use crate::client::Code;
@@ -10,6 +12,14 @@ use crate::client::session::writer::Writer;
 use crate::consensus::{ProposalReport, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Comment, Statement};
+
+/// A possible cause of a failure that a change is not to blame for.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "The confinement may also be the cause, because it hides files outside the repository and the \
+     system. Commit what the command needs, or use quorum.runner in place of --confine."
+)]
+pub(crate) struct FailedInConfinement;
 
 /// Tells the author of a proposal, or those of all parts of a batch, that the member's run of a
 /// check had no result. Says the same only once. `error` is why there is no result.
@@ -46,6 +56,12 @@ pub(crate) fn no_result_notices(
     // The message of the error may name paths of this machine, and the ledger keeps a text for ever.
     let branch = change.name.short();
     let cause = match error.code {
+        _ if error
+            .source()
+            .is_some_and(|it| it.is::<FailedInConfinement>()) =>
+        {
+            format!("it fails in confinement, which may hide a file. Or {branch} is red.")
+        }
         Code::CommandFailed if change.from.is_some() => format!(
             "it fails on {branch} too. Either {branch} is red, or this machine lacks a tool."
         ),

@@ -144,6 +144,13 @@ pub fn propose_with(
         (None, None, Some(old)) => old.intent.title.clone(),
         (None, None, None) => String::new(),
     };
+    if title.is_empty()
+        && let Target::Commit(revision) = &request.target
+        && writer.session().repo.resolve(revision)?.is_none()
+    {
+        let message = format!("{revision:?} is no commit here, so there is nothing to propose.");
+        return Err(Error::new(Code::NotFound, message));
+    }
     check_title(&title)?;
     if let Some(replaced) = &replaced
         && let Some(id) = continuing_version(writer, replaced, request)?

@@ -144,6 +144,9 @@ pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
         other => other,
     };
     let mut notes = session.daily_notes(None);
+    if let Some(node) = tally.dag().charter(id) {
+        notes.extend(session.note_on_absences(&node.charter));
+    }
     if let Some(about) = &mut about
         && let Err(BindingError::Differs(field)) = session.compare_versions(about.proposal.id)
     {

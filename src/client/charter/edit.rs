@@ -158,6 +158,10 @@ impl CharterEdit {
         })?;
         // Only a protected branch has a mode.
         draft.forge.branches.retain(|it| next.protects(&it.name));
+        draft
+            .forge
+            .accounts
+            .retain(|it| next.member(&it.member).is_some());
         with_forge(next, draft.forge)
     }
 
@@ -193,7 +197,6 @@ impl CharterParts {
             CharterEdit::AddMember(member) => self.members.push(member.clone()),
             CharterEdit::RemoveMember(name) => {
                 self.take_member(name)?;
-                self.forge.accounts.retain(|listed| listed.member != *name);
             }
             CharterEdit::Rotate { member, name, key } => {
                 let old = self.take_member(member)?;
@@ -296,8 +299,7 @@ impl CharterParts {
 
     fn take_member(&mut self, name: &MemberName) -> Result<Member> {
         let Some(place) = self.members.iter().position(|member| member.name == *name) else {
-            let message = format!("The charter in force has no member {name}.");
-            return Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter));
+            return Err(no_such_member(name));
         };
         Ok(self.members.remove(place))
     }
@@ -323,6 +325,11 @@ impl RulesInput {
 fn replace(list: &mut Vec<Condition>, condition: &Condition) {
     list.retain(|known| known.name != condition.name);
     list.push(condition.clone());
+}
+
+pub(super) fn no_such_member(name: &MemberName) -> Error {
+    let message = format!("The charter in force has no member {name}.");
+    Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter)
 }
 
 fn not_listed(what: &str, name: &impl std::fmt::Display) -> Error {

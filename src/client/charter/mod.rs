@@ -9,6 +9,7 @@ pub mod import;
 pub mod incentives;
 pub(crate) mod policy;
 pub mod propose;
+pub(crate) mod roles;
 pub mod show;
 pub(crate) mod typo;
 pub mod upgrade;

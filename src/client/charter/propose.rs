@@ -111,6 +111,7 @@ fn notes_about(session: &Session, asked: &NextCharter, next: &Charter) -> Result
     added.retain(|pattern| !in_force.protected().contains(pattern));
     let warnings = all_charter_warnings(next).into_iter().map(Note::Charter);
     let mut notes: Vec<_> = warnings.collect();
+    notes.extend(session.note_on_absences(next));
     notes.extend(missing_refs(&session.repo, &added)?);
     notes.extend(unreviewed_branches(&added, next));
     notes.extend(unguarded_requirements(in_force, next));

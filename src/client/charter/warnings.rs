@@ -29,6 +29,27 @@ pub fn charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
     warnings
 }
 
+/// Says what a first charter leaves open.
+pub(crate) fn open_points(charter: &Charter) -> Vec<String> {
+    let mut points = Vec::new();
+    let protected = charter.protected();
+    if !protected.iter().any(|it| it.matches("refs/tags/*")) {
+        let has_tags = protected
+            .iter()
+            .any(|it| it.as_str().starts_with("refs/tags/"));
+        let tags = if has_tags { "other tags" } else { "tags" };
+        points.push(format!(
+            "Anybody can still move {tags}. To change that: git quorum charter protect 'refs/tags/*'"
+        ));
+    }
+    if charter.policy().overriders.is_none() {
+        let point =
+            "Nobody holds `override`, so nothing lands without a quorum, not even a hotfix.";
+        points.push(point.to_owned());
+    }
+    points
+}
+
 /// How many patterns a warning lists.
 const LISTED: usize = 5;
 

@@ -126,5 +126,5 @@ pub(crate) fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced
     } else {
         Answer::yes(view).next(next)
     };
-    Ok(answer.notes(session.daily_notes(participant.member())))
+    Ok(answer.notes(session.notes_after_sync(participant.member())))
 }

@@ -4,15 +4,17 @@
 use std::path::{Path, PathBuf};
 
 use super::service::step_to_a_member;
-use crate::charter::{Charter, MemberName, PublicKey};
+use crate::charter::{MemberName, PublicKey};
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
 use crate::client::{Code, NextStep};
+use crate::consensus::Tally;
 use crate::quote;
 use crate::repo::Repo;
 use crate::signer::{Signer, SignerError, read_public};
+use crate::store::charter_in_force;
 
 /// The setting that names a clone's own directory for the sign state.
 pub(crate) const SIGN_STATE_KEY: &str = "quorum.signState";
@@ -99,11 +101,16 @@ impl Identity {
         let mut removals = charter.removed().iter();
         let former = removals.find(|removal| removal.name == self.member);
         let key = member.or(former.map(|removal| removal.key));
-        let Some(key) = key else {
+        let no_member = || {
             let file = session.repo.own_file_with(MEMBER_KEY);
-            return Err(not_a_member(charter, &self.member, file));
+            not_a_member(&session.loaded.tally, &self.member, file)
         };
-        let signer = self.open(key, context)?;
+        let key = key.ok_or_else(no_member)?;
+        let signer = match self.open(key, context) {
+            // Finding the old key would not help.
+            Err(error) if error.code == Code::NoKey && former.is_some() => return Err(no_member()),
+            opened => opened?,
+        };
         if signer.public() != *key.bytes() {
             if let Some(owner) = configured_owner(&session.repo)?
                 && charter.votes(&self.member)
@@ -263,14 +270,51 @@ pub(crate) fn agent_signer(key: PublicKey, context: &Context) -> Result<Signer> 
 /// Returns the error for a name that was removed from the charter, or that was never in it.
 ///
 /// `file` is the settings file that names the member for one linked working tree alone.
-pub(crate) fn not_a_member(charter: &Charter, member: &MemberName, file: Option<PathBuf>) -> Error {
-    if charter.removed().iter().any(|gone| gone.name == *member) {
+pub(crate) fn not_a_member(tally: &Tally, member: &MemberName, file: Option<PathBuf>) -> Error {
+    let removed = charter_in_force(tally)
+        .map(|it| it.removed())
+        .unwrap_or_default();
+    if removed.iter().any(|gone| gone.name == *member) {
         let message = format!(
             "The charter in force has removed {member}, so {member} signs no more entries."
         );
+        if let Some(new) = replacement(tally, member) {
+            return Error::new(Code::MemberRemoved, message)
+                .remedied(Some(how_to_go_on(member, new)));
+        }
         let next = file.map_or(NextStep::Observe, NextStep::ObserveHere);
         return Error::new(Code::MemberRemoved, message).next(next);
     }
     let message = format!("The charter in force does not list a member {member}.");
     Error::new(Code::NotAMember, message).next(NextStep::ShowCharter)
+}
+
+/// Returns the present member that took the place of a removed one, perhaps in several steps. Only
+/// hints rely on this, so unlike `Charter::renamed` it accepts any new name.
+pub(crate) fn replacement<'a>(tally: &'a Tally, old: &MemberName) -> Option<&'a MemberName> {
+    let lineage = tally.dag().lineage(tally.charter_in_force());
+    let charters = Vec::from_iter(lineage.map(|(_, node)| &node.charter));
+    let mut latest = None;
+    for (after, before) in charters.iter().zip(charters.iter().skip(1)).rev() {
+        let name = latest.unwrap_or(old);
+        if before.member(name).is_none() || after.member(name).is_some() {
+            continue;
+        }
+        let mut added = after
+            .members()
+            .iter()
+            .filter(|it| before.member(&it.name).is_none());
+        latest = Some(&added.next()?.name);
+        if added.next().is_some() || before.members().len() != after.members().len() {
+            return None;
+        }
+    }
+    latest
+}
+
+/// Tells a member whose key was replaced how to use the new one.
+pub(crate) fn how_to_go_on(old: &MemberName, new: &MemberName) -> String {
+    format!(
+        "{new} has replaced {old}; if the new key is yours, go on with: git quorum team watch --as {new}"
+    )
 }

@@ -9,6 +9,7 @@ pub(crate) mod identity;
 pub(crate) mod machines;
 pub(crate) mod missing_refs;
 pub(crate) mod own_branch;
+pub(crate) mod own_key;
 mod panel_elsewhere;
 mod panel_news;
 pub(crate) mod participant;
@@ -63,6 +64,9 @@ pub struct Session {
     /// What the caller should know beside the result.
     pub notes: Vec<Note>,
 }
+
+/// The setting in which `team new` records the directory of its keys.
+pub(crate) const TEAM_KEYS: &str = "quorum.team.keys";
 
 /// The setting that names the member.
 pub(crate) const MEMBER_KEY: &str = "quorum.member";
@@ -476,7 +480,10 @@ impl Session {
             };
             return Err(Error::new(Code::NoRemote, message).next(next));
         }
-        self.notes.push(Note::NoRemote);
+        // `team new` has said once what it means to have no server.
+        if self.repo.config(TEAM_KEYS)?.is_none() {
+            self.notes.push(Note::NoRemote);
+        }
         Ok(None)
     }
 
@@ -493,7 +500,9 @@ impl Session {
         }
         let ledger = self.ledger();
         let message = format!("Nothing says that ledger {ledger} is the right one.");
-        Err(Error::new(Code::Unpinned, message).next(NextStep::JoinGenesis(Some(ledger))))
+        let next = own_key::step_after_request(&self.repo);
+        Err(Error::new(Code::Unpinned, message)
+            .next(next.unwrap_or(NextStep::JoinGenesis(Some(ledger)))))
     }
 
     /// The value that was decided last before a slot with this base, if somebody has moved the ref

@@ -3,6 +3,7 @@
 //!
 //! Whoever can push can change the file, so it is only a hint. No verdict depends on it.
 
+use super::own_key::step_after_request;
 use super::remote_choice::usual_remote;
 pub(crate) use crate::audit::account::dates::LEDGER_FILE;
 use crate::client::{Code, Error, NextStep, Result};
@@ -102,6 +103,9 @@ pub(crate) fn no_ledger(repo: &Repo) -> Error {
         return Error::new(Code::NoLedger, message).next(NextStep::Do(next));
     }
     let error = Error::from(LoadError::NoLedger);
+    if let Some(step) = step_after_request(repo) {
+        return error.next(step);
+    }
     if repo.is_bare() {
         let next = format!(
             "{CREATE_IN_A_CLONE}\nin a copy of a server, fetch the ledger: git quorum join"

@@ -1,6 +1,7 @@
 //! A clone that `start` has set up. Its remote is the user's own service.
 
-use super::{REMOTE_KEY, Session};
+use super::own_key::step_after_request;
+use super::{REMOTE_KEY, Session, TEAM_KEYS};
 use crate::charter::RefName;
 use crate::client::{Code, Error, NextStep, Note, Result};
 pub(crate) use crate::gate::clone::PANEL_KEY;
@@ -23,9 +24,6 @@ pub(crate) const MAINTAINER_REQUIREMENT: &str = "maintainer";
 /// write there.
 pub(crate) const AUTHORS: &str = "quorum-author";
 
-/// The setting in which `team new` records the directory of its keys.
-pub(crate) const TEAM_KEYS: &str = "quorum.team.keys";
-
 /// Returns how a clone gets a member. After `stop --remove`, the author's key is still there.
 pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
     if has_service(repo) && matches!(repo.config(REMOTE_KEY), Ok(Some(_))) {
@@ -34,6 +32,9 @@ pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
     }
     if repo.git_dir().join(AUTHORS).exists() {
         return NextStep::Do("to protect this clone: git quorum start".to_owned());
+    }
+    if let Some(step) = step_after_request(repo) {
+        return step;
     }
     if matches!(repo.config(TEAM_KEYS), Ok(Some(_))) {
         let advice = "this clone only observes its team, so run the command in the directory that \

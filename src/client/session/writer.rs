@@ -256,7 +256,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         if charter.member(member).is_some() {
             return Ok(());
         }
-        let error = not_a_member(charter, member, self.workspace.member_file());
+        let error = not_a_member(self.workspace.tally(), member, self.workspace.member_file());
         self.push_last_entries()?;
         Err(error)
     }
@@ -268,8 +268,21 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         if !self.is_admitted() {
             return Ok(());
         }
-        let outcome = self.push(&[])?;
-        PushReply::require_done(outcome, self.remote_name())
+        match self.push(&[])? {
+            // Another holder of the key has moved the lane. A retry would hide the removal for ever.
+            PushOutcome::Behind { .. } if self.is_lane_published() => Ok(()),
+            outcome => PushReply::require_done(outcome, self.remote_name()),
+        }
+    }
+
+    /// Whether the home remote has all known entries of the member.
+    fn is_lane_published(&self) -> bool {
+        let tally = self.workspace.tally();
+        let HomeLane::Remote(Some(end)) = self.home() else {
+            return false;
+        };
+        let tips = own_tips(tally, self.member());
+        tips.iter().all(|tip| tally.dag().entry(*tip).oid == end)
     }
 
     /// Whether others still accept the whole lane of the member, which may have been removed.
@@ -304,6 +317,10 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
                     self.refresh()?;
                 }
                 outcome @ (PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_)) => {
+                    if outcome.is_member_removed() {
+                        // The removal has overtaken this push. Its own error says how to go on.
+                        self.refresh()?;
+                    }
                     if let [first, others @ ..] = self.refused_proposals() {
                         return Err(lane_blocked(self.remote_name(), first, others));
                     }

@@ -8,6 +8,7 @@ use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result, path_setting};
 use crate::client::session::identity::{Identity, OWNER_KEY_SETTING, OWNER_SETTING};
+use crate::client::session::own_key::{OwnKey, needs_agent};
 use crate::client::session::project::named_ledger;
 use crate::client::session::{Session, choose_remote, find_id, pinned_ledger};
 use crate::client::{Code, Context, NextStep, Note, WriteOptions};
@@ -22,7 +23,7 @@ pub struct Join {
     /// The ledger id, or its first digits. `None` means the pinned ledger, or the only one found.
     pub genesis: Option<String>,
     /// The member with its key, and the remote. A path in it is absolute. Without a member, the
-    /// clone keeps the member that it has.
+    /// clone keeps the member that it has, or becomes the one whose key it has asked to join with.
     pub options: WriteOptions,
 }
 
@@ -159,7 +160,7 @@ fn fetch_and_join(
         session.fetch(remote)?;
         session.loaded.save_fetched();
     }
-    let options = &request.options;
+    let options = &with_own_key(&session, context, request.options.clone())?;
     let member = match &options.member {
         Some(_) => Some(check_member(&mut session, context, options)?),
         None => session.member()?,
@@ -187,6 +188,38 @@ fn fetch_and_join(
         Answer::yes(view)
     };
     Ok(answer.notes(session.notes).notes(caveat))
+}
+
+/// Fills in the member and the key of an earlier request, once the charter lists that key.
+fn with_own_key(
+    session: &Session,
+    context: &Context,
+    mut options: WriteOptions,
+) -> Result<WriteOptions> {
+    let (_, charter) = session.charter()?;
+    let has_member =
+        |name: Option<MemberName>| name.is_some_and(|it| charter.member(&it).is_some());
+    if options.key.is_some() || options.agent {
+        return Ok(options);
+    }
+    let member = match (&options.member, OwnKey::requested(&session.repo)?) {
+        (Some(name), _) => charter.members().iter().find(|it| it.name.as_str() == name),
+        (None, Some(key)) if !has_member(session.member()?) => {
+            charter.members().iter().find(|it| it.key == key.public)
+        }
+        (None, _) => None,
+    };
+    if let Some(member) = member
+        && let Some(key) = OwnKey::locate(&session.repo, context, member.key)?
+    {
+        options.member = Some(member.name.to_string());
+        // A key that is set up already keeps its settings.
+        if session.repo.config_path("quorum.key")?.as_ref() != Some(&key.file) {
+            options.agent = needs_agent(&key.file);
+            options.key = Some(key.file);
+        }
+    }
+    Ok(options)
 }
 
 /// Checks that the member's key signs, and stores both.

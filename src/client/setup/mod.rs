@@ -5,6 +5,7 @@ pub(crate) mod handover;
 pub mod init;
 pub mod install;
 pub mod join;
+pub(crate) mod join_request;
 pub mod keygen;
 pub(crate) mod settings;
 pub mod spot_checks;

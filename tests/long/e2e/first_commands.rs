@@ -3,7 +3,8 @@
 //! The newcomer knows only what the output says. She types the command after `next:`, or else the
 //! first hinted command whose capital words she can fill in.
 
-use testutils::fixtures::hints::typed;
+use testutils::fixtures::hints::{typed, works};
+use testutils::fixtures::solo::REVIEWER;
 use testutils::world::{Seat, Team, World};
 
 /// The most hints that she follows for one command.
@@ -62,8 +63,7 @@ impl Newcomer {
     }
 
     fn prepare(&self, line: &str) {
-        let (succeeded, text) = typed(&self.seat, line);
-        assert!(succeeded, "{line}: {text}");
+        works(&self.seat, line);
     }
 
     /// Tries each command, every time from the present situation.
@@ -83,17 +83,12 @@ impl Newcomer {
     fn follow_hints(&self, first: &str) {
         let (mut succeeded, mut text) = typed(&self.seat, first);
         let mut story = format!("$ {first}\n{text}");
-        let mut last = first.to_owned();
-        let mut repeat = None;
         for _ in 0..MAX_STEPS {
             if succeeded {
                 break;
             }
-            let chosen = repeat.take().or_else(|| self.choose(&text));
+            let chosen = self.choose(&text);
             let (seat, step) = chosen.unwrap_or_else(|| panic!("No hint helps:\n{story}"));
-            if text.contains("then run this command again") {
-                repeat = Some((seat, last));
-            }
             (succeeded, text) = typed(seat, &step);
             story += &format!("$ {step}\n{text}");
             // Her own command with a further option gives her what she wanted.
@@ -101,7 +96,6 @@ impl Newcomer {
                 (succeeded, text) = typed(&self.seat, first);
                 story += &format!("$ {first}\n{text}");
             }
-            last = step;
         }
         assert!(succeeded, "The hints take too many steps:\n{story}");
     }
@@ -222,4 +216,88 @@ fn where_the_program_that_the_hooks_call_is_missing() {
     );
     newcomer.succeeds_with(&IN_A_CLONE);
     newcomer.on_the_server().succeeds_with(&ON_A_SERVER);
+}
+
+const WATCH: &str = "team watch --once";
+
+impl Newcomer {
+    /// In the clone of a member, who has a branch to propose. Her watches end at once.
+    fn as_member(seat: &Seat) -> Self {
+        works(
+            seat,
+            "git switch -qc topic && echo Topic >readme && git commit -qam Topic",
+        );
+        Self {
+            seat: seat.clone(),
+            clone: seat.clone(),
+            knows: vec![("team watch", WATCH.to_owned())],
+        }
+    }
+
+    fn can_take_part(&self) {
+        self.succeeds_with(&[without_why(), &AS_A_MEMBER, &[WATCH]].concat());
+    }
+}
+
+#[test]
+fn with_a_separate_key_that_the_team_has_listed() {
+    let alice = Newcomer::without_ledger().seat;
+    let server = alice.world.path("server.git");
+    let mut bob = Newcomer::as_member(&alice.world.seat("bob", server.to_str().unwrap()));
+    bob.prepare("git quorum join --as bob --request >../request");
+    alice.ok(&["team", "new", "alice", "bob=../request"]);
+    bob.knows
+        .push(("ID", alice.git(&["config", "quorum.ledger"])));
+    bob.can_take_part();
+}
+
+#[test]
+fn in_a_team_without_a_server() {
+    let app = Newcomer::without_ledger().seat;
+    works(
+        &app,
+        "git remote remove origin && git quorum team new alice bob",
+    );
+    Newcomer::as_member(&app.at(app.world.path("app-bob"))).can_take_part();
+}
+
+#[test]
+fn with_a_replaced_key() {
+    let team = team();
+    let alice = Newcomer::as_member(&team.seats[0]);
+    // The only member decides at once, and is then told that she has another name.
+    let (_, text) = typed(
+        &alice.seat,
+        "git quorum join --as alice --request --new-key | tail -1 | sh; git quorum next",
+    );
+    assert!(text.contains("alice-2 has replaced alice"), "{text}");
+    alice.can_take_part();
+}
+
+#[test]
+fn with_a_server_that_lags() {
+    let team = team();
+    let seat = &team.seats[0];
+    works(
+        seat,
+        "git quorum -C ../server.git install --server && cp -a ../server.git ../backup",
+    );
+    land(&team, "Two");
+    works(seat, "rm -rf ../server.git && mv ../backup ../server.git");
+    Newcomer::as_member(seat).can_take_part();
+}
+
+#[test]
+#[cfg_attr(not(has_landlock), ignore = "the kernel has no Landlock")]
+fn without_the_reviewer_program() {
+    let mut newcomer = Newcomer::as_member(&Newcomer::without_ledger().seat);
+    newcomer.seat.world.script("review.sh", REVIEWER);
+    newcomer
+        .knows
+        .push(("NAME=COMMAND", "own=../review.sh".to_owned()));
+    // Only these programs are on her PATH, whatever this machine has installed.
+    newcomer.prepare("mkdir ../only && for it in git git-quorum sh cat grep sed paste; do ln -s \"$(command -v $it)\" ../only; done");
+    let path = newcomer.seat.world.path("only");
+    newcomer.seat = newcomer.seat.with("PATH", path.to_str().unwrap());
+    newcomer.follow_hints("git quorum preview");
 }

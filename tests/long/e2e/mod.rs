@@ -29,6 +29,7 @@ mod last_word;
 mod linear;
 mod logs;
 mod lost;
+mod members;
 mod merged_lines;
 mod names;
 mod next_commands;

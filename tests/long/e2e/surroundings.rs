@@ -111,6 +111,7 @@ fn the_error_names_what_a_repository_lacks() {
     alone.git(&["branch", "-q", "-f", "main", "HEAD^"]);
     alone.ok(&["propose", "-m", "second"]);
     alone.git(&["checkout", "-q", "main"]);
+    std::fs::write(alone.dir.join("f"), "unsaved").unwrap();
     let checked_out = alone.no(6, "CHECKED_OUT", &["land"]);
     assert!(
         checked_out["hint"]

@@ -124,13 +124,15 @@ fn a_clone_stands_alone_and_outlasts_its_member() {
 }
 
 #[test]
-fn a_repository_without_a_remote_gets_one_by_the_next_command_and_the_team_has_hooks() {
+fn only_clones_need_a_remote_and_either_team_has_hooks() {
     for options in [&[][..], &["--clones"]] {
         let app = app();
         app.git(&["remote", "remove", "origin"]);
         app.git(&["switch", "-q", "-c", "topic"]);
         let new = [&NEW[..], options].concat();
-        follow(&app, &app.no(3, "NO_REMOTE", &new));
+        if !options.is_empty() {
+            follow(&app, &app.no(3, "NO_REMOTE", &new));
+        }
         let team = app.ok(&new);
         assert_eq!(team["founded"]["protect"], json!(["refs/heads/main"]));
         app.ok(&["doctor"]);

@@ -114,7 +114,7 @@ fn the_error_about_an_impossible_first_charter_says_what_to_change() {
     let shared = [first.clone(), member("bob", &bob), member("carol", &bob)];
     let answer = init("main", &shared);
     says(&answer, "message", &["bob and carol have the same key"]);
-    says(&answer, "hint", &["git quorum keygen"]);
+    says(&answer, "hint", &["--request"]);
 
     for name in ["HEAD", "@", "tags/v1", "heads/main"] {
         assert_eq!(
@@ -145,7 +145,7 @@ fn a_clone_of_a_server_without_a_ledger_is_told_to_found_one() {
     let answer = seat.no(3, "NO_LEDGER", &["join"]);
     says(&answer, "message", &["origin"]);
     says(&answer, "next", &["git quorum team new "]);
-    says(&answer, "hint", &["git quorum init "]);
+    says(&answer, "hint", &["--request"]);
 }
 
 #[test]
@@ -174,7 +174,7 @@ fn a_relative_key_file_in_the_settings_is_found_from_every_directory() {
     bob.git(&["config", "quorum.key", "../keys/gone"]);
     let answer = bob.at(sub).no(2, "NO_KEY", &["sync"]);
     says(&answer, "message", &["quorum.key", "keys/gone"]);
-    says(&answer, "hint", &["git quorum charter rotate bob NEW.pub"]);
+    says(&answer, "hint", &["git quorum join --as bob --request"]);
 }
 
 #[test]

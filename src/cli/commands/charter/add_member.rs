@@ -1,31 +1,38 @@
 //! `git quorum charter add-member`: proposes a new member.
 
-use super::edit_args::{EditArgs, key_of, kind_of, propose};
+use super::edit_args::{EditArgs, kind_of, propose_derived};
 pub use super::propose::DATA;
 use crate::charter::Member;
-use crate::cli::CommandResult;
 use crate::cli::table::Examples;
+use crate::cli::{CommandResult, Failure};
 use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::roles::roles_of_new_voter;
 use crate::client::charter::workflow::parse_names;
-use crate::client::parse_name;
+use crate::client::{Code, parse_name, pasted_key};
 
 /// Propose to add a member.
+///
+/// `git quorum join --as NAME --request` gives the new member this command, ready to run.
 #[derive(Debug, clap::Args)]
 pub struct AddMemberArgs {
-    /// The name: at most 32 letters a to z, digits and hyphens.
+    /// The name: at most 32 letters a to z, digits and hyphens. NAME=KEY works too.
     name: String,
     /// The public key: a file, or the line that the file holds.
     #[arg(value_name = "KEY")]
-    public: String,
+    public: Vec<String>,
     /// What the member is: human, agent or ci.
     #[arg(long, value_name = "KIND", default_value = "agent", value_parser = ["human", "agent", "ci"], hide_possible_values = true)]
     kind: String,
     /// The member does not vote.
     #[arg(long)]
     no_vote: bool,
-    /// A role. Repeat for each.
+    /// A role. Repeat for each [default for a voter: the roles of checks that all voters hold,
+    /// unless they also give override or meet a requirement].
     #[arg(long, value_name = "ROLE")]
     role: Vec<String>,
+    /// Give no role.
+    #[arg(long, conflicts_with = "role")]
+    no_role: bool,
     /// The fault domain. Members that can fail together share one [default: the name].
     #[arg(long, value_name = "NAME")]
     domain: Option<String>,
@@ -45,15 +52,31 @@ pub const EXAMPLES: Examples = &[
 ];
 
 pub fn run(args: AddMemberArgs) -> CommandResult {
-    let name = parse_name(&args.name)?;
+    let (typed_name, key) = match args.name.split_once('=') {
+        Some((name, key)) => (name, format!("{key} {}", args.public.join(" "))),
+        None if args.public.is_empty() => {
+            let failure = Failure::of_code(Code::Usage, "The member's public key is missing.");
+            return Err(
+                failure.hint("the new member gets it from `git quorum join --as NAME --request`")
+            );
+        }
+        None => (args.name.as_str(), args.public.join(" ")),
+    };
+    let name = parse_name(typed_name)?;
     let domain = args.domain.as_deref().map(parse_name).transpose()?;
-    let member = Member {
+    let mut member = Member {
         domain: domain.unwrap_or_else(|| name.clone()),
-        key: key_of(&args.public)?,
+        key: pasted_key(key.trim_end())?,
         kind: kind_of(&args.kind),
         name,
         roles: parse_names(&args.role)?,
         vote: !args.no_vote,
     };
-    propose(CharterEdit::AddMember(member), args.edit)
+    let title = CharterEdit::AddMember(member.clone()).title();
+    propose_derived(title, args.edit, |charter| {
+        if member.vote && member.roles.is_empty() && !args.no_role {
+            member.roles = roles_of_new_voter(charter);
+        }
+        Ok(CharterEdit::AddMember(member))
+    })
 }

@@ -1,9 +1,7 @@
 //! Shared arguments and steps of the commands that change one thing in the charter.
 
-use std::path::Path;
-
-use super::propose::{DraftArgs, propose_next};
-use crate::charter::{Condition, Holders, MemberKind, MemberName, PublicKey};
+use super::propose::{DraftArgs, propose_after_fetch};
+use crate::charter::{Charter, Condition, Holders, MemberKind, MemberName};
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, Failure};
 use crate::client::charter::edit::CharterEdit;
@@ -11,7 +9,7 @@ use crate::client::charter::file::ConditionTable;
 use crate::client::charter::policy::parse_kind;
 use crate::client::charter::propose::NextCharter;
 use crate::client::charter::workflow::parse_names;
-use crate::client::{Code, parse_key, parse_name, public_key};
+use crate::client::{Code, Error, parse_name};
 
 /// How to propose a change of the charter.
 #[derive(Debug, clap::Args)]
@@ -58,17 +56,20 @@ pub struct ConditionArgs {
 }
 
 pub fn propose(edit: CharterEdit, args: EditArgs) -> CommandResult {
-    let title = args.title.unwrap_or_else(|| edit.title());
-    let quorum = args.quorum;
-    propose_next(NextCharter::Edited { edit, quorum }, title, args.draft)
+    propose_derived(edit.title(), args, |_| Ok(edit))
 }
 
-/// A public key from a file, or from its text.
-pub fn key_of(text: &str) -> Result<PublicKey, Failure> {
-    if text.starts_with("ssh-") {
-        return Ok(parse_key(text)?);
-    }
-    Ok(public_key(Path::new(text))?)
+/// Proposes a change that depends on the charter in force. `title` is the default title.
+pub fn propose_derived(
+    title: String,
+    args: EditArgs,
+    derive: impl FnOnce(&Charter) -> Result<CharterEdit, Error>,
+) -> CommandResult {
+    let quorum = args.quorum;
+    propose_after_fetch(args.title.unwrap_or(title), args.draft, |charter| {
+        let edit = derive(charter)?;
+        Ok(NextCharter::Edited { edit, quorum })
+    })
 }
 
 /// The kind of this name. The parser of the command line has checked it.

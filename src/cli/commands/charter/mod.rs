@@ -11,14 +11,13 @@ mod protect;
 mod remove_member;
 mod require;
 mod require_check;
+mod role;
 mod rotate;
 mod set;
 mod show;
 mod unprotect;
 mod unrequire;
 mod upgrade;
-
-pub(super) use edit_args::key_of;
 
 use crate::cli::CommandResult;
 use crate::cli::table::{Commands as _, Data, Examples, command_table};
@@ -42,6 +41,7 @@ command_table! {
     AddMember(add_member::AddMemberArgs) "add-member";
     RemoveMember(remove_member::RemoveMemberArgs) "remove-member";
     Rotate(rotate::RotateArgs) "rotate";
+    Role(role::RoleArgs) "role";
     Protect(protect::ProtectArgs) "protect";
     Unprotect(unprotect::UnprotectArgs) "unprotect";
     Require(require::RequireArgs) "require";

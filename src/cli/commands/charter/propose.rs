@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::charter::Charter;
 use crate::cli::commands::propose::proposed_text;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
@@ -9,12 +10,12 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::patch::indented;
 use crate::cli::{CommandResult, Failure};
-use crate::client::Writer;
 use crate::client::changes::propose::Proposed;
 use crate::client::charter::file::CharterFile;
 use crate::client::charter::propose::{
     CharterPlan, NextCharter, ProposeCharter, plan_charter, propose_charter,
 };
+use crate::client::{Error, Writer};
 
 /// Propose the next charter. Members that the file leaves out are removed.
 #[derive(Debug, clap::Args)]
@@ -72,18 +73,28 @@ pub(super) fn read_next(path: &Path) -> Result<NextCharter, Failure> {
 
 /// Proposes a charter, or only shows what it would change.
 pub(super) fn propose_next(next: NextCharter, title: String, args: DraftArgs) -> CommandResult {
+    propose_after_fetch(title, args, |_| Ok(next))
+}
+
+/// The same, where `next` derives the charter from the one that is in force after the fetch.
+pub(super) fn propose_after_fetch(
+    title: String,
+    args: DraftArgs,
+    next: impl FnOnce(&Charter) -> Result<NextCharter, Error>,
+) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     if args.dry_run {
-        return reply(plan_charter(&session, &next)?, plan_text, never);
+        let planned = next(session.charter()?.1)?;
+        return reply(plan_charter(&session, &planned)?, plan_text, never);
     }
+    let mut writer = Writer::open(session, &context, &args.write.into())?;
     let request = ProposeCharter {
-        next,
+        next: next(writer.session().charter()?.1)?,
         title,
         text: args.description,
         approve: !args.no_approve,
     };
-    let mut writer = Writer::open(session, &context, &args.write.into())?;
     let answer = propose_charter(&mut writer, &request)?;
     reply(answer, proposed_text, never)
 }

@@ -1,24 +1,26 @@
 //! `git quorum charter rotate`: proposes another key for a member.
 
-use super::edit_args::{EditArgs, key_of, propose};
+use super::edit_args::{EditArgs, propose};
 pub use super::propose::DATA;
 use crate::charter::MemberName;
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
-use crate::client::parse_name;
+use crate::client::{parse_name, pasted_key};
 
 /// Propose a new key for a member whose key was lost or stolen.
 ///
 /// A name belongs to one key for ever, so the member gets a new name too. Everything else stays:
 /// vote, roles, kind, domain, and the rules that name the member.
+///
+/// `git quorum join --as NAME --request --new-key` gives the member this command, ready to run.
 #[derive(Debug, clap::Args)]
 pub struct RotateArgs {
     /// The member.
     name: String,
     /// The new public key: a file, or the line that the file holds.
-    #[arg(value_name = "KEY")]
-    public: String,
+    #[arg(value_name = "KEY", required = true)]
+    public: Vec<String>,
     /// The new name [default: the old name with the next number, as alice-2].
     #[arg(long, value_name = "NAME")]
     new_name: Option<String>,
@@ -37,7 +39,7 @@ pub fn run(args: RotateArgs) -> CommandResult {
         Some(name) => parse_name(name)?,
         None => parse_name(&next_name(&args.name))?,
     };
-    let key = key_of(&args.public)?;
+    let key = pasted_key(&args.public.join(" "))?;
     propose(CharterEdit::Rotate { member, name, key }, args.edit)
 }
 

@@ -1,5 +1,6 @@
 //! `git quorum charter show`: prints a charter.
 
+use crate::analysis::absences::describe_absences;
 use crate::charter::Member;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
@@ -46,6 +47,7 @@ fn describe(view: &CharterView) -> String {
             if in_force { "" } else { "  (not in force)" }
         ),
         describe_threshold(view.n, view.f, view.q),
+        describe_absences(charter),
         format!("digest {}, for certificates", view.digest),
     ];
     lines.extend(charter.protected().iter().map(|p| format!("protects {p}")));

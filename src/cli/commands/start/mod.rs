@@ -5,7 +5,6 @@ mod text;
 
 use std::path::PathBuf;
 
-use super::charter::key_of;
 use super::request_args::{REQUESTS, RequestArgs};
 use crate::charter::{MemberName, PublicKey};
 use crate::cli::hints::Hint;
@@ -14,7 +13,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::charter::workflow::parse_names;
-use crate::client::{Code, Error, Outcome, parse_name};
+use crate::client::{Code, Error, Outcome, parse_name, pasted_key};
 use crate::id::EntryId;
 use crate::project::ci::Coverage;
 use crate::setup::{AppOptions, BranchOptions, Start, Started, show_ci, start};
@@ -272,7 +271,7 @@ fn owner(text: &str) -> Result<(MemberName, PublicKey), Failure> {
         let failure = Failure::of_code(Code::Usage, "--owner needs a name and a public key.");
         return Err(failure.hint("git quorum start --owner NAME=FILE.pub"));
     };
-    Ok((parse_name(name)?, key_of(key)?))
+    Ok((parse_name(name)?, pasted_key(key)?))
 }
 
 /// Parses a full id. Any writer on the forge could create a ledger with the same first digits.

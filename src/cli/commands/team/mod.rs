@@ -1,5 +1,6 @@
-//! `git quorum team`: makes a team on one machine, runs it, and removes its members.
+//! `git quorum team`: makes a team, runs it, and removes its members.
 
+mod member_args;
 mod new;
 mod remove;
 mod watch;
@@ -7,7 +8,7 @@ mod watch;
 use crate::cli::CommandResult;
 use crate::cli::table::{Commands as _, Data, Examples, command_table};
 
-/// Create a team of agents on this machine, and keep it running.
+/// Create a team of people or agents, and keep it running.
 #[derive(Debug, clap::Args)]
 pub struct TeamArgs {
     #[command(subcommand)]

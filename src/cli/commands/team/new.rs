@@ -1,41 +1,60 @@
-//! `git quorum team new`: makes keys, a ledger, and a directory for each member.
+//! `git quorum team new`: makes a ledger, and sets up the members on this machine.
 
 use std::path::PathBuf;
 
-use crate::charter::RefName;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::member_args::Members;
+use crate::analysis::absences::{describe_absences, may_be_away};
+use crate::charter::{Charter, MemberName, RefName};
 use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
-use crate::client::charter::workflow::{parse_names, parse_paths};
-use crate::client::setup::team::{NewTeam, Team, new_team_with_hooks};
-use crate::client::{Code, Note};
+use crate::client::charter::file::parse_pattern;
+use crate::client::charter::policy::parse_kind;
+use crate::client::charter::warnings::open_points;
+use crate::client::charter::workflow::parse_paths;
+use crate::client::runtime::jobs::describe_exposure;
+use crate::client::session::own_key::OwnKey;
+use crate::client::setup::team::{NewTeam, Team, TeamOptions, new_team_with};
+use crate::client::{Code, Note, Result, Session};
 use crate::quote;
+use crate::repo::Repo;
 use crate::wording::{counted, with_and};
 
-/// Create keys, a ledger, and a worktree for each member.
+/// Create a team: its ledger, its hooks, and keys for the members on this machine.
 ///
-/// Run it in a clone. The keys go to the directory of the sign state, and have no passphrase. The
-/// hooks of `git quorum install` are installed too. Then run `git quorum install --server` on the
-/// server, and keep `git quorum team watch` running here.
+/// A member that you give as NAME=KEY works elsewhere, and gets that line from `git quorum join --as
+/// NAME --request`. If you are the only other member, this clone becomes yours. Otherwise each member
+/// on this machine gets a worktree. New keys go to the directory of the sign state, and have no
+/// passphrase.
+///
+/// Then run `git quorum install --server` on the server, and keep `git quorum team watch` running.
+/// A team in worktrees also works without a server.
 ///
 /// After a failure, run the same command again: it keeps what exists. To restore a deleted
 /// worktree, name only its member.
 #[derive(Debug, clap::Args)]
 pub struct NewArgs {
-    /// The members. With four, one may be faulty.
+    /// The members: NAME, or NAME=KEY with a public key or its file. With four, one may be faulty.
     #[arg(value_name = "NAME", required = true)]
     names: Vec<String>,
+    /// What the members are, for the audit: human or agent.
+    #[arg(long, value_name = "KIND", default_value = "agent", value_parser = ["human", "agent"], hide_possible_values = true)]
+    kind: String,
     /// Create clones instead of worktrees, for containers.
     #[arg(long)]
     clones: bool,
     /// Put each member into DIR/NAME [default: CLONE-NAME, beside this clone].
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// The branch to protect [default: the remote's default branch].
+    /// A branch to protect, or a pattern such as 'refs/tags/*'. Repeat for each. The default
+    /// branch is protected unless you name a branch.
     #[arg(long, value_name = "BRANCH")]
-    protect: Option<String>,
+    protect: Vec<String>,
     /// Require a check `tests` with this shell command. Members run it for each other.
     #[arg(long, value_name = "COMMAND")]
     check: Option<String>,
@@ -48,6 +67,10 @@ pub struct NewArgs {
 }
 
 pub const EXAMPLES: Examples = &[
+    (
+        "git quorum team new alice bob=bob.pub carol=carol.pub dave=dave.pub --kind human",
+        "You are alice, and the others keep their own keys.",
+    ),
     (
         "git quorum team new alice bob carol dave --check 'make test' --lines /src/",
         "Four agents that test each other's changes.",
@@ -62,7 +85,18 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Team>();
+/// A team that is ready to work.
+#[derive(Serialize, JsonSchema)]
+struct MadeTeam {
+    #[serde(flatten)]
+    team: Team,
+    /// The members that were given with a public key. The charter limits their number.
+    elsewhere: Vec<MemberName>,
+    /// How many members may be away. `None` if some cannot land a change even with all present.
+    may_be_away: Option<usize>,
+}
+
+pub const DATA: Data = Data::of::<MadeTeam>();
 
 pub fn run(args: NewArgs) -> CommandResult {
     // `charter set` takes a value there, and here it would become a member.
@@ -77,41 +111,74 @@ pub fn run(args: NewArgs) -> CommandResult {
         return Err(Failure::of_code(Code::Usage, message)
             .hint("leave out `true`, or `--objections false`"));
     }
+    let repo = shell::open_repo()?;
+    let context = shell::context();
+    let members = Members::parse(&args.names, OwnKey::requested(&repo)?.map(|it| it.public))?;
     let request = NewTeam {
-        names: parse_names(&args.names)?,
-        protect: args.protect,
+        names: members.here,
+        protect: None,
         check: args.check,
         lines: parse_paths(&args.lines)?,
         parent: args.dir.as_deref().map(shell::absolute).transpose()?,
         clones: args.clones,
         nonce: shell::new_nonce()?,
     };
-    let policy = args.policy.edits()?;
-    let (repo, program) = (shell::open_repo()?, install::this_program()?);
-    let mut team = new_team_with_hooks(
-        &repo,
-        &shell::context(),
-        (&request, &policy),
-        Some(&program),
-    )?;
-    let needs_gate = team.notes.contains(&Note::NeedsGate);
-    if !shell::is_json() {
-        // The text lists the next steps itself, and the help has the optional rules.
-        team.next = None;
-        team.notes
-            .retain(|note| !matches!(note, Note::NeedsGate | Note::NoPolicy | Note::NoLines(_)));
-    }
-    reply(team, |team| text(team, needs_gate), never)
-}
-
-fn text(team: &Team, needs_gate: bool) -> String {
-    let founded = &team.founded;
-    let branches = with_and(
-        founded
+    let options = TeamOptions {
+        elsewhere: members.elsewhere,
+        kind: parse_kind(&args.kind),
+        protect: args
             .protect
             .iter()
-            .map(|it| RefName::shorten(it.as_str())),
+            .map(|it| parse_pattern(it))
+            .collect::<Result<_>>()?,
+        policy: args.policy.edits()?,
+        program: Some(install::this_program()?),
+    };
+    let made = new_team_with(&repo, &context, &request, &options)?;
+    let session = Session::open(repo, &context)?;
+    let (_, charter) = session.charter()?;
+    let mut answer = made.map(|team| MadeTeam {
+        elsewhere: options.elsewhere.into_iter().map(|it| it.name).collect(),
+        may_be_away: may_be_away(charter),
+        team,
+    });
+    answer.notes.extend(
+        caveats(&answer.view.team, &session)?
+            .into_iter()
+            .map(Note::ToDo),
     );
+    let steps = steps(
+        &answer.view,
+        &session.repo,
+        answer.notes.contains(&Note::NeedsGate),
+    );
+    if !shell::is_json() {
+        // The text lists the next steps itself, and the help has the optional rules.
+        answer.next = None;
+        answer
+            .notes
+            .retain(|note| !matches!(note, Note::NeedsGate | Note::NoPolicy | Note::NoLines(_)));
+    }
+    reply(answer, |made| text(&made.team, charter, &steps), never)
+}
+
+/// Says what the set-up does not protect.
+fn caveats(team: &Team, session: &Session) -> Result<Vec<String>> {
+    let mut caveats = open_points(session.charter()?.1);
+    if team.checks {
+        caveats.push(describe_exposure(&session.repo, None)?);
+    }
+    if team.founded.pushed_to.is_none() {
+        let caveat = "There is no server. The hooks of this repository stop accidents, but not a \
+                      determined user. To add a server later, make it with `git clone --bare`.";
+        caveats.push(caveat.to_owned());
+    }
+    Ok(caveats)
+}
+
+fn text(team: &Team, charter: &Charter, steps: &[String]) -> String {
+    let protected = charter.protected().iter();
+    let refs = with_and(protected.map(|it| RefName::shorten(it.as_str())));
     let tests = if team.checks {
         ", and must pass the tests"
     } else {
@@ -119,39 +186,57 @@ fn text(team: &Team, needs_gate: bool) -> String {
     };
     let mut lines = vec![
         format!(
-            "The team is ready. A change to {branches} needs the approval of {} of {}{tests}.",
-            founded.q,
-            counted(founded.n, "member")
+            "The team is ready. A change to {refs} needs the approval of {} of {}{tests}.",
+            charter.threshold().q,
+            counted(charter.threshold().n, "member")
         ),
-        format!("ledger {}", founded.ledger),
+        describe_absences(charter),
+        format!("ledger {}", team.founded.ledger),
         format!("keys in {}", quote::path(&team.keys)),
     ];
     if team.hooks {
         lines.push("hooks installed in this clone".to_owned());
     }
     lines.push("To put the team to work:".to_owned());
-    for (number, step) in (1..).zip(steps(team, needs_gate)) {
+    for (number, step) in (1..).zip(steps) {
         lines.push(format!("  {number}. {step}"));
     }
     lines.join("\n")
 }
 
-fn steps(team: &Team, needs_gate: bool) -> Vec<String> {
+fn steps(made: &MadeTeam, repo: &Repo, needs_gate: bool) -> Vec<String> {
     let mut steps = Vec::new();
     if needs_gate {
         steps.push("Make the server refuse other changes. In its repository, run: git quorum install --server".to_owned());
     }
-    let checks = if team.checks { " --checks" } else { "" };
+    if !made.elsewhere.is_empty() {
+        steps.push(format!(
+            "Send this to {}, to keep running:\n       git quorum team watch --genesis {}",
+            with_and(&made.elsewhere),
+            made.team.founded.ledger
+        ));
+    }
     let mut watch =
-        "Keep `git quorum team watch` running here. It lands approved changes, by running:"
-            .to_owned();
-    for member in &team.members {
+        "Keep `git quorum team watch` running here. It lands approved changes".to_owned();
+    if let [own] = made.team.members.as_slice()
+        && own.folder == repo.work_dir()
+    {
+        steps.push(watch + ".");
+        steps.push(format!(
+            "You are {} in this clone. Commit on a branch, and run: git quorum propose --wait",
+            own.name
+        ));
+        return steps;
+    }
+    let checks = if made.team.checks { " --checks" } else { "" };
+    watch += ", by running:";
+    for member in &made.team.members {
         let directory = quote::shell_path(&member.folder);
         watch += &format!("\n       git -C {directory} quorum watch --land{checks}");
     }
     steps.push(watch);
     steps.push(
-        "Start an agent in each of these directories. `git quorum prime` tells it what to do."
+        "Each member works in its own directory, where `git quorum prime` says what to do."
             .to_owned(),
     );
     steps

@@ -7,7 +7,9 @@ use crate::client::parse_name;
 use crate::client::setup::team::{Departure, RemoveFromTeam, remove_from_team};
 use crate::quote;
 
-/// Remove a member by a decision, then delete the worktree and the key.
+/// Remove a member on this machine by a decision, then delete its worktree and key.
+///
+/// For a member elsewhere, use `git quorum charter remove-member NAME`.
 ///
 /// The first run proposes the removal, and ends with status 6. Run it again after the decision. It
 /// deletes nothing while the worktree has changed, untracked or ignored files. Branches and stashes

@@ -1,6 +1,7 @@
 //! `git quorum team watch`: runs `watch` for every member of a team, each in a thread.
 
 use std::ops::ControlFlow;
+use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 
@@ -8,6 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::MemberName;
+use crate::cli::commands::install::this_program;
 use crate::cli::commands::watch::{LoopArgs, WatchedEvent, summary};
 use crate::cli::output::{note_if_possible, print_one};
 use crate::cli::table::{Data, Examples};
@@ -15,31 +17,41 @@ use crate::cli::texts::event::goes_on;
 use crate::cli::{CommandResult, Failure, Reply, hints, notes, shell};
 use crate::client::charter::workflow::parse_names;
 use crate::client::runtime::watch::{EventKind, News, Watched, watch_with_requests};
-use crate::client::setup::team::{MemberDirectory, member_directories};
-use crate::client::{Error, Note, WriteOptions};
+use crate::client::setup::join::Join;
+use crate::client::setup::team::{MemberDirectory, enrol, member_directories};
+use crate::client::{Code, Error, Note, Session, WriteOptions};
 use crate::interrupt;
 use crate::repo::Repo;
 use crate::store::lazily_despite_damage;
 use crate::wording::with_and;
 
-/// Vote, run the checks and land changes for all members of a team.
+/// Vote, run the checks and land changes for the members whose keys this clone has.
 ///
-/// This runs `git quorum watch --land --checks` in each directory that `git quorum team new` made,
-/// and prints what happens once. It never approves a change: the members do that themselves.
+/// This runs `git quorum watch --land --checks` for the member of this clone, for those of its
+/// worktrees, and in each directory that `git quorum team new` made. It prints what happens once. It
+/// never approves a change: the members do that themselves.
+///
+/// After `git quorum join --as NAME --request`, it first joins with that key, and installs the hooks.
 ///
 /// If one member cannot go on, the command says why, and continues for the others. Ctrl-C ends it
 /// with exit status 0.
 ///
 /// Git runs the hooks of each directory with your rights. If you have given the members' clones to
-/// containers, run `git quorum watch` inside each container instead.
+/// containers, run this command inside each container instead.
 #[derive(Debug, clap::Args)]
 pub struct TeamWatchArgs {
+    /// The ledger id, as a member gave it to you. You need it only the first time.
+    #[arg(long, value_name = "ID")]
+    genesis: Option<String>,
     /// Watch only for this member. Repeat for each.
     #[arg(long = "as", value_name = "NAME")]
     members: Vec<String>,
-    /// Has no effect, because a team always lands what is decided.
-    #[arg(long = "land")]
-    _land: bool,
+    /// The key file of this clone's only member [default: the one that it has made or joined with].
+    #[arg(long, value_name = "FILE", env = "GIT_QUORUM_KEY")]
+    key: Option<PathBuf>,
+    /// Land what is decided even if quorum.landingAccount leaves that to another account.
+    #[arg(long)]
+    land: bool,
     /// Has no effect, because a team always runs its checks.
     #[arg(long = "checks")]
     _checks: bool,
@@ -53,7 +65,23 @@ pub struct TeamWatchArgs {
     local: bool,
 }
 
+impl TeamWatchArgs {
+    fn write_options(&self, member: Option<&MemberName>) -> WriteOptions {
+        WriteOptions {
+            member: member.map(MemberName::to_string),
+            key: self.key.clone(),
+            agent: false,
+            remote: self.remote.clone(),
+            local: self.local,
+        }
+    }
+}
+
 pub const EXAMPLES: Examples = &[
+    (
+        "git quorum team watch --genesis ID",
+        "Join the team that has your key, and keep voting and testing.",
+    ),
     (
         "git quorum team watch",
         "Keep this running while the agents work.",
@@ -82,14 +110,31 @@ enum Report {
     Stopped(MemberName, Box<Error>),
 }
 
-pub fn run(args: TeamWatchArgs) -> CommandResult {
+pub fn run(mut args: TeamWatchArgs) -> CommandResult {
     let repo = shell::open_repo()?;
-    let directories = member_directories(&repo, &shell::context(), &parse_names(&args.members)?)?;
-    let members = Vec::from_iter(directories.iter().map(|it| it.member.clone()));
+    let context = shell::context();
+    let named = parse_names(&args.members)?;
+    args.key = args.key.as_deref().map(shell::absolute).transpose()?;
     args.each.expect_signal();
+    join_team(&repo, &named, &args)?;
+    let session = Session::open(repo.clone(), &context)?;
+    let directories = member_directories(&session, &named)?;
+    if !directories.iter().all(|it| it.is_tree_of(&repo)) {
+        args.key = None;
+    }
+    if !session.charter()?.1.rules().checks.is_empty() && !shell::is_json() {
+        note_if_possible(
+            args.each
+                .checker(&repo, args.key.as_deref())?
+                .exposure(&repo)?,
+        );
+    }
+    args.land |= session.may_land();
+    drop(session);
+    let members = Vec::from_iter(directories.iter().map(|it| it.member.clone()));
     if !args.each.once && !shell::is_json() {
         note_if_possible(format!(
-            "Watching for {} until you press Ctrl-C. They review changes themselves.",
+            "Watching for {} until you press Ctrl-C. This approves nothing: `git quorum next` lists what to review.",
             with_and(&members)
         ));
     }
@@ -103,6 +148,36 @@ pub fn run(args: TeamWatchArgs) -> CommandResult {
         print_reports(reports, members, args.each.once)
     })?;
     Reply::new(&watched, summary(&watched))
+}
+
+/// Joins, if that is left to do. Waits while the members decide on this clone's key.
+fn join_team(repo: &Repo, named: &[MemberName], args: &TeamWatchArgs) -> Result<(), Failure> {
+    let context = shell::context();
+    let request = Join {
+        genesis: args.genesis.clone(),
+        options: args.write_options(named.first()),
+    };
+    let mut noted = Vec::new();
+    loop {
+        let mut news = enrol(repo, &context, &request, &this_program()?)?;
+        let found = member_directories(&Session::open(repo.clone(), &context)?, named);
+        let awaited = found
+            .err()
+            .filter(|it| it.code == Code::NotDecided && !args.each.once);
+        news.extend(
+            awaited
+                .iter()
+                .map(|it| Note::ToDo(format!("{} Waiting for that.", it.message))),
+        );
+        for note in news.iter().filter(|it| !noted.contains(*it)) {
+            note_if_possible(notes::describe(note));
+        }
+        if awaited.is_none() {
+            return Ok(());
+        }
+        noted = news;
+        context.clock.sleep(args.each.request(false).interval);
+    }
 }
 
 /// Watches for one member, and reports a failure that stops it.
@@ -125,14 +200,9 @@ fn watch_for(
     sender: &Sender<Report>,
 ) -> Result<(), Error> {
     let tree = directory.open(repo)?;
-    let options = WriteOptions {
-        member: Some(directory.member.to_string()),
-        remote: args.remote.clone(),
-        local: args.local,
-        ..WriteOptions::default()
-    };
-    let checker = Some(args.each.checker(&tree, None)?);
-    let request = args.each.request(true);
+    let options = args.write_options(Some(&directory.member));
+    let checker = Some(args.each.checker(&tree, args.key.as_deref())?);
+    let request = args.each.request(args.land);
     let context = shell::context();
     watch_with_requests(
         &tree,
@@ -190,11 +260,14 @@ fn print_reports(
             }
             Report::Stopped(member, error) => {
                 running.retain(|it| *it != member);
-                note_if_possible(format!(
-                    "Stopped watching for {member}. {}\n{}",
-                    error.message,
-                    hints::after(&error).text
-                ));
+                // The only member's failure is printed as that of the command.
+                if !running.is_empty() || failure.is_some() {
+                    note_if_possible(format!(
+                        "Stopped watching for {member}. {}\n{}",
+                        error.message,
+                        hints::after(&error).text
+                    ));
+                }
                 failure = Some(Failure::from(*error));
             }
         }

@@ -119,7 +119,7 @@ fn remedy(error: &CharterError) -> Option<String> {
             format!("list {name} once, or choose another name for the second member")
         }
         CharterError::SharedKey(..) => {
-            "make a key for each member: git quorum keygen NAME".to_owned()
+            "each member makes its own key, with `git quorum join --as NAME --request`".to_owned()
         }
         CharterError::NoVoter => "let at least one member vote".to_owned(),
         CharterError::NothingProtected => "protect a ref, such as main".to_owned(),

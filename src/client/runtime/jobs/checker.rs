@@ -8,6 +8,7 @@ use super::check_run::{
     CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
 };
 use super::command::{RunOptions, charter_command, runner};
+use super::confined::describe_exposure;
 use super::due::CheckId;
 use super::job::Job;
 use super::log::Logs;
@@ -25,6 +26,7 @@ use crate::client::session::writer::Writer;
 use crate::confine::Confinement;
 use crate::consensus::{Slot, State};
 use crate::id::EntryId;
+use crate::repo::Repo;
 
 /// What happened to a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -96,6 +98,11 @@ impl Checker {
     pub(crate) fn confined(mut self, confinement: Option<Confinement>) -> Self {
         self.confinement = confinement;
         self
+    }
+
+    /// Says what the code under test can reach.
+    pub(crate) fn exposure(&self, repo: &Repo) -> Result<String> {
+        describe_exposure(repo, self.confinement.as_ref())
     }
 
     /// Whether a check was started and is not reported yet.

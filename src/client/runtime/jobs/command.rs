@@ -9,10 +9,12 @@ use super::extra_files::ExtraFiles;
 use crate::charter::MemberName;
 use crate::client::changes::by_hand::command_of;
 use crate::client::changes::check::{CheckOutcome, outcome_of};
+use crate::client::changes::no_result::FailedInConfinement;
 use crate::client::changes::retry::SECOND_RUN;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
+use crate::confine;
 use crate::id::{EntryId, Oid};
 use crate::repo::{IsolatedCommand, Prepared, RUNNER, Repo, runner_prefix};
 
@@ -102,6 +104,11 @@ impl CheckCommand {
     fn confirm_failure(&self, repo: &Repo, before: Option<Oid>, stop: &AtomicBool) -> Result<()> {
         match before {
             Some(commit) if self.passes(repo, commit, stop)? => Ok(()),
+            _ if confine::split(&self.request.command).is_some() => {
+                let mut error = unconfirmed_failure(before);
+                error.message += &format!(" {FailedInConfinement}");
+                Err(error.caused_by(FailedInConfinement))
+            }
             _ => Err(unconfirmed_failure(before)),
         }
     }

@@ -39,3 +39,25 @@ pub(crate) fn refuse_runner(repo: &Repo) -> Result<()> {
     let next = "leave out --confine, or remove the runner: git config --unset quorum.runner";
     Err(Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned())))
 }
+
+/// Says what the code that a member tests can reach.
+pub(crate) fn describe_exposure(repo: &Repo, confinement: Option<&Confinement>) -> Result<String> {
+    if let Some(confinement) = confinement {
+        let text = "Tests run confined. They cannot read your keys, but they can use the network.";
+        return Ok(match confinement.holds().gaps() {
+            Some(gaps) => format!("{text} {gaps}"),
+            None => text.to_owned(),
+        });
+    }
+    let text = match runner(repo)? {
+        Some(_) => {
+            "Tests run through quorum.runner, also for changes that nobody has approved. They reach \
+                    whatever it lets them, so it must hide your keys."
+        }
+        None => {
+            "Approved changes are tested as your user, so their code can read your key. To \
+                 prevent that, add --confine to `git quorum team watch`."
+        }
+    };
+    Ok(text.to_owned())
+}

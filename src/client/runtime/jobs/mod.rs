@@ -19,7 +19,7 @@ pub(crate) use check_run::{
 pub use checker::{CheckNews, CheckStage, Checker};
 pub(crate) use command::{CheckCommand, SecondOpinion, passed_again, runner, unconfirmed_failure};
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
-pub(crate) use confined::refuse_runner;
+pub(crate) use confined::{describe_exposure, refuse_runner};
 pub(crate) use credentials::mask_credentials;
 pub(crate) use due::CheckId;
 #[cfg(test)]

@@ -33,11 +33,6 @@ pub(super) fn default_branch(repo: &Repo, remote: &str) -> Result<RefPattern> {
 
 /// Returns the value that a branch had on the remote at the last fetch or push.
 pub(super) fn pushed_value(repo: &Repo, remote: &str, branch: &RefPattern) -> Result<Oid> {
-    if branch.exact().is_none() {
-        let message = format!("A team starts from one branch, and {branch} is a pattern.");
-        let remedy = "name one branch now, and add others later: git quorum charter protect REF";
-        return Err(Error::new(Code::BadRef, message).remedied(Some(remedy.to_owned())));
-    }
     let name = branch.as_str();
     let tracking_refs = repo.tracking_refs(remote, name)?;
     for tracking in &tracking_refs {
@@ -66,22 +61,29 @@ pub(super) fn pushed_value(repo: &Repo, remote: &str, branch: &RefPattern) -> Re
     Err(Error::new(Code::NotFound, message).remedied(Some(remedy)))
 }
 
-/// Returns the error for a repository without a remote, with the commands that make one beside it.
-pub(super) fn no_remote(repo: &Repo, asked: Option<&str>) -> Result<Error> {
-    let mut branch = "BRANCH".to_owned();
-    let asked = asked.map(parse_pattern).transpose()?;
-    let candidates = match asked {
-        Some(asked) => vec![asked.to_string()],
-        None => repo.likely_main_branches("origin")?,
-    };
+/// Returns the main branch of a repository without a remote.
+pub(super) fn local_branch(repo: &Repo) -> Result<RefPattern> {
+    let candidates = repo.likely_main_branches("origin")?;
     for name in &candidates {
-        if let Some(short) = name.strip_prefix("refs/heads/")
-            && repo.read(name).is_ok_and(|value| value.is_some())
-        {
-            branch = quote::shell_word(short);
-            break;
+        if repo.read(name)?.is_some() {
+            return parse_pattern(name);
         }
     }
+    parse_pattern(candidates.last().map_or("main", String::as_str))
+}
+
+/// Returns the value of a branch in a repository without a remote.
+pub(super) fn local_value(repo: &Repo, branch: &RefPattern) -> Result<Oid> {
+    repo.read(branch.as_str())?.ok_or_else(|| {
+        let message = format!("{branch} has no commit, so the members have nothing to start from.");
+        let remedy = "make a first commit there, or name another branch with --protect";
+        Error::new(Code::NotFound, message).remedied(Some(remedy.to_owned()))
+    })
+}
+
+/// Returns the error for clones without a remote, with the commands that make one beside this one.
+pub(super) fn no_remote(repo: &Repo, protected: &RefPattern) -> Error {
+    let branch = quote::shell_word(RefName::shorten(protected.as_str()));
     let mut beside = repo.work_dir().as_os_str().to_owned();
     beside.push(".git");
     let path = match std::path::Path::new(&beside) {
@@ -92,12 +94,12 @@ pub(super) fn no_remote(repo: &Repo, asked: Option<&str>) -> Result<Error> {
         ObjectFormat::Sha1 => String::new(),
         other => format!(" --object-format={}", other.name()),
     };
-    let message = "A team needs a remote for its gate, and this repository has none.";
+    let message = "Members with clones of their own need a remote, and this repository has none.";
     let remedy = format!(
-        "a directory will do; make one, then run this command again: git init --bare{format} -b \
+        "on one machine a directory will do; make one, then run this command again: git init --bare{format} -b \
          {branch} {path} && git remote add origin {path} && git push origin {branch}"
     );
-    Ok(Error::new(Code::NoRemote, message).remedied(Some(remedy)))
+    Error::new(Code::NoRemote, message).remedied(Some(remedy))
 }
 
 #[cfg(test)]

@@ -4,21 +4,32 @@ use std::path::PathBuf;
 
 use super::recorded_paths;
 use crate::charter::MemberName;
-use crate::client::{Code, Context, Error, Result, Session};
+use crate::client::changes::status::is_pending;
+use crate::client::session::identity::not_a_member;
+use crate::client::session::own_key::OwnKey;
+use crate::client::session::{MEMBER_KEY, configured_member};
+use crate::client::{Code, Error, Result, Session};
 use crate::quote;
 use crate::repo::Repo;
 use crate::wording::with_and;
 
-/// The directory that `team new` made for a member. Somebody may have deleted it since.
+/// The directory in which a member works. Somebody may have deleted it.
 pub(crate) struct MemberDirectory {
     pub member: MemberName,
     path: PathBuf,
 }
 
 impl MemberDirectory {
+    pub fn is_tree_of(&self, repo: &Repo) -> bool {
+        self.path == repo.work_dir()
+    }
+
     /// Opens the member's worktree or clone. `repo` is the clone that made the team.
     pub fn open(&self, repo: &Repo) -> Result<Repo> {
         let Self { member, path } = self;
+        if self.is_tree_of(repo) {
+            return Ok(repo.clone());
+        }
         repo.working_tree_at(path)?.ok_or_else(|| {
             let message = format!("The directory of {member} is gone: {}.", quote::path(path));
             let remedy = format!("restore it: git quorum team new {member}");
@@ -30,27 +41,14 @@ impl MemberDirectory {
 /// Returns the directories of the `named` members, or of all present members if none is named.
 ///
 /// # Errors
-/// If this clone has made no team, or no directory for one of the `named` members.
+/// If this clone has no member, or no directory for one of the `named` members.
 pub(crate) fn member_directories(
-    repo: &Repo,
-    context: &Context,
+    session: &Session,
     named: &[MemberName],
 ) -> Result<Vec<MemberDirectory>> {
-    let mut directories = Vec::new();
-    if recorded_paths::keys(repo)?.is_some() {
-        let session = Session::open(repo.clone(), context)?;
-        for member in session.charter()?.1.members() {
-            if let Some(path) = recorded_paths::recorded_directory(repo, &member.name)? {
-                let member = member.name.clone();
-                directories.push(MemberDirectory { member, path });
-            }
-        }
-    }
+    let mut directories = known_directories(session)?;
     if directories.is_empty() {
-        let message = "This clone has made no team, so it knows no directories of members.";
-        let remedy = "run it where the team was made, or make one: \
-                      git quorum team new alice bob carol dave";
-        return Err(Error::new(Code::NotFound, message).remedied(Some(remedy.to_owned())));
+        return Err(no_member(session)?);
     }
     let members = Vec::from_iter(directories.iter().map(|it| &it.member));
     if let Some(stranger) = named.iter().find(|name| !members.contains(name)) {
@@ -60,4 +58,61 @@ pub(crate) fn member_directories(
     }
     directories.retain(|it| named.is_empty() || named.contains(&it.member));
     Ok(directories)
+}
+
+/// Returns one directory for each present member: the one that `team new` made, or else a working
+/// tree of this clone that signs as the member.
+pub(super) fn known_directories(session: &Session) -> Result<Vec<MemberDirectory>> {
+    let repo = &session.repo;
+    let mut joined = vec![(configured_member(repo)?, repo.work_dir().to_owned())];
+    for path in repo.working_tree_paths()? {
+        // A broken worktree has no member that could sign, and must not stop the others.
+        if let Ok(Some(tree)) = repo.working_tree_at(&path) {
+            joined.push((configured_member(&tree)?, path));
+        }
+    }
+    let mut directories = Vec::new();
+    for member in session.charter()?.1.members() {
+        let tree = joined
+            .iter()
+            .find(|(name, _)| name.as_deref() == Some(member.name.as_str()));
+        let recorded = recorded_paths::recorded_directory(repo, &member.name)?;
+        if let Some(path) = recorded.or(tree.map(|(_, path)| path.clone())) {
+            let member = member.name.clone();
+            directories.push(MemberDirectory { member, path });
+        }
+    }
+    Ok(directories)
+}
+
+/// Explains why a clone has no present member.
+fn no_member(session: &Session) -> Result<Error> {
+    let tally = &session.loaded.tally;
+    let requested = OwnKey::requested(&session.repo)?.map(|key| key.public);
+    for proposal in tally.unsettled() {
+        if let Some(node) = tally.dag().charter(proposal.id)
+            && node
+                .charter
+                .members()
+                .iter()
+                .any(|it| Some(it.key) == requested)
+            && is_pending(tally, proposal.id)
+        {
+            let id = proposal.id.short();
+            let message = format!("The members have not decided on your key yet: proposal {id}.");
+            let remedy = "wait for them: git quorum team watch".to_owned();
+            return Ok(Error::new(Code::NotDecided, message).remedied(Some(remedy)));
+        }
+    }
+    if let Some(former) = session.member()? {
+        return Ok(not_a_member(
+            tally,
+            &former,
+            session.repo.own_file_with(MEMBER_KEY),
+        ));
+    }
+    let message = "This clone has no key that the team's charter lists.";
+    let remedy = "a member adds --as NAME to this command; anybody else asks to join: \
+                  git quorum join --as NAME --request";
+    Ok(Error::new(Code::NotFound, message).remedied(Some(remedy.to_owned())))
 }

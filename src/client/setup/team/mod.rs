@@ -1,12 +1,14 @@
-//! A team on one machine: a key and a directory for each member.
+//! A team: its ledger, and a key and a directory for each member on this machine.
 
 mod branch;
 mod directories;
+mod enrol;
 mod new;
 mod recorded_paths;
 mod remove;
 
 pub(crate) use directories::{MemberDirectory, member_directories};
-pub(crate) use new::new_team_with_hooks;
+pub(crate) use enrol::enrol;
+pub(crate) use new::{Elsewhere, TeamOptions, new_team_with};
 pub use new::{NewTeam, Team, TeamMember, new_team};
 pub use remove::{Departure, RemoveFromTeam, remove_from_team};

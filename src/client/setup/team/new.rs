@@ -7,15 +7,18 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::branch::{default_branch, no_remote, pushed_value};
+use super::branch::{default_branch, local_branch, local_value, no_remote, pushed_value};
 use super::recorded_paths;
-use crate::charter::{Charter, Member, MemberKind, MemberName, PathPattern, RefPattern, Version};
+use crate::charter::{
+    Charter, Member, MemberKind, MemberName, PathPattern, PublicKey, RefPattern, Version,
+};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
 use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
 use crate::client::charter::policy::note_on_lists;
+use crate::client::session::own_key::{self, OwnKey};
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
-use crate::client::setup::init::{Founded, Init, founded, init_as, refuse_second_ledger};
+use crate::client::setup::init::{Founded, Init, founded, init, init_as, refuse_second_ledger};
 use crate::client::setup::install::{Install, install};
 use crate::client::setup::join::{Join, join};
 use crate::client::setup::keygen::keygen;
@@ -67,7 +70,7 @@ pub struct Team {
     pub checks: bool,
     /// Whether the hooks of a clone were installed.
     pub hooks: bool,
-    /// The members that were named. The charter limits their number.
+    /// The members on this machine. The charter limits their number.
     pub members: Vec<TeamMember>,
 }
 
@@ -82,32 +85,98 @@ pub struct TeamMember {
     pub key: PathBuf,
 }
 
+impl TeamMember {
+    fn in_this_clone(
+        repo: &Repo,
+        context: &Context,
+        name: &MemberName,
+        team: &NewTeam,
+    ) -> Result<Self> {
+        let key = match OwnKey::requested(repo)? {
+            Some(key) => key.file,
+            None => own_key::new_directory(context, team.nonce)?.join(name.as_str()),
+        };
+        Ok(Self {
+            name: name.clone(),
+            folder: repo.work_dir().to_owned(),
+            key,
+        })
+    }
+
+    fn in_new_directory(
+        repo: &Repo,
+        context: &Context,
+        name: &MemberName,
+        team: &NewTeam,
+    ) -> Result<Self> {
+        let keys = match recorded_paths::keys(repo)? {
+            Some(recorded) => recorded,
+            None => context
+                .sign_state_root()?
+                .join("teams")
+                .join(team.nonce.to_string()),
+        };
+        Ok(Self {
+            name: name.clone(),
+            folder: directory_for(repo, name, team.parent.as_deref())?,
+            key: keys.join(name.as_str()),
+        })
+    }
+
+    fn key_directory(&self) -> &Path {
+        self.key.parent().unwrap_or(&self.key)
+    }
+}
+
 /// Makes a team and pushes its ledger. This clone becomes an observer, so that a further worktree
 /// does not sign in a member's name. The same request again continues an interrupted run.
 pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Answer<Team>> {
-    new_team_with_hooks(repo, context, (request, &[]), None)
+    new_team_with(repo, context, request, &TeamOptions::default())
 }
 
-/// The same as [`new_team`], and installs hooks that call `program` in this clone and in new ones.
-/// `policy` changes the policy of the first charter.
-pub(crate) fn new_team_with_hooks(
+/// What a team can have beside a [`NewTeam`].
+#[derive(Default)]
+pub(crate) struct TeamOptions {
+    pub elsewhere: Vec<Elsewhere>,
+    /// The kind of all members. `None` means agents.
+    pub kind: Option<MemberKind>,
+    /// Further refs to protect.
+    pub protect: Vec<RefPattern>,
+    /// Changes of the first charter's policy.
+    pub policy: Vec<CharterEdit>,
+    /// The program that the hooks call. `None` installs no hooks.
+    pub program: Option<PathBuf>,
+}
+
+/// A member that keeps its private key to itself.
+pub(crate) struct Elsewhere {
+    pub name: MemberName,
+    pub key: PublicKey,
+}
+
+/// The same as [`new_team`], with further options. If all members but one are elsewhere, this clone
+/// becomes that member's.
+pub(crate) fn new_team_with(
     repo: &Repo,
     context: &Context,
-    (request, policy): (&NewTeam, &[CharterEdit]),
-    program: Option<&Path>,
+    request: &NewTeam,
+    options: &TeamOptions,
 ) -> Result<Answer<Team>> {
-    let plan = TeamPlan::make(repo, context, request, policy)?;
+    let program = options.program.as_deref();
+    let plan = TeamPlan::make(repo, context, request, options)?;
     plan.check_address()?;
     plan.check_ledger()?;
     let mut waiting = Vec::new();
     for member in &plan.members {
-        if !plan.is_ready(member)? {
+        if !plan.is_own_clone && !plan.is_ready(member)? {
             waiting.push(member);
         }
     }
     // The order of the names may differ between runs, and the creator must not.
     let Some(founder) = plan.members.iter().min_by_key(|member| &member.name) else {
-        return Err(Error::internal("The charter has no member."));
+        let message = "A member must sign the new ledger, and none has its key here.";
+        let remedy = "name yourself without a key, as in `git quorum team new alice bob=KEY`";
+        return Err(Error::new(Code::NoKey, message).remedied(Some(remedy.to_owned())));
     };
     let founded = match &plan.repaired {
         Some(session) => Answer::yes(plan.existing_ledger(session)?),
@@ -130,7 +199,7 @@ pub(crate) fn new_team_with_hooks(
     }
     let hooks = program.is_some() && hook_notes.is_empty();
     if hooks && request.clones {
-        let advice = "If a container gets a clone, run its `watch` there, in place of `team watch`. \
+        let advice = "If a container gets a clone, run `team watch` there, and not here. \
                       The hooks contain paths, so run this in it first: git quorum install";
         hook_notes.push(Note::Install(advice.to_owned()));
     }
@@ -141,20 +210,20 @@ pub(crate) fn new_team_with_hooks(
     let next = NextStep::Prime(founder.folder.clone());
     let team = Team {
         founded: founded.view,
-        keys: plan.keys,
+        keys: founder.key_directory().to_owned(),
         checks,
         hooks,
         members: plan.members,
     };
     Ok(Answer::yes(team)
         .next(next)
-        .notes([Note::OneUser])
+        .notes((!plan.is_own_clone).then_some(Note::OneUser))
         .notes(founded.notes)
         .notes(hook_notes))
 }
 
 /// Installs the hooks of a clone. A team also works without them, so a failure is only a note.
-fn install_hooks(clone: &Repo, program: &Path) -> Option<Note> {
+pub(super) fn install_hooks(clone: &Repo, program: &Path) -> Option<Note> {
     let request = Install::Clone {
         program: program.to_owned(),
         remote: None,
@@ -208,13 +277,16 @@ struct TeamPlan<'a> {
     repo: &'a Repo,
     context: &'a Context,
     request: &'a NewTeam,
-    policy: &'a [CharterEdit],
-    remote: String,
+    options: &'a TeamOptions,
+    remote: Option<String>,
+    protect: Vec<RefPattern>,
+    /// The protected branch that members start from.
     branch: RefPattern,
     /// The commit that new directories check out.
     start: Oid,
-    keys: PathBuf,
     members: Vec<TeamMember>,
+    /// Whether the only member on this machine works in this clone.
+    is_own_clone: bool,
     /// The team's ledger, if only deleted directories are to be made again.
     repaired: Option<Session>,
 }
@@ -224,59 +296,60 @@ impl<'a> TeamPlan<'a> {
         repo: &'a Repo,
         context: &'a Context,
         request: &'a NewTeam,
-        policy: &'a [CharterEdit],
+        options: &'a TeamOptions,
     ) -> Result<Self> {
-        if request.names.len() == 1 && !request.lines.is_empty() {
+        if request.names.len() + options.elsewhere.len() == 1 && !request.lines.is_empty() {
             let message = "A team of one has nobody but the author to test merged lines.";
             let remedy = "leave out --lines, or name a second member";
             return Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())));
         }
         check_whole(repo)?;
-        let Some(remote) = choose_remote(repo, None)? else {
-            return Err(no_remote(repo, request.protect.as_deref())?);
-        };
-        let repaired = match policy {
-            [] => team_to_repair(repo, context, request)?,
-            _ => None,
-        };
-        let mut branch = request.protect.as_deref().map(parse_pattern).transpose()?;
-        if let Some(session) = &repaired {
-            let mut protected = session.charter()?.1.protected().iter();
-            let is_branch =
-                |it: &&RefPattern| it.exact().is_some() && it.as_str().starts_with("refs/heads/");
-            branch = protected.find(is_branch).cloned();
+        let remote = choose_remote(repo, None)?;
+        let mut repaired = None;
+        if options.policy.is_empty() && options.protect.is_empty() {
+            repaired = team_to_repair(repo, context, request)?;
         }
-        let branch = match branch {
-            Some(branch) => branch,
-            None => default_branch(repo, &remote)?,
+        let mut protect =
+            Vec::from_iter(request.protect.as_deref().map(parse_pattern).transpose()?);
+        protect.extend_from_slice(match &repaired {
+            Some(session) => session.charter()?.1.protected(),
+            None => &options.protect,
+        });
+        let is_branch =
+            |it: &&RefPattern| it.exact().is_some() && it.as_str().starts_with("refs/heads/");
+        let branch = match (protect.iter().find(is_branch), &remote) {
+            (Some(branch), _) => branch.clone(),
+            (None, Some(remote)) => default_branch(repo, remote)?,
+            (None, None) => local_branch(repo)?,
         };
-        let start = pushed_value(repo, &remote, &branch)?;
-        let keys = match (recorded_paths::keys(repo)?, &context.sign_state) {
-            (Some(recorded), _) => recorded,
-            (None, Ok(state)) => state.join("teams").join(request.nonce.to_string()),
-            (None, Err(why)) => {
-                let message = format!("There is no directory for the keys: {why}.");
-                return Err(Error::new(Code::SignState, message));
-            }
+        protect.push(branch.clone());
+        let has_others = !options.elsewhere.is_empty();
+        let start = match &remote {
+            Some(remote) => pushed_value(repo, remote, &branch)?,
+            None if request.clones || has_others => return Err(no_remote(repo, &branch)),
+            None => local_value(repo, &branch)?,
         };
+        let is_own_clone =
+            has_others && request.names.len() == 1 && !request.clones && request.parent.is_none();
         let mut members = Vec::new();
         for name in &request.names {
-            members.push(TeamMember {
-                name: name.clone(),
-                folder: directory_for(repo, name, request.parent.as_deref())?,
-                key: keys.join(name.as_str()),
+            members.push(if is_own_clone {
+                TeamMember::in_this_clone(repo, context, name, request)?
+            } else {
+                TeamMember::in_new_directory(repo, context, name, request)?
             });
         }
         Ok(Self {
             repo,
             context,
             request,
-            policy,
+            options,
             remote,
+            protect,
             branch,
             start,
-            keys,
             members,
+            is_own_clone,
             repaired,
         })
     }
@@ -284,23 +357,35 @@ impl<'a> TeamPlan<'a> {
     /// Makes the keys and the ledger, unless an earlier run has made them, and pushes the ledger.
     fn found(&self, founder: &TeamMember) -> Result<Answer<Founded>> {
         // Recorded first, so that the next run finds every key that the charter may list.
-        recorded_paths::record_keys(self.repo, &self.keys)?;
+        if self.is_own_clone {
+            own_key::record_request(self.repo, &founder.key)?;
+        } else {
+            recorded_paths::record_keys(self.repo, founder.key_directory())?;
+        }
         let charter = self.make_keys_and_charter()?;
         let mut advice = Vec::from_iter(note_on_lines(self.repo, &charter)?);
         advice.extend(note_on_lists(&self.request.lines, &charter));
         if !charter.version().has_policy {
             advice.push(Note::NoPolicy);
         }
-        let init = Init {
+        let first = Init {
             charter,
             founder: founder.name.clone(),
             key: founder.key.clone(),
-            agent: false,
+            agent: own_key::needs_agent(&founder.key),
             remote: None,
             local: false,
             nonce: self.request.nonce,
         };
-        let mut founded = init_as(self.repo, self.context, &init, None).map_err(unfinished)?;
+        let created = if self.is_own_clone {
+            init(self.repo, self.context, &first)
+        } else {
+            init_as(self.repo, self.context, &first, None)
+        };
+        let mut founded = created.map_err(unfinished)?;
+        if self.remote.is_none() {
+            founded.notes.retain(|note| *note != Note::NeedsGate);
+        }
         founded.notes.splice(..0, advice);
         Ok(founded)
     }
@@ -318,15 +403,18 @@ impl<'a> TeamPlan<'a> {
             ));
         };
         // A directory is recorded only after the push.
-        let pushed_to = Some(self.remote.clone());
+        let pushed_to = self.remote.clone();
         Ok(founded(charter, founder.key, dag.ledger(), true, pushed_to))
     }
 
     /// Refuses a relative address of the remote that leads elsewhere from a member's worktree.
     fn check_address(&self) -> Result<()> {
-        let address = PathBuf::from(self.repo.fetch_address(&self.remote)?);
+        let Some(remote) = &self.remote else {
+            return Ok(());
+        };
+        let address = PathBuf::from(self.repo.fetch_address(remote)?);
         let stays_valid = address.starts_with("..") && self.request.parent.is_none();
-        if self.request.clones || address.is_absolute() || stays_valid {
+        if self.is_own_clone || self.request.clones || address.is_absolute() || stays_valid {
             return Ok(());
         }
         let Ok(absolute) = self.repo.work_dir().join(address).canonicalize() else {
@@ -337,7 +425,7 @@ impl<'a> TeamPlan<'a> {
             "The remote's address is a relative path, so the worktrees would not find it.";
         let remedy = format!(
             "make it absolute: git remote set-url {} {}",
-            quote::shell_word(&self.remote),
+            quote::shell_word(remote),
             quote::shell_path(&absolute)
         );
         Err(Error::new(Code::BadPath, message).remedied(Some(remedy)))
@@ -346,15 +434,20 @@ impl<'a> TeamPlan<'a> {
     /// Refuses to make keys for which an existing ledger has no use.
     fn check_ledger(&self) -> Result<()> {
         if find_ledgers(self.repo)?.is_empty() {
-            return refuse_second_ledger(self.repo, &self.remote);
+            return match &self.remote {
+                Some(remote) => refuse_second_ledger(self.repo, remote),
+                None => Ok(()),
+            };
         }
         let Some(TeamMember { name, .. }) = self.members.iter().find(|member| !member.key.exists())
         else {
             return Ok(());
         };
         let message = format!("This repository has a ledger already, and no team key for {name}.");
-        let remedy = "a member can propose another one: git quorum charter add-member NAME KEY.pub";
-        Err(Error::new(Code::LedgerExists, message).remedied(Some(remedy.to_owned())))
+        let remedy = format!(
+            "to join that team, run in a clone or worktree for {name}: git quorum join --as {name} --request"
+        );
+        Err(Error::new(Code::LedgerExists, message).remedied(Some(remedy)))
     }
 
     /// Returns whether a member's directory needs no further work. Fails if something else is
@@ -392,23 +485,30 @@ impl<'a> TeamPlan<'a> {
     }
 
     fn make_keys_and_charter(&self) -> Result<Charter> {
+        let voter = |name: &MemberName, key| Member {
+            domain: name.clone(),
+            key,
+            kind: self.options.kind.unwrap_or(MemberKind::Agent),
+            name: name.clone(),
+            roles: Vec::new(),
+            vote: true,
+        };
         let mut members = Vec::new();
-        for TeamMember { name, key, .. } in &self.members {
-            if !key.exists() {
-                keygen(&self.keys, name)?;
+        for member in &self.members {
+            if !member.key.exists() {
+                keygen(member.key_directory(), &member.name)?;
             }
-            members.push(Member {
-                domain: name.clone(),
-                key: public_key(key)?,
-                kind: MemberKind::Agent,
-                name: name.clone(),
-                roles: Vec::new(),
-                vote: true,
-            });
+            members.push(voter(&member.name, public_key(&member.key)?));
         }
+        members.extend(
+            self.options
+                .elsewhere
+                .iter()
+                .map(|it| voter(&it.name, it.key)),
+        );
         let plain = assemble(
             members,
-            vec![self.branch.clone()],
+            self.protect.clone(),
             Vec::new(),
             RulesInput::default(),
         )?;
@@ -416,13 +516,15 @@ impl<'a> TeamPlan<'a> {
         if let Some(command) = &self.request.check {
             charter = with_tests(&charter, command, self.request.lines.clone())?;
         }
-        with_policy_edits(charter, self.policy)
+        with_policy_edits(charter, &self.options.policy)
     }
 
     fn make_directory(&self, member: &TeamMember, ledger: EntryId) -> Result<()> {
         recorded_paths::record_directory(self.repo, &member.name, &member.folder)?;
-        if self.request.clones {
-            return self.make_clone(member, ledger);
+        if self.request.clones
+            && let Some(remote) = &self.remote
+        {
+            return self.make_clone(member, remote, ledger);
         }
         let tree = if let Some(tree) = self.repo.working_tree_at(&member.folder)? {
             tree
@@ -436,13 +538,13 @@ impl<'a> TeamPlan<'a> {
 
     /// A clone appears whole or not at all. So no later run fetches in it, which would run the hooks
     /// that a container may have written there.
-    fn make_clone(&self, member: &TeamMember, ledger: EntryId) -> Result<()> {
+    fn make_clone(&self, member: &TeamMember, remote: &str, ledger: EntryId) -> Result<()> {
         let folder = &member.folder;
         let parent = folder.parent().unwrap_or(folder);
         fs::create_dir_all(parent).map_err(|error| Error::file(parent, error))?;
         let scratch = tempfile::tempdir_in(parent).map_err(|error| Error::file(parent, error))?;
         let draft = scratch.path().join("clone");
-        let clone = self.repo.clone_remote(&self.remote, &draft, COPIED)?;
+        let clone = self.repo.clone_remote(remote, &draft, COPIED)?;
         clone.switch_to(pushed_value(&clone, "origin", &self.branch)?)?;
         self.join(&clone, member, ledger)?;
         fs::rename(&draft, folder).map_err(|error| Error::file(folder, error))

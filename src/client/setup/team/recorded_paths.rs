@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use crate::charter::MemberName;
 use crate::client::error::{Result, path_setting};
-use crate::client::session::service::TEAM_KEYS;
+use crate::client::session::TEAM_KEYS;
 use crate::repo::Repo;
 
 fn directory_setting(member: &MemberName) -> String {

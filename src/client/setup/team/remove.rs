@@ -59,10 +59,9 @@ pub fn remove_from_team(
     let (repo, member) = (session.repo.clone(), &request.member);
     let Some(keys) = recorded_paths::keys(&repo)? else {
         let message =
-            "This clone has made no team, so it knows no keys and directories of members.";
-        let remedy = format!(
-            "run it where the team was made, or only end the membership: git quorum charter remove-member {member}"
-        );
+            "This clone keeps no keys and directories for other members, so it has none to delete.";
+        let remedy =
+            format!("propose to end the membership: git quorum charter remove-member {member}");
         return Err(Error::new(Code::NotFound, message).remedied(Some(remedy)));
     };
     session.check_pinned()?;

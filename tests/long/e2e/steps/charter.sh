@@ -18,7 +18,6 @@ ApproveCharter() {
     ID=$(field data.id)
     cd "$W/bob"
     reach approve "$ID" -m Fine
-    fill TEXT Fine
     changes 'git quorum log | grep -q "bob .*approves"'
 }
 

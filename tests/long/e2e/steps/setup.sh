@@ -30,7 +30,6 @@ worktree_team() {
 approve_charter() {
     ask show -C "$2/bob" "$1"
     NEXT=$(field next)
-    fill TEXT Fine
     (cd "$2/bob" && sh -ec "$NEXT")
     for member in alice bob alice; do git -C "$2/$member" quorum sync; done
 }

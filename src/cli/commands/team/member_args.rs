@@ -1,0 +1,51 @@
+//! The members that `team new` is given: `NAME` or `NAME=KEY`.
+
+use crate::charter::{MemberName, PublicKey};
+use crate::client::setup::team::Elsewhere;
+use crate::client::{Code, Error, Result, parse_name, pasted_key};
+
+#[derive(Default)]
+pub(super) struct Members {
+    pub here: Vec<MemberName>,
+    pub elsewhere: Vec<Elsewhere>,
+}
+
+impl Members {
+    /// Parses the arguments. If all have keys, the member with this clone's `own` key is here.
+    pub fn parse(arguments: &[String], own: Option<PublicKey>) -> Result<Self> {
+        let mut members = Self::default();
+        let mut words = arguments.iter().map(|it| it.trim()).peekable();
+        while let Some(word) = words.next() {
+            let Some((before, mut text)) = word.split_once('=') else {
+                members.here.push(parse_name(word)?);
+                continue;
+            };
+            let name = parse_name(before.trim_matches(['"', '\'', '“', '‘', '`', ' ']))?;
+            // Without quotes, the shell splits the line of a key into its type, digits and comment.
+            if text.ends_with("ssh-ed25519")
+                && let Some(digits) = words.next_if(|it| it.starts_with("AAAA"))
+            {
+                text = digits;
+                words.next_if(|it| *it == name.as_str() || (it.contains('@') && !it.contains('=')));
+                if let Some(unclear) = words.next_if(|it| !it.contains('=')) {
+                    let message = format!(
+                        "{unclear:?} could be a member, or a comment on the key of {name}."
+                    );
+                    let remedy = format!("put quotes around the key: {name}='ssh-ed25519 ...'");
+                    return Err(Error::new(Code::Usage, message).remedied(Some(remedy)));
+                }
+            }
+            let key = pasted_key(text).map_err(|mut error| {
+                error.message = format!("The key of {name} cannot be used. {}", error.message);
+                error
+            })?;
+            members.elsewhere.push(Elsewhere { name, key });
+        }
+        if members.here.is_empty()
+            && let Some(index) = members.elsewhere.iter().position(|it| Some(it.key) == own)
+        {
+            members.here.push(members.elsewhere.remove(index).name);
+        }
+        Ok(members)
+    }
+}

@@ -1,0 +1,153 @@
+//! Asks to become a member, or to have one's key replaced. Signs nothing, and pins no ledger.
+
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::keygen::keygen;
+use crate::charter::{Charter, MemberKind, MemberName, PublicKey};
+use crate::client::session::identity::replacement;
+use crate::client::session::own_key::{
+    OwnKey, needs_agent, new_directory, record_request, step_after_request,
+};
+use crate::client::{
+    Answer, Code, Context, Error, Note, Result, Session, WriteOptions, choose_remote,
+};
+use crate::repo::Repo;
+use crate::signer::new_nonce;
+use crate::store::fetch_genesis;
+
+/// How somebody becomes a member.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct JoinRequest {
+    /// What a member runs if the team exists.
+    pub command: String,
+    /// The argument for `git quorum team new`: NAME=KEY.
+    pub argument: String,
+    /// The key file, which stays on this machine.
+    pub key: PathBuf,
+    /// What is left for others to do.
+    pub needs: RequestNeeds,
+}
+
+/// What others must do about a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum RequestNeeds {
+    /// No ledger was found, so somebody creates the team.
+    Team,
+    /// A member runs the command, and a quorum approves.
+    Proposal,
+    /// The charter lists the key already.
+    Nothing,
+}
+
+impl JoinRequest {
+    pub fn new(name: &MemberName, key: OwnKey, charter: Option<&Charter>) -> Self {
+        let needs = match charter {
+            None => RequestNeeds::Team,
+            Some(charter) if lists(charter, key.public) => RequestNeeds::Nothing,
+            Some(_) => RequestNeeds::Proposal,
+        };
+        let public = key.public.to_string();
+        let mut command = format!("git quorum charter add-member {name} '{public}'");
+        if let Some(charter) = charter {
+            if charter.member(name).is_some() {
+                command = format!("git quorum charter rotate {name} '{public}'");
+            } else if charter.voters().all(|it| it.kind == MemberKind::Human) {
+                command += " --kind human";
+            }
+        }
+        Self {
+            command,
+            // One word needs no quotes, and no mail program breaks it.
+            argument: format!("{name}={}", public.trim_start_matches("ssh-ed25519 ")),
+            key: key.file,
+            needs,
+        }
+    }
+}
+
+/// Makes a key unless there is one, and remembers it for `join`. With `wants_new_key`, a key that
+/// the charter lists will not do.
+pub(crate) fn request_to_join(
+    repo: &Repo,
+    context: &Context,
+    asked: &MemberName,
+    options: &WriteOptions,
+    wants_new_key: bool,
+) -> Result<Answer<JoinRequest>> {
+    let session = look_at_ledger(repo, context, options);
+    let mut charter = None;
+    let mut name = asked;
+    if let Some(session) = &session {
+        charter = Some(session.charter()?.1);
+        name = replacement(&session.loaded.tally, asked).unwrap_or(asked);
+    }
+    if charter.is_some_and(|it| it.removed().iter().any(|gone| gone.name == *name)) {
+        let message = format!("{name} was removed, and a name is never used again.");
+        let remedy = "choose another one: git quorum join --as NAME --request";
+        return Err(Error::new(Code::MemberRemoved, message).remedied(Some(remedy.to_owned())));
+    }
+    let key = if let Some(file) = &options.key {
+        let private = file.with_extension("");
+        let has_private = needs_agent(file) && !options.agent && private.exists();
+        OwnKey::read(if has_private { private } else { file.clone() })?
+    } else if let Some(key) = pending_key(repo, name, charter)? {
+        key
+    } else if !wants_new_key
+        && let Some(member) = charter.and_then(|it| it.member(name))
+        && let Some(key) = OwnKey::locate(repo, context, member.key)?
+    {
+        key
+    } else {
+        let directory = new_directory(context, new_nonce()?)?;
+        OwnKey::read(keygen(&directory, name)?.view.private)?
+    };
+    record_request(repo, &key.file)?;
+    let mut notes = Vec::new();
+    if charter.is_some_and(|it| it.member(name).is_some() && !lists(it, key.public)) {
+        notes.push(Note::ToDo(format!(
+            "This REPLACES the key of {name}, whose name then gets a number. A running `team watch` \
+             stops at that point."
+        )));
+    }
+    let request = JoinRequest::new(name, key, charter);
+    Ok(Answer::yes(request)
+        .next(step_after_request(repo))
+        .notes(notes))
+}
+
+/// Returns the key that an earlier request has made for this name, if no charter has listed it yet.
+fn pending_key(
+    repo: &Repo,
+    name: &MemberName,
+    charter: Option<&Charter>,
+) -> Result<Option<OwnKey>> {
+    let Some(key) = OwnKey::requested(repo)? else {
+        return Ok(None);
+    };
+    let was_listed = charter.is_some_and(|it| {
+        lists(it, key.public) || it.removed().iter().any(|gone| gone.key == key.public)
+    });
+    Ok((!was_listed && key.file.ends_with(name.as_str())).then_some(key))
+}
+
+fn lists(charter: &Charter, key: PublicKey) -> bool {
+    charter.members().iter().any(|member| member.key == key)
+}
+
+/// Returns the newest ledger that can be had. It only selects the command to print, so a request
+/// also works without access to the remote.
+fn look_at_ledger(repo: &Repo, context: &Context, options: &WriteOptions) -> Option<Session> {
+    if !options.local
+        && let Ok(Some(remote)) = choose_remote(repo, options.remote.as_deref())
+        && fetch_genesis(repo, &remote).is_ok()
+        && let Ok(mut session) = Session::open(repo.clone(), context)
+        && session.fetch(&remote).is_ok()
+    {
+        return Some(session);
+    }
+    Session::open(repo.clone(), context).ok()
+}

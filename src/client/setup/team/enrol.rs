@@ -1,0 +1,86 @@
+//! Makes a clone ready for `team watch`: joins the ledger, and installs the hooks.
+
+use std::path::Path;
+
+use super::directories::known_directories;
+use super::new::install_hooks;
+use crate::client::session::configured_member;
+use crate::client::session::own_key::{JOIN_WITH_ID, OwnKey};
+use crate::client::setup::join::{Join, join};
+use crate::client::{Code, Context, Error, Note, Result, Session, has_service, pinned_ledger};
+use crate::repo::Repo;
+
+/// Does what is left of joining. A clone that has joined needs no network for this.
+///
+/// # Errors
+/// If no ledger id is pinned or given, because a member must confirm it.
+pub(crate) fn enrol(
+    repo: &Repo,
+    context: &Context,
+    request: &Join,
+    program: &Path,
+) -> Result<Vec<Note>> {
+    if has_service(repo) {
+        let message = "This clone needs no `team watch`, because the service of `git quorum start` \
+                       votes, tests and lands.";
+        let remedy = "see whether it runs: git quorum status";
+        return Err(Error::new(Code::NotFound, message).remedied(Some(remedy.to_owned())));
+    }
+    if request.genesis.is_none() && pinned_ledger(repo)?.is_none() {
+        return Err(no_team(repo)?);
+    }
+    let before = configured_member(repo)?;
+    let mut notes = Vec::new();
+    if must_join(repo, context, request)? {
+        notes = join(repo, context, request)?.notes;
+    }
+    let after = configured_member(repo)?;
+    if after != before
+        && let Some(member) = &after
+    {
+        notes.push(Note::ToDo(format!("You have joined as {member}.")));
+    }
+    if request.genesis.is_some() || after != before {
+        notes.extend(install_hooks(repo, program));
+    }
+    Ok(notes)
+}
+
+/// Returns whether the ledger, the named member or the requested key is new to this clone.
+fn must_join(repo: &Repo, context: &Context, request: &Join) -> Result<bool> {
+    let pin = pinned_ledger(repo)?.map(|id| id.to_string());
+    if request.genesis.is_some() && request.genesis != pin {
+        return Ok(true);
+    }
+    let session = match Session::open(repo.clone(), context) {
+        Err(error) if error.code == Code::NoLedger => return Ok(true),
+        opened => opened?,
+    };
+    if let Some(key) = OwnKey::requested(repo)?
+        && repo.config_path("quorum.key")? != Some(key.file)
+    {
+        return Ok(true);
+    }
+    let Some(name) = &request.options.member else {
+        return Ok(false);
+    };
+    // A name never takes a working tree away from its member, or from the team that it observes.
+    let directories = known_directories(&session)?;
+    let is_free = match session.member()? {
+        Some(own) => session.charter()?.1.member(&own).is_none(),
+        None => directories.is_empty(),
+    };
+    Ok(is_free && directories.iter().all(|it| it.member.as_str() != name))
+}
+
+fn no_team(repo: &Repo) -> Result<Error> {
+    let remedy = if OwnKey::requested(repo)?.is_some() {
+        JOIN_WITH_ID
+    } else if repo.has_remotes()? {
+        "create one with `git quorum team new NAME...`, or ask to join one: git quorum join --as NAME --request"
+    } else {
+        "create one: git quorum team new NAME..."
+    };
+    let error = Error::new(Code::NotFound, "This clone belongs to no team yet.");
+    Ok(error.remedied(Some(remedy.to_owned())))
+}
