@@ -194,7 +194,7 @@ fn examine_ledger(
         Some(gate) if !gate.shadow => lone_script(repo, gate, findings),
         // The server's own hook runs first, and could refuse an attempt before the gate sees it.
         None if foreign.pre_receive_is_taken => {
-            LoneHook::copy(&repo.git_dir().join("hooks/proc-receive"), "proc-receive")
+            LoneHook::copy(self.repo, &repo.git_dir().join("hooks/proc-receive"), "proc-receive")
         }
         _ => None,
     };

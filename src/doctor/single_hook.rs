@@ -10,7 +10,7 @@ use crate::gate::shadow::log_path;
 use crate::id::Oid;
 use crate::install::{Forge, SingleHook, lost_program};
 use crate::ledger::LedgerRefs;
-use crate::quote::shell_path;
+use crate::quote::shell_word;
 use crate::repo::{RefEdit, Repo, RepoError, is_executable};
 
 pub(super) const INSTALL: &str = "git quorum install --server";
@@ -33,22 +33,29 @@ impl<'a> Attempt<'a> {
 }
 
 /// A directory of hooks with a copy of one hook.
-pub(super) struct LoneHook(TempDir);
+pub(super) struct LoneHook {
+    _directory: TempDir,
+    settings: Vec<(String, String)>,
+}
 
 impl LoneHook {
     /// Returns `None` if the hook cannot be copied.
-    pub(super) fn copy(hook: &Path, event: &str) -> Option<Self> {
+    pub(super) fn copy(repo: &Repo, hook: &Path, event: &str) -> Option<Self> {
         let directory = tempfile::tempdir().ok()?;
         std::fs::copy(hook, directory.path().join(event)).ok()?;
-        Some(Self(directory))
+        Some(Self {
+            settings: repo.only_hook(directory.path(), Some(event)).ok()?,
+            _directory: directory,
+        })
     }
 
     /// Returns the command that receives a push with no other hook.
     pub(super) fn receive_pack(&self) -> String {
-        format!(
-            "git -c core.hooksPath={} receive-pack",
-            shell_path(self.0.path())
-        )
+        let mut command = "git".to_owned();
+        for (key, value) in &self.settings {
+            command += &format!(" -c {}", shell_word(&format!("{key}={value}")));
+        }
+        command + " receive-pack"
     }
 }
 
@@ -59,7 +66,7 @@ pub(super) fn lone_script(
     gate: &SingleHook,
     findings: &mut Findings,
 ) -> Option<LoneHook> {
-    let lone = LoneHook::copy(&gate.path(repo.git_dir()), "pre-receive");
+    let lone = LoneHook::copy(repo, &gate.path(repo.git_dir()), "pre-receive");
     if lone.is_none() {
         findings.not_tested(
             "pre-receive",

@@ -21,7 +21,7 @@ use crate::gate::clone::lines_of;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
-use crate::repo::{FileKind, Repo, is_executable};
+use crate::repo::{FileKind, HOOK_EVENTS, Repo, is_executable};
 use crate::store::{LoadError, Trust, load};
 
 /// What helps with a Git that starts hooks for each fetched ref.
@@ -341,7 +341,7 @@ fn put_directory(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), 
     let sensitive = relay::SENSITIVE_EVENTS
         .into_iter()
         .filter(|event| is_executable(&earlier.join(event)));
-    for event in relay::EVENTS.into_iter().chain(sensitive) {
+    for event in HOOK_EVENTS.into_iter().chain(sensitive) {
         if is_our_event(event) {
             continue;
         }

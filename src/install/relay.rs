@@ -8,35 +8,6 @@ use super::hook_kind::HookKind;
 use super::layout::InstallLayout;
 use super::script::{MARK, quoted, quoted_as_is, quoted_text};
 
-/// The hooks that Git runs, except those whose mere presence changes what Git does.
-pub(super) const EVENTS: [&str; 25] = [
-    "applypatch-msg",
-    "commit-msg",
-    "p4-changelist",
-    "p4-post-changelist",
-    "p4-pre-submit",
-    "p4-prepare-changelist",
-    "post-applypatch",
-    "post-checkout",
-    "post-commit",
-    "post-index-change",
-    "post-merge",
-    "post-receive",
-    "post-rewrite",
-    "post-update",
-    "pre-applypatch",
-    "pre-auto-gc",
-    "pre-commit",
-    "pre-merge-commit",
-    "pre-push",
-    "pre-rebase",
-    "pre-receive",
-    "prepare-commit-msg",
-    "reference-transaction",
-    "sendemail-validate",
-    "update",
-];
-
 /// The hooks whose presence changes what Git does. They are passed on only where one exists.
 pub(super) const SENSITIVE_EVENTS: [&str; 2] = ["proc-receive", "push-to-checkout"];
 

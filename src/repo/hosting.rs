@@ -145,6 +145,7 @@ impl Repo {
 
     fn create_bare(&self, path: &Path, branch: &str) -> Result<Repo, RepoError> {
         GitCommand::new(&self.env, &self.work_dir, "init")
+            .configs(&self.no_hooks()?)
             .args(["--quiet", "--bare", "--template="])
             .arg(format!("--object-format={}", self.object_format().name()))
             .arg(format!(

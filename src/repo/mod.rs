@@ -92,6 +92,7 @@ pub(crate) use remotes::unattended::Login;
 pub use repository::Repo;
 pub(crate) use root_cause::{git_output_behind, is_past_deadline, obstacle_behind};
 pub use settings::hooks::HOOKS_PATH;
+pub(crate) use settings::hooks_off::HOOK_EVENTS;
 pub use sharing::{FileKind, Sharing};
 pub(crate) use snapshot::UntrackedFile;
 pub use text::{clean_text, is_unprintable};

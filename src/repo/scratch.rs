@@ -39,6 +39,7 @@ impl Repo {
         let mut env = self.env.clone();
         env.unset("GIT_WORK_TREE");
         GitCommand::new(&env, &self.work_dir, "init")
+            .configs(&self.no_hooks()?)
             .arg(format!("--object-format={}", self.object_format().name()))
             .args(["--quiet", "--bare", "--template=", &path])
             .run()?;

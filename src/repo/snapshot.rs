@@ -71,7 +71,7 @@ impl Repo {
     pub(crate) fn edited_repositories(&self) -> Result<Vec<PathBuf>, RepoError> {
         let private = self.directory_with_index()?;
         let status = self
-            .git_aside("status", private.path())
+            .git_aside("status", private.path())?
             .args(["--porcelain", "-z", "--no-renames"])
             .args(["--ignore-submodules=none", "--untracked-files=all"])
             .run()?;
@@ -126,14 +126,14 @@ impl Repo {
         let directory = self.directory_with_index()?;
         let private = directory.path();
 
-        repo.git_aside("add", private).arg("--update").run()?;
+        repo.git_aside("add", private)?.arg("--update").run()?;
         let paths = untracked.iter().flat_map(|it| it.path.iter().chain(b"\0"));
-        repo.git_aside("update-index", private)
+        repo.git_aside("update-index", private)?
             .args(["--add", "--remove", "--replace", "-z", "--stdin"])
             .input(paths.copied().collect())
             .run()?;
         // A partial clone would fetch the files that it lacks, only to see that they exist.
-        let write_tree = repo.git_aside("write-tree", private).arg("--missing-ok");
+        let write_tree = repo.git_aside("write-tree", private)?.arg("--missing-ok");
         let tree = parse_oid("write-tree", write_tree.run()?.stdout.trim_ascii())?;
 
         let parent = parent.map_or(String::new(), |oid| format!("parent {oid}\n"));
@@ -154,17 +154,16 @@ impl Repo {
     }
 
     /// Returns a command that keeps its index, and all else that it writes, in `private`.
-    fn git_aside(&self, name: &'static str, private: &Path) -> GitCommand {
-        self.git(name)
+    fn git_aside(&self, name: &'static str, private: &Path) -> Result<GitCommand, RepoError> {
+        Ok(self.git(name)
             .env("GIT_INDEX_FILE", private.join("index"))
             // Otherwise Git refreshes the index of each submodule.
             .env("GIT_OPTIONAL_LOCKS", "0")
             .config("core.splitIndex", "false")
-            .config("core.fsmonitor", "false")
             .config("core.safecrlf", "false")
             // No hook runs, and the filter of Git LFS installs its own there.
-            .config("core.hooksPath", &private.join("hooks").to_string_lossy())
-            .config("lfs.storage", &private.join("lfs").to_string_lossy())
+            .configs(&self.only_hook(&private.join("hooks"), None)?)
+            .config("lfs.storage", &private.join("lfs").to_string_lossy()))
     }
 }
 

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use super::process::git::{GitCommand, parse_oid};
-use super::{HOOKS_PATH, Repo, RepoError};
+use super::{Repo, RepoError};
 use crate::id::Oid;
 
 /// What a rebase or a merge leaves in the git directory while it may hold stashed changes.
@@ -119,7 +119,7 @@ impl Repo {
         } else {
             command.arg("--no-local")
         };
-        command = command.config(HOOKS_PATH, "/dev/null");
+        command = command.configs(&self.no_hooks()?);
         command = command.args(["--no-checkout", "--no-hardlinks", "--template="]);
         self.run_clone(command, remote, directory, settings)
     }

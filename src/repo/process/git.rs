@@ -225,6 +225,7 @@ pub struct GitCommand {
     env: Environment,
     dir: PathBuf,
     git_dir: Option<PathBuf>,
+    /// The options of `git` itself that make settings.
     config: Vec<String>,
     args: Vec<OsString>,
     input: Option<Vec<u8>>,
@@ -285,14 +286,21 @@ impl GitCommand {
 
     /// Adds `-c key=value`.
     pub fn config(mut self, key: &str, value: &str) -> Self {
-        self.config.push(format!("{key}={value}"));
+        if key.contains('=') {
+            // `-c` would end the key at that character.
+            let variable = format!("QUORUM_SETTING_{}", self.config.len());
+            self.env.set(&variable, value);
+            self.config.push(format!("--config-env={key}={variable}"));
+        } else {
+            self.config.extend(["-c".to_owned(), format!("{key}={value}")]);
+        }
         self
     }
 
     /// Adds several settings.
-    pub(in crate::repo) fn configs(mut self, settings: &[(&str, &str)]) -> Self {
+    pub(in crate::repo) fn configs(mut self, settings: &[(impl AsRef<str>, impl AsRef<str>)]) -> Self {
         for (key, value) in settings {
-            self = self.config(key, value);
+            self = self.config(key.as_ref(), value.as_ref());
         }
         self
     }
@@ -468,9 +476,7 @@ impl GitCommand {
             arg.push(git_dir);
             command.arg(arg);
         }
-        for setting in &self.config {
-            command.arg("-c").arg(setting);
-        }
+        command.args(&self.config);
         command.arg(self.name).args(&self.args);
         command.stdin(if with_input {
             Stdio::piped()

@@ -34,6 +34,7 @@ pub struct ReusedFolder {
     files: PathBuf,
     /// The directory that a runner may offer as a cache.
     cache: PathBuf,
+    no_hooks: Vec<(String, String)>,
     _lock: File,
 }
 
@@ -69,11 +70,11 @@ impl Repo {
 
     /// Checks a commit out in the user's working tree, with a detached HEAD.
     ///
-    /// Runs no hook from a directory, because `core.hooksPath` can name files of the commit.
+    /// Runs no hook, because a hook manager reads its commands from the files of the commit.
     /// Overwrites no local change and no ignored file.
     pub fn switch_to(&self, commit: Oid) -> Result<(), RepoError> {
         self.git("switch")
-            .config("core.hooksPath", "/dev/null")
+            .configs(&self.no_hooks()?)
             .args(["--quiet", "--no-overwrite-ignore", "--detach"])
             .arg(commit.to_string())
             .run()?;
@@ -93,6 +94,7 @@ impl ReusedFolder {
                 files: parent.join("try"),
                 cache: parent.join("try.cache"),
                 parent,
+                no_hooks: repo.no_hooks()?,
                 _lock: lock,
             })),
             Err(TryLockError::WouldBlock) => Ok(None),
@@ -202,8 +204,7 @@ impl ReusedFolder {
 
     fn git(&self, name: &'static str) -> GitCommand {
         GitCommand::new(&self.repo.env, &self.files, name)
-            .config("core.hooksPath", "/dev/null")
-            .config("core.fsmonitor", "false")
+            .configs(&self.no_hooks)
     }
 
     /// Makes a repository that borrows the objects and has the tags, for `git describe` in builds.

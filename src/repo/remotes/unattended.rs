@@ -57,11 +57,11 @@ impl Repo {
     /// They run no hooks of this repository.
     pub(crate) fn unattended(&self, url: &str, login: Login<'_>) -> Result<Repo, RepoError> {
         let mut ssh = format!("{} -o BatchMode=yes", self.ssh_command()?);
-        let mut settings = vec![
-            ("core.hooksPath".to_owned(), "/dev/null".to_owned()),
+        let mut settings = self.no_hooks()?;
+        settings.extend([
             ("credential.interactive".to_owned(), "false".to_owned()),
             ("push.gpgSign".to_owned(), "false".to_owned()),
-        ];
+        ]);
         if let Login::SshKey(file) = login {
             let only = "-o IdentitiesOnly=yes -o IdentityAgent=none";
             ssh = format!("{ssh} {only} -i {}", shell_path(file));

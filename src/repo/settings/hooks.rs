@@ -38,10 +38,12 @@ impl Repo {
         let directory = tempfile::tempdir_in(&parent).map_err(failed)?;
         let path = directory.path();
         GitCommand::new(&self.env, path, "init")
+            .configs(&self.no_hooks()?)
             .args(["--quiet", "--bare", "--template="])
             .arg(path)
             .run()?;
-        let git = |name| self.git_in(path, name);
+        let settings = self.only_hook(path, Some("reference-transaction"))?;
+        let git = |name| self.git_in(path, name).configs(&settings);
         let hashed = git("hash-object").args(["-w", "--stdin"]).run()?;
         let blob = String::from_utf8_lossy(hashed.stdout.trim_ascii()).into_owned();
         git("update-ref").args(["refs/probe/a", &blob]).run()?;
@@ -56,9 +58,8 @@ impl Repo {
         // A script that is still open for writing cannot run.
         let (_, hidden) = file.keep().map_err(|error| failed(error.error))?;
         std::fs::rename(hidden, hook).map_err(failed)?;
-        let fetch = git("fetch").config(HOOKS_PATH, &path.to_string_lossy());
         let refspecs = ["refs/probe/a:refs/probe/b", "refs/probe/a:refs/probe/c"];
-        fetch.args(["--quiet", "."]).args(refspecs).run()?;
+        git("fetch").args(["--quiet", "."]).args(refspecs).run()?;
         // There is no file if the system runs no scripts in this directory.
         let calls = std::fs::read_to_string(calls).unwrap_or_default();
         Ok(calls.lines().count() > 1)

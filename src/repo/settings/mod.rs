@@ -4,5 +4,6 @@ pub(super) mod cache;
 pub(super) mod config;
 mod editor;
 pub(super) mod hooks;
+pub(super) mod hooks_off;
 mod own;
 mod worktree;

@@ -36,6 +36,24 @@ impl Repo {
                 self.set_config(key, value)?;
             }
         }
+        self.disable_configured_hooks()
+    }
+
+    /// Turns off the hooks that the user's settings define, for everybody who uses this repository.
+    pub(crate) fn disable_configured_hooks(&self) -> Result<(), RepoError> {
+        let names = self.hook_switches(self.bare.then_some("pre-receive"))?;
+        self.edit_config(|old| {
+            let lines = BTreeSet::from_iter(old.split_inclusive(|byte| *byte == b'\n'));
+            let mut text = old.to_vec();
+            for name in &names {
+                let line = format!("[hook {}] enabled = false\n", quoted(name));
+                // After a line that is cut off, the text would mean something else.
+                if !lines.contains(line.as_bytes()) && text.ends_with(b"\n") {
+                    text.extend(line.bytes());
+                }
+            }
+            text
+        })?;
         Ok(())
     }
 
@@ -44,8 +62,7 @@ impl Repo {
     pub(crate) fn include_settings_of(&self, user: &Repo) -> Result<(), RepoError> {
         let mut lines = String::new();
         for file in user.includes_beyond(self.git_dir())? {
-            let escaped = file.replace('\\', r"\\").replace('"', "\\\"");
-            lines += &format!("{INCLUDE}\"{}\"\n", escaped.replace('\n', r"\n"));
+            lines += &format!("{INCLUDE}{}\n", quoted(&file));
         }
         self.edit_config(|old| {
             let all = old.split_inclusive(|byte| *byte == b'\n');
@@ -75,8 +92,12 @@ impl Repo {
 
     /// Returns the file of each setting that a git directory gets from the user or the system.
     fn origins_in(&self, git_dir: &Path) -> Result<Vec<String>, RepoError> {
-        let output = GitCommand::new(&self.env, &self.work_dir, "config")
-            .git_dir(git_dir)
+        let mut command = GitCommand::new(&self.env, &self.work_dir, "config").git_dir(git_dir);
+        if git_dir != self.own_dir {
+            // Git would take our directory for its working tree, and `includeIf "worktree:"` matches.
+            command = command.env("GIT_IMPLICIT_WORK_TREE", "0");
+        }
+        let output = command
             .args([
                 "--list",
                 "--null",
@@ -94,4 +115,10 @@ impl Repo {
         }
         Ok(files)
     }
+}
+
+/// Quotes a text for a settings file.
+fn quoted(text: &str) -> String {
+    let escaped = text.replace('\\', r"\\").replace('"', "\\\"");
+    format!("\"{}\"", escaped.replace('\n', r"\n"))
 }
