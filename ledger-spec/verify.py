@@ -1158,7 +1158,8 @@ class Clone:
     """A repository that is not trusted: every object is read raw, and judged by its own bytes."""
 
     def __init__(self, path: str) -> None:
-        self.git = ["git", "-C", path]
+        is_bare = os.path.isfile(f"{path}/HEAD") and not os.path.exists(f"{path}/.git")
+        self.git = ["git", "--git-dir" if is_bare else "-C", path]
         partial = self.run("config", "--get-regexp", r"^(extensions\.partialclone|remote\..*\.promisor)$")
         whole = self.run("rev-parse", "--is-shallow-repository") == "false" and not partial
         need(whole, "INCOMPLETE_CLONE", "this clone is shallow or partial: nothing is certified from it", Stop)

@@ -142,6 +142,22 @@ pub fn shell_path(path: &Path) -> String {
     word(bytes)
 }
 
+/// The commands that advice can ask for in a bare repository. All others belong in a clone.
+const SERVER_COMMANDS: [&str; 18] = [
+    "config", "fetch --unshallow", "fsck", "gc", "repack", "replace", "symbolic-ref", "update-ref",
+    "quorum audit", "quorum doctor", "quorum faults", "quorum install", "quorum log", "quorum show", "quorum status", "quorum uninstall", "quorum verify", "quorum why",
+];
+
+/// Makes the commands in a piece of advice name their bare repository, as Git 3.0 demands.
+pub(crate) fn naming_git_dir(advice: &str, git_dir: &Path) -> String {
+    let git = format!("git --git-dir={}", shell_path(git_dir));
+    let mut named = advice.to_owned();
+    for command in SERVER_COMMANDS {
+        named = named.replace(&format!("git {command}"), &format!("{git} {command}"));
+    }
+    named
+}
+
 fn word(bytes: &[u8]) -> String {
     match std::str::from_utf8(bytes) {
         Ok(text) if !text.is_empty() && text.chars().all(is_plain_in_shell) => text.to_owned(),

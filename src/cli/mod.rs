@@ -22,6 +22,7 @@ mod progress;
 mod quoted_output;
 mod reply;
 mod report;
+mod repository_advice;
 mod run_options;
 mod sandbox;
 mod shell;
@@ -168,7 +169,8 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
             Err(error) => Err(Failure::of_code(Code::Usage, error.to_string())),
         },
     });
-    let answer = answer.map_err(sandbox::with_advice);
+    let mut answer = answer.map_err(sandbox::with_advice);
+    repository_advice::name_repository(&mut answer, args);
     match news {
         Some(scope) => design_news::add(answer, scope),
         None => answer,

@@ -314,7 +314,7 @@ fn sentences(note: &Note) -> String {
         }
         Note::NeedsGate => {
             "Nothing is protected before the server has the gate. Its operator runs in the server's \
-             repository: git quorum install --server"
+             repository: git --git-dir=. quorum install --server"
                 .to_owned()
         }
         Note::Install(text) | Note::ToDo(text) => text.clone(),

@@ -204,6 +204,18 @@ impl Failure {
 /// The result of a command, ready to print.
 pub type CommandResult = Result<Reply, Failure>;
 
+/// Changes the words and the command of a result's next step.
+pub(super) fn reword_next(answer: &mut CommandResult, reword: impl Fn(&str) -> String) {
+    let next = match answer {
+        Ok(reply) => reply.next.as_mut(),
+        Err(failure) => Some(&mut *failure.hint),
+    };
+    if let Some(hint) = next {
+        hint.text = reword(&hint.text);
+        hint.command = hint.command.as_deref().map(reword);
+    }
+}
+
 /// Prints a result and returns the exit status.
 pub fn render(command: &str, answer: CommandResult, as_json: bool) -> ExitCode {
     let code = match &answer {

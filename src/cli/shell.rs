@@ -106,6 +106,11 @@ pub(super) fn repo_of_command() -> Result<Repo, Failure> {
     FIRST_REPO.get().cloned().map_or_else(open_repo, Ok)
 }
 
+/// Returns the repository that the command has opened, if it has opened one.
+pub(super) fn opened_repo() -> Option<&'static Repo> {
+    FIRST_REPO.get()
+}
+
 /// The ledger in the repository of the working directory.
 pub fn open_session(context: &Context) -> Result<Session, Failure> {
     Ok(Session::open(open_repo()?, context)?)

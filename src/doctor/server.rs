@@ -71,6 +71,9 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
     };
     examine_permissions(&[repo.git_dir(), &config, &hooks, &script], &mut findings);
     examine_sharing(repo, &mut findings)?;
+    for finding in &mut findings.0 {
+        finding.mend = repo.as_user_names_it(&finding.mend);
+    }
     Ok(Diagnosis {
         kind: RepositoryKind::Server,
         repository: repo.git_dir().to_owned(),

@@ -5,6 +5,7 @@
 use std::fmt;
 
 use crate::ledger::LedgerRefs;
+use crate::quote::naming_git_dir;
 use crate::repo::RepoError;
 
 macro_rules! refusal_codes {
@@ -143,8 +144,9 @@ impl Refusal {
 
     /// Adds the next command, which the server's operator runs.
     pub(super) fn then_on_server(self, command: impl Into<String>) -> Self {
+        let named = naming_git_dir(&command.into(), ".".as_ref());
         Self {
-            next: Some(NextCommand::OnServer(command.into())),
+            next: Some(NextCommand::OnServer(named)),
             ..self
         }
     }

@@ -15,6 +15,7 @@ use super::settings::cache::SettingsCache;
 use super::settings::config::all_settings;
 use super::text::{clean_bytes, clean_text, os_string};
 use super::{Repo, RepoError};
+use crate::quote;
 
 /// The variables with which git finds the repository.
 const LOCATORS: [&str; 5] = [
@@ -123,6 +124,15 @@ impl Repo {
         repo.env.unset(PARAMETERS);
         repo.settings = SettingsCache::default();
         repo
+    }
+
+    /// Returns advice whose commands name this repository, if it is bare and the user has named it.
+    /// Git may not find it otherwise.
+    pub(crate) fn as_user_names_it(&self, advice: &str) -> String {
+        if self.bare && self.env.dropped("GIT_DIR").is_some() {
+            return quote::naming_git_dir(advice, self.git_dir());
+        }
+        advice.to_owned()
     }
 
     /// Refuses variables that lead git to objects or refs outside the repository. Ignoring them

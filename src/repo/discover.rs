@@ -120,6 +120,14 @@ fn not_found(output: &Output, start: &Path) -> RepoError {
             message: message.lines().next().unwrap_or_default().to_owned(),
         };
     }
+    if let Some((_, rest)) = message.split_once("cannot use bare repository '")
+        && let Some((path, _)) = rest.rsplit_once("' (safe.bareRepository")
+    {
+        return RepoError::NotSafe {
+            dir: path.into(),
+            message,
+        };
+    }
     // The user decides which repositories are trusted.
     let is_unsafe = ["safe.directory", "safe.bareRepository"]
         .iter()

@@ -90,6 +90,15 @@ impl Repo {
         Ok(Self::of(discover::find(command, dir)?, env))
     }
 
+    /// Opens a directory that the user or this program has named: a working tree, or a bare
+    /// repository. With `safe.bareRepository`, Git would not discover the latter.
+    pub(crate) fn at(directory: &Path, env: Environment) -> Result<Repo, RepoError> {
+        if directory.join("HEAD").is_file() && !directory.join(".git").exists() {
+            return Self::open_with(directory, env);
+        }
+        Self::discover_with(directory, env)
+    }
+
     pub(super) fn of(found: Found, env: Environment) -> Repo {
         Repo {
             common_dir: found.common_dir,

@@ -212,11 +212,7 @@ impl Site<'_> {
     /// Opens another repository, without the variables and settings of this command.
     pub(super) fn open(&self, directory: &Path) -> Result<Repo> {
         let git = crate::repo::Environment::scrubbed(self.host.environment.clone());
-        // With `safe.bareRepository`, Git opens a bare repository only by its name.
-        if directory.join("HEAD").is_file() {
-            return Ok(Repo::open_with(directory, git)?);
-        }
-        Ok(Repo::discover_with(directory, git)?)
+        Ok(Repo::at(directory, git)?)
     }
 
     /// Pins a ledger in a repository.

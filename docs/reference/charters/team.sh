@@ -22,7 +22,7 @@ found() {
         git -C "$1" add . && git -C "$1" commit --quiet -m Begin
         git -C "$1" push --quiet origin HEAD:main HEAD:refs/heads/release
         git quorum -C "$1" init --as "$1" --key "../keys/$1" --charter "../$charter"
-        git quorum -C server.git install --server --auto-land
+        git --git-dir=server.git quorum install --server --auto-land
         ledger=$(git -C "$1" config quorum.ledger)
         for name in "$@"; do
             git quorum -C "$name" join --as "$name" --key "../keys/$name" --genesis "$ledger"

@@ -118,7 +118,7 @@ pub fn run(args: DoctorArgs) -> CommandResult {
 /// Returns the step after a run without problems: to start the panel, or to test the rest.
 fn next_step(diagnosis: &Diagnosis, setting: Setting) -> Option<NextStep> {
     let step = match setting {
-        Setting::Clone => "on the server, run: git quorum doctor",
+        Setting::Clone => "in the server's repository, run: git --git-dir=. quorum doctor",
         Setting::PanelElsewhere => "on the panel's machine, run: git quorum doctor",
         Setting::Panel => {
             let health = diagnosis

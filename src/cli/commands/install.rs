@@ -57,11 +57,11 @@ pub const EXAMPLES: Examples = &[
         "Install the hooks in this clone, and make `git fetch` fetch the ledger.",
     ),
     (
-        "git quorum install --server --auto-land",
+        "git --git-dir=. quorum install --server --auto-land",
         "Install the gate in this bare repository.",
     ),
     (
-        "git quorum install --server --shadow",
+        "git --git-dir=. quorum install --server --shadow",
         "Try the gate: `git quorum doctor` lists what it would have refused.",
     ),
 ];

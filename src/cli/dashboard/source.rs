@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use crate::cli::shell;
 use crate::client::{Context, Result};
 use crate::id::Digest;
-use crate::repo::Repo;
+use crate::repo::{Environment, Repo};
 use crate::service::dashboard::Reader;
 use crate::store::lazily_despite_damage;
 
@@ -31,7 +31,7 @@ impl Source {
             progress: Default::default(),
             ..shell::context()
         };
-        let repo = Repo::discover(&self.clone)?;
+        let repo = Repo::at(&self.clone, Environment::of_process())?;
         let panel = self.panel_directory.as_deref();
         lazily_despite_damage(|| work(Reader::open(repo.clone(), panel, &context)?))
     }

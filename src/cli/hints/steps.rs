@@ -418,7 +418,7 @@ pub fn step(next: &NextStep) -> Hint {
              if a ledger exists elsewhere, name it: git quorum install --server --genesis ID"
         )),
         NextStep::InstallServer => Hint::words(
-            "in a repository that people push to: git quorum install --server; otherwise run it in a working tree",
+            "in a repository that people push to: git --git-dir=. quorum install --server; otherwise run it in a working tree",
         ),
         NextStep::ConfirmUninstallServer => Hint::words(
             "to remove the gate of a server: git quorum uninstall --server --yes; the hooks of a clone are removed in its working tree",

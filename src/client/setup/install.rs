@@ -108,7 +108,7 @@ pub fn install_gate(
     if installed.forge.is_none() && !installed.shadow {
         notes.extend(notes_on_foreign_hooks(server, &installed)?);
     }
-    let doctor = format!("git -C {} quorum doctor", shell_path(server.git_dir()));
+    let doctor = format!("git --git-dir={} quorum doctor", shell_path(server.git_dir()));
     let next = if form.into.is_some() {
         "give the files to the forge; for GitLab, pipe a tar of custom_hooks to `gitaly hooks set`"
             .to_owned()
@@ -260,7 +260,7 @@ impl From<InstallError> for Error {
             InstallError::NoLedger => (Code::NoLedger, Some(NextStep::ChooseLedger)),
             InstallError::Several(_) => {
                 let step = "choose one in a clone: git quorum join --genesis ID\n\
-                            or on a server: git quorum install --server --genesis ID";
+                            or on a server: git --git-dir=. quorum install --server --genesis ID";
                 (Code::SeveralLedgers, Some(advice(step)))
             }
             InstallError::OtherLedger { .. } => (Code::OtherLedger, Some(NextStep::Unpin)),

@@ -209,7 +209,7 @@ impl Keeper<'_> {
         };
         // Until the admission, the charter may give these names to another machine.
         of_driver.members.clear();
-        let repo = Repo::discover_with(&settings.clone, settings.git(&self.serve.git)?)?;
+        let repo = Repo::at(&settings.clone, settings.git(&self.serve.git)?)?;
         let read_ledger = || fetched_session(&repo, &self.context, &WriteOptions::default());
         let mut session = read_ledger()?;
         let mut standby = Standby::new(&of_driver, &session, &self.context)?;
@@ -241,7 +241,7 @@ impl Keeper<'_> {
             return Ok(());
         };
         if let Some(of_driver) = settings.of_driver() {
-            let repo = Repo::discover_with(&settings.clone, settings.git(&self.serve.git)?)?;
+            let repo = Repo::at(&settings.clone, settings.git(&self.serve.git)?)?;
             let session = Session::open(repo, &self.context)?;
             Standby::new(&of_driver, &session, &self.context)?.take_lanes(&session)?;
         }

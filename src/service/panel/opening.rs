@@ -24,7 +24,7 @@ pub(crate) fn open_clone(
     host: &Host,
     git: &Environment,
 ) -> Result<(Repo, Isolation)> {
-    let repo = Repo::discover_with(&settings.clone, settings.git(git)?)?;
+    let repo = Repo::at(&settings.clone, settings.git(git)?)?;
     let named = settings.source.iter().map(|top| top.join(".git"));
     let repo = repo.with_sources(named.chain(known_clones(&settings.directory)?));
     let secrets = settings.secrets().chain(context.sign_state.clone());

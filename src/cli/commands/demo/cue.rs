@@ -87,6 +87,7 @@ impl Cue {
     pub fn line(&self) -> String {
         let program = match self.tool {
             Tool::Git => "git",
+            Tool::Quorum if self.who == "server" => "git --git-dir=. quorum",
             Tool::Quorum => "git quorum",
         };
         let mut words = vec![program.to_owned()];

@@ -107,6 +107,10 @@ impl Stage {
             .env("GIT_TERMINAL_PROMPT", "0")
             .env("GIT_QUORUM_STATE", self.state(who))
             .env("LC_ALL", "C");
+        if place(who) == SERVER {
+            // Git 3.0 opens a bare repository only by its name.
+            command.env("GIT_DIR", ".");
+        }
     }
 
     /// Returns an output as it is shown: with paths relative to the directory, and with the first 12

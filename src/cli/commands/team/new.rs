@@ -139,7 +139,7 @@ fn text(team: &Team, needs_gate: bool) -> String {
 fn steps(team: &Team, needs_gate: bool) -> Vec<String> {
     let mut steps = Vec::new();
     if needs_gate {
-        steps.push("Make the server refuse other changes. In its repository, run: git quorum install --server".to_owned());
+        steps.push("Make the server refuse other changes. In its repository, run: git --git-dir=. quorum install --server".to_owned());
     }
     let checks = if team.checks { " --checks" } else { "" };
     let mut watch =

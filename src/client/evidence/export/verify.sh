@@ -100,7 +100,7 @@ def import_bundle(refs, scratch):
     form = "--object-format=" + ("sha256" if is_sha256 else "sha1")
     init = ("git", "init", "-q", "--bare", "--template=", form, repository)
     need(run(*init) is not None, "git init failed")
-    git = ("git", "-C", repository)
+    git = ("git", "--git-dir", repository)
     fetched = run(*git, "fetch", "-q", os.path.abspath("ledger.bundle"), "refs/*:refs/*")
     need(fetched is not None, "git cannot read ledger.bundle: it is cut off or damaged")
     listed = run(*git, "for-each-ref", "--format=%(refname) %(objectname)").decode()
