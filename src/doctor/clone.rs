@@ -4,7 +4,7 @@
 //! Anyone who works in a clone can get past its hooks. They help, and are no boundary.
 
 use super::attempt::{Attempt, AttemptOutcome};
-use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
+use super::findings::{Diagnosis, Findings, RepositoryKind, Status, Weight, Wording};
 use super::names::examine_clone_names;
 use super::settings::{examine_repository, report_silenced};
 use super::sharing::examine_sharing;
@@ -14,7 +14,7 @@ use crate::charter::Charter;
 use crate::gate::is_protected;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::{EntryId, Oid};
-use crate::install::{ForeignHooks, is_installed, lacking_refspecs, why_not_run};
+use crate::install::{ForeignHooks, JJ_RUNS_NO_HOOKS, is_installed, is_used_by_jj, lacking_refspecs, why_not_run};
 use crate::quote::shell_word;
 use crate::repo::{RefEdit, RefError, Repo, RepoError, TransportError};
 use crate::store::{Loaded, find_ledgers, load_with_incoming};
@@ -42,6 +42,9 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
     findings.need("pinned", pinned.is_some(), wording, mend);
     report_silenced(&ForeignHooks::of(repo)?, INSTALL, &mut findings);
     examine_installation(repo, &mut findings);
+    if is_used_by_jj(repo) {
+        findings.add("jj", Weight::Advised, Status::Missing, JJ_RUNS_NO_HOOKS.to_owned(), "");
+    }
     if let Some(ledger) = pinned {
         examine_ledger(repo, ledger, remote, &mut findings)?;
     }

@@ -8,10 +8,21 @@ use std::path::Path;
 use super::block::INCLUDED;
 use super::error::InstallError;
 use super::hook_file::HookFile;
-use super::layout::{CLONE_HOOKS, InstallLayout};
+use super::layout::{CLONE_HOOKS, InstallLayout, OUR_HOOKS};
 use super::manner::{MANNER_KEY, Manner, command, hook_name};
 use super::script;
 use crate::repo::{HOOKS_PATH, Repo, is_executable};
+
+const MOVED: &str = "the clone has moved, and your own hooks do not run either";
+
+/// What a user of Jujutsu must know.
+pub(crate) const JJ_RUNS_NO_HOOKS: &str = "jj runs no hooks, so nothing in this clone stops \
+    `jj bookmark set` or `jj git push`. Only a gate or the forge's branch protection does.";
+
+/// Whether Jujutsu works in this clone too.
+pub(crate) fn is_used_by_jj(repo: &Repo) -> bool {
+    repo.work_dir().join(".jj").is_dir() || repo.git_dir().with_file_name(".jj").is_dir()
+}
 
 /// Whether hooks were installed in this clone: whether its settings include ours.
 pub fn is_installed(repo: &Repo) -> Result<bool, InstallError> {
@@ -84,6 +95,13 @@ fn files_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, In
     {
         return Ok(Some(format!("core.hooksPath leads to {path}")));
     }
+    for (event, _) in CLONE_HOOKS {
+        if let Some(path) = HookFile::new(layout, event).active_script()
+            && script::has_lost_chained(&path)
+        {
+            return Ok(Some(MOVED.to_owned()));
+        }
+    }
     Ok(first_inactive(|event| HookFile::new(layout, event)))
 }
 
@@ -102,6 +120,9 @@ fn directory_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>
     match repo.config(HOOKS_PATH)? {
         Some(path) if Path::new(&path) == hooks => {
             Ok(first_inactive(|event| HookFile::in_ours(layout, event)))
+        }
+        Some(path) if path.ends_with(OUR_HOOKS) && !Path::new(&path).exists() => {
+            Ok(Some(format!("core.hooksPath leads to {path}: {MOVED}")))
         }
         Some(path) => Ok(Some(format!("core.hooksPath leads to {path}"))),
         None => Ok(Some("core.hooksPath is no longer set".to_owned())),

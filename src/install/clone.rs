@@ -21,7 +21,7 @@ use crate::gate::clone::lines_of;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
-use crate::repo::{FileKind, HOOK_EVENTS, Repo, is_executable};
+use crate::repo::{FileKind, HOOK_EVENTS, Repo, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, is_executable};
 use crate::store::{LoadError, Trust, load};
 
 /// What helps with a Git that starts hooks for each fetched ref.
@@ -88,6 +88,9 @@ pub fn install_clone(repo: &Repo, options: &CloneOptions) -> Result<InstalledClo
     // The note is only a tip about speed, so an error here does not fail the installation.
     if is_first_install && repo.fetch_runs_hook_for_each_ref().unwrap_or(false) {
         notes.push(MANY_REFS.to_owned());
+    }
+    if active::is_used_by_jj(repo) {
+        notes.push(active::JJ_RUNS_NO_HOOKS.to_owned());
     }
     let mut changes = Vec::new();
     let made = apply_plan(&plan, &patterns, &mut changes).and_then(|()| check_hooks_run(&plan));
@@ -229,6 +232,11 @@ impl ClonePlan<'_> {
         let chosen = self.repo.config("fetch.negotiationAlgorithm")?;
         if chosen.is_none_or(|algorithm| algorithm == "skipping") {
             text.push_str(NEGOTIATION);
+        }
+        // Also with refs in files, because `git refs migrate` can change that.
+        let timeout = self.repo.config(TABLE_TIMEOUT_KEY)?;
+        if timeout.is_none_or(|it| it == TABLE_TIMEOUT) {
+            text.push_str(&format!("[reftable]\n\tlockTimeout = {TABLE_TIMEOUT}\n"));
         }
         match self.manner {
             Manner::Config => {

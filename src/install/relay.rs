@@ -36,6 +36,11 @@ pub(super) fn to_original(
 # `git quorum uninstall` moves that hook back.
 hook={hook}
 original={original}
+if ! test -e "$original"; then
+	# The repository has moved.
+	hook=${{0%/*}}/../../hooks/${{hook##*/}}
+	original=${{hook%/*}}/${{original##*/}}
+fi
 test -x "$original" || exit 0
 if ! grep -q '^{MARK}' "$hook" 2>/dev/null; then
 	# A hook manager was installed after git-quorum, and runs this script as the hook before it. If
@@ -71,7 +76,11 @@ for settings in {config} "$HOME/.gitconfig" "${{XDG_CONFIG_HOME:-$HOME/.config}}
 	if test "$settings" -nt "$stamp"; then
 		# The new stamp is made before the settings are read, so later changes are noticed.
 		: >"$stamp.$$"
-		now=$(git config --path --get-all core.hooksPath | grep -vxF -e "$ours" | tail -n 1)
+		now=$(git config --path --get-all core.hooksPath | {{
+			last=
+			while IFS= read -r value; do test "$value" = "$ours" || last=$value; done
+			printf '%s' "$last"
+		}})
 		test -n "$now" || now={own}
 		if test "$now" = "$earlier"; then mv -f "$stamp.$$" "$stamp"; else rm -f "$stamp.$$"; fi
 		earlier=$now

@@ -53,12 +53,23 @@ pub(super) fn variable(path: &Path, assignment: &str) -> Option<String> {
 ///
 /// `None` if the program is there, or if the file is no script of ours.
 pub fn lost_program(path: &Path) -> Option<PathBuf> {
-    let value = variable(path, "git_quorum='")?;
-    let program = PathBuf::from(value.strip_suffix('\'')?.replace(r"'\''", "'"));
+    let program = path_variable(path, "git_quorum")?;
     if is_executable(&program) {
         return None;
     }
     Some(program)
+}
+
+/// Whether a script of ours no longer finds the hook that should run after it. Those of releases up
+/// to 0.6.0 know only its absolute path.
+pub(super) fn has_lost_chained(path: &Path) -> bool {
+    path_variable(path, "chained").is_some_and(|it| it.is_absolute() && !it.exists())
+        && !String::from_utf8_lossy(&start_of(path)).contains("/../quorum/chained/")
+}
+
+fn path_variable(path: &Path, name: &str) -> Option<PathBuf> {
+    let value = variable(path, &format!("{name}='"))?;
+    Some(value.strip_suffix('\'')?.replace(r"'\''", "'").into())
 }
 
 /// Whether something exists at this path, even a link that leads nowhere.

@@ -78,6 +78,7 @@ pub use refs::hold::Held;
 pub use refs::lookup::{full_names_that_find, names_that_find};
 pub use refs::symbolic::Target;
 pub use refs::transaction::{Expect, RefEdit, RefError};
+pub(crate) use refs::transaction::{TABLE_TIMEOUT, TABLE_TIMEOUT_KEY};
 pub use refs::{RefValue, valid_ref_name};
 pub(crate) use remotes::configured::remote_label;
 pub use remotes::configured::{TrackingRef, public_address};

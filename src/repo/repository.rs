@@ -1,6 +1,6 @@
 //! An open repository: where it is, how git runs in it, and the commits that revisions name.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -50,6 +50,8 @@ pub struct Repo {
     pub(super) sources: Arc<[Repo]>,
     /// A revision that keeps naming one commit ([`Repo::pinning`]).
     pub(super) pinned: Option<Arc<(String, Oid)>>,
+    /// Refs that are listed as if they had moved already ([`Repo::with_pending_refs`]).
+    pub(super) pending_refs: Arc<BTreeMap<String, Oid>>,
 }
 
 impl Repo {
@@ -117,6 +119,7 @@ impl Repo {
             expects_quick_listing: false,
             sources: Arc::default(),
             pinned: None,
+            pending_refs: Arc::default(),
         }
     }
 

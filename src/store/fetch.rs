@@ -39,11 +39,11 @@ impl<'a> PatientFetch<'a> {
         let Err(error) = self.repo.fetch(self.remote, refspecs) else {
             return Ok(());
         };
-        let is_stray_file = matches!(
+        let stops_all_refs = matches!(
             &error,
-            TransportError::Other(RepoError::Git(GitError::StrayFile { .. }))
+            TransportError::Other(RepoError::Git(GitError::StrayFile { .. } | GitError::Locked { .. }))
         );
-        if is_stray_file || error.needs_backoff() {
+        if stops_all_refs || error.needs_backoff() {
             return Err(error);
         }
         let is_full = error.cannot_write();

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::rule;
 use super::state::{
-    CloneState, Protected, ledger_remote, read_and_update_list, read_values, tracking, unreadable,
+    CloneState, Protected, is_from_remote, ledger_remote, read_and_update_list, read_values, tracking, unreadable,
 };
 use super::transaction::{NewValue, Update};
 use crate::gate::commands::PushedRef;
@@ -75,14 +75,12 @@ pub(super) fn judge_pull(
     judge: impl FnOnce(&CloneState) -> Result<(), Refusal>,
 ) -> Result<(), Refusal> {
     let panel = ledger_remote(repo)?;
-    let refspecs = repo.config_all(&format!("remote.{panel}.fetch"));
-    let fetched = repo
-        .expecting_quick_listing()
-        .fetch(&panel, &refspecs.map_err(unreadable)?);
+    let mut refspecs = repo.config_all(&format!("remote.{panel}.fetch")).map_err(unreadable)?;
+    // A fetch into the branch itself would start this hook again.
+    refspecs.retain(|it| it.split_once(':').is_none_or(|(_, to)| is_from_remote(to)));
+    let fetched = repo.expecting_quick_listing().fetch(&panel, &refspecs);
     if fetched.is_err() {
-        let reason = format!("{name}: this clone knows no decision for what the forge holds");
-        let refusal = Refusal::new(RefusalCode::NoProposal, reason, "ask the panel");
-        return Err(refusal.then("git quorum sync".to_owned()));
+        return Err(no_decision_known(name, "ask the panel"));
     }
     match judge(&read_and_update_list(repo)?) {
         Err(refusal) if refusal.code != RefusalCode::WentBack => {
@@ -96,6 +94,21 @@ pub(super) fn judge_pull(
         }
         judged => judged,
     }
+}
+
+/// Words the refusal of a pull where the panel cannot be asked.
+pub(super) fn without_fetch(refusal: Refusal, name: &str) -> Refusal {
+    if refusal.code == RefusalCode::WentBack {
+        return refusal;
+    }
+    let help = "if the forge has commits that did not land, the panel proposes their merge; \
+                pull when that has landed";
+    no_decision_known(name, help)
+}
+
+fn no_decision_known(name: &str, help: &str) -> Refusal {
+    let reason = format!("{name}: this clone knows no decision for what the forge holds");
+    Refusal::new(RefusalCode::NoProposal, reason, help).then("git quorum sync")
 }
 
 /// Allows a protected ref of the forge the values that it allows in the clone. So the owner can

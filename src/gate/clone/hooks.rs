@@ -11,7 +11,7 @@ use super::protected_list;
 use super::recovery::{Stopped, is_amend, with_merge_abort, with_proposal, with_way_back};
 use super::rule;
 use super::state::{
-    CloneState, Protected, ledger_remote, may_be_protected, read_and_update_list, read_values,
+    CloneState, Protected, is_from_remote, ledger_remote, may_be_protected, read_and_update_list, read_values,
     tracking, unreadable,
 };
 use super::transaction::{NewValue, Update};
@@ -34,6 +34,13 @@ pub struct PushTarget {
     pub url: String,
 }
 
+/// Does the slow work for [`judge_transaction`] before Git locks the refs: it verifies new entries,
+/// and asks the panel for missing ones. Refuses nothing, because Git has not resolved the updates yet.
+pub(crate) fn prepare_judgement(repo: &Repo, updates: &[Update]) {
+    // The judgement under the lock reports whatever is wrong.
+    let _ = judge_updates(repo, updates, None, true);
+}
+
 /// Judges a transaction that Git has prepared. Returns the first reason against it.
 ///
 /// `reflog_action` is the value of `GIT_REFLOG_ACTION`, which names the Git command that runs.
@@ -41,6 +48,17 @@ pub fn judge_transaction(
     repo: &Repo,
     updates: &[Update],
     reflog_action: Option<&str>,
+) -> Result<(), Refusal> {
+    // With reftable, Git holds one lock for all refs now.
+    let may_fetch = repo.refs_are_files().map_err(unreadable)?;
+    judge_updates(repo, updates, reflog_action, may_fetch)
+}
+
+fn judge_updates(
+    repo: &Repo,
+    updates: &[Update],
+    reflog_action: Option<&str>,
+    may_fetch: bool,
 ) -> Result<(), Refusal> {
     let candidates: Vec<&Update> = updates
         .iter()
@@ -54,18 +72,20 @@ pub fn judge_transaction(
             names.insert(tracking_ref);
         }
     }
-    let values = read_values(repo, &names)?;
+    let mut values = read_values(repo, &names)?;
     let mut moves = Vec::new();
     for update in candidates {
         if !leaves_as_is(repo, update, values.get(&update.name).copied())? {
             moves.push(update);
         }
     }
+    let arriving = arriving_refs(updates);
     // Packing refs moves nothing, so it needs no ledger, unless the list must be brought up to
     // date.
-    if moves.is_empty() && protected_list::is_current(repo) {
+    if moves.is_empty() && arriving.is_empty() && protected_list::is_current(repo) {
         return Ok(());
     }
+    let repo = &repo.with_pending_refs(arriving.clone());
     let state = read_and_update_list(repo);
     let protected = Protected::find(repo, &state);
     moves.retain(|update| protected.covers(&update.name));
@@ -73,17 +93,35 @@ pub fn judge_transaction(
         return Ok(());
     }
     let state = state?;
+    values.extend(arriving.into_iter().filter(|(name, _)| !protected.covers(name)));
     let stopped = Stopped::of(repo, reflog_action.unwrap_or_default());
     for update in moves {
         let mut judged = judge_update(repo, &state, update, &remote, &values, stopped);
         if judged.is_err() && forge::is_pulled(repo, update)? {
-            judged = forge::judge_pull(repo, &update.name, |state| {
-                judge_update(repo, state, update, &remote, &values, stopped)
-            });
+            judged = if may_fetch {
+                forge::judge_pull(repo, &update.name, |state| {
+                    judge_update(repo, state, update, &remote, &values, stopped)
+                })
+            } else {
+                judged.map_err(|refusal| forge::without_fetch(refusal, &update.name))
+            };
         }
         judged.map_err(|refusal| with_way_back(repo, refusal, update, stopped))?;
     }
     Ok(())
+}
+
+/// Returns the refs of a transaction that say what is decided, or what a remote holds.
+fn arriving_refs(updates: &[Update]) -> BTreeMap<String, Oid> {
+    let mut arriving = BTreeMap::new();
+    for update in updates {
+        if let NewValue::Object(value) = update.new
+            && is_from_remote(&update.name)
+        {
+            arriving.insert(update.name.clone(), value);
+        }
+    }
+    arriving
 }
 
 /// Whether the ref will be what it was, as when Git packs refs or resets a branch to itself.

@@ -20,6 +20,7 @@ mod transaction;
 
 pub(crate) use forge::{PANEL_KEY, POLL_HEADER};
 pub(super) use hooks::leaves_as_is;
+pub(crate) use hooks::prepare_judgement;
 pub use hooks::{PushTarget, judge_merge, judge_push, judge_transaction};
 pub use protected_list::lines_of;
 pub use rule::allows;

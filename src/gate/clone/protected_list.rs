@@ -62,14 +62,14 @@ fn write(repo: &Repo, charter: &Charter) -> io::Result<()> {
     sharing.write(&path, lines.as_bytes())
 }
 
-/// Reads the list. Returns `None` if the list is missing, malformed or empty.
+/// Reads the list. Returns `None` if the list is missing, malformed, empty or cut off.
 pub(super) fn read(repo: &Repo) -> Option<Vec<RefPattern>> {
     let text = fs::read_to_string(directory(repo).join("protected")).ok()?;
     let patterns: Vec<_> = text
         .lines()
         .map(|line| line.parse().ok())
         .collect::<Option<_>>()?;
-    if patterns.is_empty() {
+    if !text.ends_with('\n') {
         return None;
     }
     Some(patterns)

@@ -128,6 +128,11 @@ pub(super) fn may_be_protected(name: &str) -> bool {
     name.starts_with("refs/") && !name.starts_with("refs/quorum/")
 }
 
+/// Whether a ref belongs to a ledger, or tracks the branch of a remote.
+pub(super) fn is_from_remote(name: &str) -> bool {
+    name.starts_with("refs/quorum/") || name.starts_with("refs/remotes/")
+}
+
 /// Returns the remote that the ledger is synced with.
 pub(super) fn ledger_remote(repo: &Repo) -> Result<String, Refusal> {
     let configured = repo.config("quorum.remote").map_err(unreadable)?;

@@ -10,7 +10,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use super::list::{RefValue, valid_ref_name};
+use super::list::{RefValue, matches_prefix, valid_ref_name};
 use super::symbolic::is_of_worktree;
 use crate::id::{ObjectFormat, Oid};
 use crate::repo::Repo;
@@ -146,15 +146,6 @@ impl Reading {
         self.found
             .insert(name.to_owned(), RefValue { oid, symbolic });
         Some(())
-    }
-}
-
-/// Returns whether a name is the prefix itself, or is in the directory that the prefix names.
-fn matches_prefix(name: &[u8], prefix: &str) -> bool {
-    match name.strip_prefix(prefix.as_bytes()) {
-        Some([] | [b'/', ..]) => true,
-        Some(_) => prefix.ends_with('/'),
-        None => false,
     }
 }
 

@@ -55,9 +55,23 @@ impl Repo {
                 return Err(RepoError::bad_name("the ref name", prefix));
             }
         }
-        match self.list_from_files(prefixes) {
-            Some(listed) => Ok(listed),
-            None => self.ask_for_values(prefixes),
+        let mut listed = match self.list_from_files(prefixes) {
+            Some(listed) => listed,
+            None => self.ask_for_values(prefixes)?,
+        };
+        for (name, &oid) in self.pending_refs.iter() {
+            if prefixes.is_empty() || prefixes.iter().any(|it| matches_prefix(name.as_bytes(), it)) {
+                listed.insert(name.clone(), RefValue { oid, symbolic: None });
+            }
+        }
+        Ok(listed)
+    }
+
+    /// Returns the same repository, which lists these values of an open transaction.
+    pub(crate) fn with_pending_refs(&self, values: BTreeMap<String, Oid>) -> Repo {
+        Repo {
+            pending_refs: values.into(),
+            ..self.clone()
         }
     }
 
@@ -132,6 +146,15 @@ fn parse_line(line: &str) -> Result<(String, RefValue), RepoError> {
         target => Some(target.to_owned()),
     };
     Ok((name.to_owned(), RefValue { oid, symbolic }))
+}
+
+/// Returns whether a name is the prefix itself, or is in the directory that the prefix names.
+pub(super) fn matches_prefix(name: &[u8], prefix: &str) -> bool {
+    match name.strip_prefix(prefix.as_bytes()) {
+        Some([] | [b'/', ..]) => true,
+        Some(_) => prefix.ends_with('/'),
+        None => false,
+    }
 }
 
 /// Fails unless a name is a full ref name.

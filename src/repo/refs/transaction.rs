@@ -1,6 +1,6 @@
 //! Moves several refs at once, or none of them. Knows nothing of what a ref is for.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +19,14 @@ pub(in crate::repo) const PAUSES: [Duration; 3] = [
     Duration::from_millis(150),
     Duration::from_millis(400),
 ];
+
+/// The setting that says how long Git waits for the one lock of all refs in tables.
+pub(crate) const TABLE_TIMEOUT_KEY: &str = "reftable.lockTimeout";
+/// Our value for it, in milliseconds. Git's 100 are too few when hooks run under that lock.
+pub(crate) const TABLE_TIMEOUT: &str = "5000";
+
+/// After an attempt of this length, Git itself has waited long enough for a lock.
+const LONG_ATTEMPT: Duration = Duration::from_secs(4);
 
 /// Words in git's message if a hook stopped a transaction, or git allows none now.
 const REFUSED: [&str; 3] = [
@@ -147,8 +155,9 @@ impl Repo {
         }
         let input = [self.preparation(edits)?, b"commit\0".to_vec()].concat();
         for pause in PAUSES {
+            let started = Instant::now();
             match self.attempt(edits, &input) {
-                Err(RefError::Locked { .. }) => self.pause(pause),
+                Err(RefError::Locked { .. }) if started.elapsed() < LONG_ATTEMPT => self.pause(pause),
                 result => return result,
             }
         }

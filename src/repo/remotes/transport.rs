@@ -15,7 +15,7 @@ use crate::repo::process::cause::{
 };
 use crate::repo::process::git::{self, GitCommand, GitError, Output, parse_oid};
 use crate::repo::text::quoted_lines;
-use crate::repo::{PushReport, RefPush, Repo, RepoError, TransportError};
+use crate::repo::{PushReport, RefPush, Repo, RepoError, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, TransportError};
 
 impl Repo {
     /// Lists the refs of a remote that match one of the patterns, or all refs if there is no
@@ -77,7 +77,9 @@ impl Repo {
             checked_refspec(refspec)?;
         }
         self.check_listener(remote)?;
+        let timeout = self.config(TABLE_TIMEOUT_KEY)?;
         let command = fetch_options(self.git("fetch"))
+            .config(TABLE_TIMEOUT_KEY, timeout.as_deref().unwrap_or(TABLE_TIMEOUT))
             .limited(self.time_limit(remote)?)
             .watched(&self.watcher)
             .args(["--stdin", "--", checked(remote)?]);
@@ -94,6 +96,9 @@ impl Repo {
         }
         match output.status.code() {
             Some(0) => Ok(()),
+            _ if output.lock_file().is_some() && !self.refs_are_files()? => {
+                Err(git::failed("fetch", &output).into())
+            }
             Some(1) if !is_rate_limited(&output) => Err(TransportError::Rejected {
                 remote: remote.to_owned(),
                 message: quoted_lines(&output.message()),

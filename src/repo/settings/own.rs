@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::hooks::HOOKS_PATH;
 use crate::repo::process::git::GitCommand;
-use crate::repo::{Repo, RepoError};
+use crate::repo::{Repo, RepoError, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY};
 
 /// How the lines begin that [`Repo::include_settings_of`] writes. Git never writes this form.
 const INCLUDE: &str = "[include] path = ";
@@ -16,6 +16,9 @@ impl Repo {
     /// that it is the repository with the gate, or a clone of that.
     pub(crate) fn set_own_settings(&self, is_local: bool) -> Result<(), RepoError> {
         let mut settings = vec![(HOOKS_PATH, if self.bare { "hooks" } else { "/dev/null" })];
+        if !self.refs_are_files()? {
+            settings.push((TABLE_TIMEOUT_KEY, TABLE_TIMEOUT));
+        }
         if is_local {
             settings.extend([("protocol.file.allow", "always"), ("push.gpgSign", "false")]);
         }

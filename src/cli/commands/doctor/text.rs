@@ -63,12 +63,14 @@ pub(super) fn verdict(diagnosis: &Diagnosis, setting: Setting) -> String {
     let count = problems(diagnosis).len();
     let problems = counted(count, "problem");
     let has_ledger = diagnosis.ledger.is_some();
+    let has_jj = diagnosis.findings.iter().any(|it| it.check == "jj");
     let hooks = match setting {
         Setting::Server if count == 0 => {
             "The gate works: it refused every push that it should refuse.".to_owned()
         }
         Setting::Server if !has_ledger => "This server has no working gate.".to_owned(),
         Setting::Server => format!("This server has {problems}."),
+        _ if count == 0 && has_jj => "This clone's hooks work for Git, but not for jj.".to_owned(),
         _ if count == 0 => "This clone's hooks work.".to_owned(),
         _ if !has_ledger => "This clone is not set up yet.".to_owned(),
         Setting::Panel => format!("This clone and its panel have {problems}."),

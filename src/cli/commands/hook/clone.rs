@@ -6,14 +6,19 @@ use crate::cli::hints::Hint;
 use crate::cli::{CommandResult, Failure, Reply};
 use crate::client::{Code, has_service};
 use crate::gate::clone::{
-    PushTarget, StrangeLine, judge_merge, judge_push, judge_transaction, pushes, updates,
+    PushTarget, StrangeLine, judge_merge, judge_push, judge_transaction, prepare_judgement, pushes, updates,
 };
 use crate::gate::{NextCommand, Refusal};
 use crate::repo::Repo;
 use crate::store::despite_damage;
 
-pub fn reference_transaction() -> CommandResult {
+pub fn reference_transaction(args: &[std::ffi::OsString]) -> CommandResult {
     let updates = updates(&input()?).map_err(strange)?;
+    if args.first().is_some_and(|phase| phase == "preparing") {
+        let repo = repo()?;
+        despite_damage(|| prepare_judgement(&repo, &updates));
+        return Reply::new((), "");
+    }
     let reflog_action = std::env::var("GIT_REFLOG_ACTION").ok();
     answer(|repo| judge_transaction(repo, &updates, reflog_action.as_deref()))
 }

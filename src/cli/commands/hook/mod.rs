@@ -53,8 +53,7 @@ pub fn run(args: HookArgs) -> CommandResult {
         "pre-receive-alone" => server::pre_receive_alone(&args.args),
         "forge-transaction" => server::forge_transaction(&args.args),
         "shadow" => server::shadow(&args.args),
-        // The script calls this program only in the state in which updates can be refused.
-        "reference-transaction" => clone::reference_transaction(),
+        "reference-transaction" => clone::reference_transaction(&args.args),
         "pre-merge-commit" => clone::pre_merge_commit(),
         "pre-push" => clone::pre_push(&args.args),
         name => Err(Failure::of_code(
