@@ -79,7 +79,7 @@ impl Reply {
 /// Why a command did not do what it was asked to do, as it is printed.
 #[derive(Debug)]
 pub struct Failure {
-    exit: Exit,
+    pub(super) exit: Exit,
     /// Stable, in UPPER_SNAKE case.
     pub code: &'static str,
     retry: Retry,

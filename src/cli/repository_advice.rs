@@ -1,10 +1,13 @@
 //! Fits the next step of any command to the repository in which it ran.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 
 use super::output::reword_next;
-use super::{CommandResult, shell};
+use super::{CommandResult, Exit, Failure, shell};
+use crate::client::Code;
 use crate::quote::shell_word;
+use crate::repo::Damage;
 
 /// Makes the next step name a bare repository. `args` is the command line, with the program.
 pub(super) fn name_repository(answer: &mut CommandResult, args: &[OsString]) {
@@ -19,4 +22,36 @@ pub(super) fn name_repository(answer: &mut CommandResult, args: &[OsString]) {
         let words = args.iter().skip(1).map(|it| shell_word(&it.to_string_lossy()));
         format!("{git} quorum {}", Vec::from_iter(words).join(" "))
     });
+}
+
+/// Names a damaged file and its cure after a failure. Damage can show as almost any error, such as a
+/// ledger that is not there.
+pub(super) fn explain_damage(failure: Failure) -> Failure {
+    let is_usual_answer = matches!(failure.exit, Exit::Pending | Exit::NeedsPerson);
+    // `doctor` has searched already.
+    if is_usual_answer || failure.code == Code::NotSound.as_str() {
+        return failure;
+    }
+    let Some(damage) = git_dirs().iter().find_map(|it| Damage::find(it)) else {
+        return failure;
+    };
+    if failure.mentions(&damage.file.to_string_lossy()) {
+        return failure.hint(damage.cure);
+    }
+    failure.with_notes([format!("{damage}.")]).hint(damage.cure)
+}
+
+/// Returns the git directories of the command, also if Git no longer recognises them.
+fn git_dirs() -> Vec<PathBuf> {
+    if let Some(repo) = shell::opened_repo() {
+        let mut both = vec![repo.git_dir().to_owned(), repo.worktree_git_dir().to_owned()];
+        both.dedup();
+        return both;
+    }
+    let named = std::env::var_os("GIT_DIR").unwrap_or(".".into());
+    let Ok(start) = std::fs::canonicalize(named) else {
+        return Vec::new();
+    };
+    let mut places = start.ancestors().flat_map(|it| [it.join(".git"), it.to_owned()]);
+    Vec::from_iter(places.find(|it| it.join("objects").is_dir() && it.join("refs").is_dir()))
 }

@@ -5,6 +5,7 @@
 
 use super::attempt::{Attempt, AttemptOutcome};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Status, Weight, Wording};
+use super::leftovers::report_old_locks;
 use super::names::examine_clone_names;
 use super::settings::{examine_repository, report_silenced};
 use super::sharing::examine_sharing;
@@ -26,6 +27,7 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
     let mut findings = Findings::default();
     // The hooks work in a shallow clone too. Only certifying needs the whole history.
     examine_repository(repo, Weight::Advised, &mut findings)?;
+    report_old_locks(repo, &mut findings)?;
     let pinned = repo
         .config(LEDGER_KEY)?
         .and_then(|text| text.parse::<EntryId>().ok());

@@ -1,14 +1,12 @@
 //! Finds files that other programs or killed pushes have left in a repository, and says how to remove
 //! them.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::findings::{Findings, Weight, Wording};
-use crate::interrupt::running;
 use crate::quote::shell_path;
-use crate::repo::{Repo, RepoError, list_directory};
+use crate::repo::{Damage, Repo, RepoError, git_processes_in, list_directory, locks_in};
 use crate::wording::{duration, with_commas};
 
 /// The most files that a finding names. The next examination names the rest.
@@ -25,6 +23,37 @@ const ABANDONED: Duration = Duration::from_secs(60);
 struct Leftover {
     path: PathBuf,
     age: Duration,
+}
+
+impl Leftover {
+    fn at(path: PathBuf) -> Self {
+        // A file that has just gone, or that claims a later time, counts as new.
+        let modified = path.metadata().and_then(|metadata| metadata.modified());
+        let age = modified.ok().and_then(|time| time.elapsed().ok());
+        Self {
+            path,
+            age: age.unwrap_or_default(),
+        }
+    }
+}
+
+/// Reports a file that is cut off. Adds nothing otherwise, because the search is not complete.
+pub(super) fn report_damage(repo: &Repo, findings: &mut Findings) {
+    if let Some(damage) = Damage::find(repo.git_dir()) {
+        findings.missing("damage", &damage.to_string(), &damage.cure);
+    }
+}
+
+/// Reports old locks in a clone. Other worktrees may hold younger ones.
+pub(super) fn report_old_locks(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
+    for lock in locks_in(repo.git_dir())?.into_iter().map(Leftover::at) {
+        if lock.age >= LONGER_THAN_A_PUSH {
+            let found = format!("{} is {} old", lock.path.display(), duration(lock.age.as_secs()));
+            let mend = format!("if no git command is running: {}", removal(&[lock.path]));
+            findings.missing("left-locks", &found, &mend);
+        }
+    }
+    Ok(())
 }
 
 /// Examines whether there are files among the refs that are no refs. Git stops at each of them.
@@ -54,7 +83,7 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     report(
         "left-locks",
         Weight::Needed,
-        locks_in(git_dir),
+        locks_in(git_dir).map(|locks| locks.into_iter().map(Leftover::at).collect()),
         git_processes.as_deref(),
         wording,
         findings,
@@ -73,13 +102,6 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     );
 }
 
-fn locks_in(git_dir: &Path) -> Result<Vec<Leftover>, RepoError> {
-    let mut locks = locks_below(&git_dir.join("refs"))?;
-    locks.extend(matching(git_dir, is_lock)?);
-    locks.extend(matching(&git_dir.join("reftable"), is_lock)?);
-    Ok(locks)
-}
-
 fn unused_files_in(git_dir: &Path) -> Result<Vec<Leftover>, RepoError> {
     let mut files = matching(&git_dir.join("quorum"), is_our_temporary_file)?;
     // The next push removes them. They only stay where nobody pushes.
@@ -90,10 +112,6 @@ fn unused_files_in(git_dir: &Path) -> Result<Vec<Leftover>, RepoError> {
         it.starts_with("tmp_")
     })?);
     Ok(files)
-}
-
-fn is_lock(name: &str) -> bool {
-    name.ends_with(".lock")
 }
 
 /// Whether this directory is where Git keeps the objects of a push until it accepts the push.
@@ -167,55 +185,15 @@ fn removal(paths: &[PathBuf]) -> String {
     format!("rm -r {}", words.join(" "))
 }
 
-fn locks_below(directory: &Path) -> Result<Vec<Leftover>, RepoError> {
-    let mut found = matching(directory, is_lock)?;
-    for entry in list_directory(directory)? {
-        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            found.extend(locks_below(&entry.path())?);
-        }
-    }
-    Ok(found)
-}
-
 /// Returns what a directory holds under names that `is_wanted` accepts.
 fn matching(directory: &Path, is_wanted: fn(&str) -> bool) -> Result<Vec<Leftover>, RepoError> {
     let mut found = Vec::new();
     for entry in list_directory(directory)? {
-        if !is_wanted(&entry.file_name().to_string_lossy()) {
-            continue;
+        if is_wanted(&entry.file_name().to_string_lossy()) {
+            found.push(Leftover::at(entry.path()));
         }
-        // A file that has just gone, or that claims a later time, counts as new.
-        let modified = entry.metadata().and_then(|metadata| metadata.modified());
-        let age = modified.ok().and_then(|time| time.elapsed().ok());
-        found.push(Leftover {
-            path: entry.path(),
-            age: age.unwrap_or_default(),
-        });
     }
     Ok(found)
-}
-
-/// Returns the git processes that work in a git directory, without those that run this examination.
-///
-/// Git goes to that directory when it receives a push. Processes of other users are not seen, and
-/// whoever examines a server does it as the user that receives pushes. Returns `None` if the system
-/// does not show processes as files.
-fn git_processes_in(git_dir: &Path) -> Option<Vec<u32>> {
-    if !Path::new("/proc/self/cwd").exists() {
-        return None;
-    }
-    let git_dir = git_dir.canonicalize().ok()?;
-    let mut others = running();
-    let mut own = std::process::id();
-    while let Some(index) = others.iter().position(|it| it.id == own) {
-        own = others.remove(index).parent;
-    }
-    others.retain(|process| {
-        // A process that cannot be read has ended, or belongs to another user.
-        let directory = fs::read_link(format!("/proc/{}/cwd", process.id));
-        process.name.starts_with("git") && directory.is_ok_and(|it| it.starts_with(&git_dir))
-    });
-    Some(others.iter().map(|process| process.id).collect())
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use super::single_hook::{INSTALL, LoneHook, examine_script, lone_script, try_wit
 use super::targets::{targets, throw_away};
 use crate::audit::{Backing, Holder, Location, audit_ref, set_back_from};
 use crate::charter::{Charter, RefName};
+use crate::gate::pre_receive::asks_about_all_refs;
 use crate::gate::settings::LEDGER_KEY;
 use crate::gate::{freeing_command, held_branches, is_ledger_name, is_protected};
 use crate::id::{EntryId, Oid};
@@ -128,10 +129,7 @@ fn examine_hook(
         wording,
         mend,
     );
-    let asks = repo
-        .config_all("receive.procReceiveRefs")?
-        .iter()
-        .any(|value| value == "refs");
+    let asks = asks_about_all_refs(repo)?;
     let wording = Wording {
         holds: "Git asks the gate about every ref",
         missing: "Git is not set to ask the gate about every ref (receive.procReceiveRefs)",

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use super::findings::{Findings, Weight, Wording};
-use super::leftovers::examine_stray_files;
+use super::leftovers::{examine_stray_files, report_damage};
 use crate::install::ForeignHooks;
 use crate::repo::{Repo, RepoError};
 
@@ -18,6 +18,7 @@ pub(super) fn examine_repository(
     findings: &mut Findings,
 ) -> Result<(), RepoError> {
     // Git stops at such a file in most attempts that follow.
+    report_damage(repo, findings);
     examine_stray_files(repo, findings);
     let partial = repo.is_partial()?;
     let whole = !repo.is_shallow() && !partial;

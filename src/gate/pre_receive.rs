@@ -17,8 +17,8 @@ use super::refusal::{Refusal, unreadable};
 use super::ruling::Ruling;
 use super::scene::Scene;
 use super::server_state::{ServerState, check_repository, links_among};
-use super::settings::FOUNDED_KEY;
-use crate::repo::Repo;
+use super::settings::{FOUNDED_KEY, REFS_KEY};
+use crate::repo::{Repo, RepoError};
 use crate::store::Trust;
 
 /// Judges a push before its objects leave quarantine. Returns messages for the pusher if no ref of
@@ -34,6 +34,11 @@ pub fn judge_early(server: &ServerRepository, push: &Push) -> Result<(), Vec<Str
         return Err(messages::refusals(push, &rulings));
     }
     Ok(())
+}
+
+/// Returns whether Git asks `proc-receive` about every ref.
+pub(crate) fn asks_about_all_refs(repo: &Repo) -> Result<bool, RepoError> {
+    Ok(repo.config_all(REFS_KEY)?.iter().any(|it| it == "refs"))
 }
 
 /// Returns the rulings that a push would get now. Takes no lock and moves nothing.
@@ -55,6 +60,15 @@ fn foresee(server: &ServerRepository, push: &Push) -> Result<Vec<Ruling>, Refusa
         }
         None => (judge_without_genesis(push, ledger, &links), None),
     };
+    // Without the setting, Git would move the refused refs of this push along with the others.
+    if rulings.iter().any(Ruling::is_refusal)
+        && !rulings.iter().all(Ruling::is_refusal)
+        && !asks_about_all_refs(&repo).map_err(unreadable)?
+    {
+        let reason = format!("the server's file config has lost the setting {REFS_KEY}");
+        let refusal = Refusal::unavailable(reason, "the server's operator must install the gate");
+        return Err(refusal.then_on_server("git quorum install --server"));
+    }
     if let Some(receiver) = server.receiver
         && !rulings.iter().all(Ruling::is_refusal)
         && let Ok(opened) = repo.opened()

@@ -208,10 +208,10 @@ impl Refusal {
 pub(super) fn unreadable(error: RepoError) -> Refusal {
     let rule = "the gate accepts nothing that it cannot check; the server's operator must";
     let help = match error.remedy() {
-        Some(remedy) => format!("{rule} act: {remedy}"),
+        Some(remedy) => format!("{rule} act: {}", naming_git_dir(&remedy, ".".as_ref())),
         None => format!("{rule} look into it"),
     };
-    Refusal::unavailable(error.to_string(), help)
+    Refusal::unavailable(error.to_string(), help).then_on_server("git quorum doctor")
 }
 
 impl fmt::Display for Refusal {

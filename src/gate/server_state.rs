@@ -397,6 +397,7 @@ fn load_ledger(
     match load_from_tips(repo, ledger, here.below(refs.prefix()), trust) {
         Ok(loaded) => return Ok(Some(loaded)),
         Err(LoadError::NoLedger) => {}
+        Err(LoadError::Repo(error)) => return Err(unreadable(error)),
         Err(error @ LoadError::UpgradeNeeded(_)) => return Err(upgrade_needed(&error)),
         Err(error) => {
             let help = "the server's operator must look into it";

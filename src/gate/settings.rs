@@ -11,3 +11,5 @@ pub const MAX_PUSH_KEY: &str = "quorum.maxPush";
 pub const FOUNDED_KEY: &str = "quorum.founded";
 /// How many seconds a push waits for the push before it.
 pub const PATIENCE_KEY: &str = "quorum.gatePatience";
+/// The setting that says for which refs Git asks `proc-receive`.
+pub(crate) const REFS_KEY: &str = "receive.procReceiveRefs";

@@ -29,6 +29,7 @@ pub(crate) use foreign_hooks::ForeignHooks;
 pub use forge::Forge;
 pub use manner::Manner;
 pub use script::lost_program;
+pub(crate) use server::incomplete_gate_file;
 pub use server::{
     GateForm, InstalledServer, ServerOptions, install_gate, install_server, uninstall_server,
 };

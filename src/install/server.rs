@@ -17,7 +17,8 @@ use super::layout::InstallLayout;
 use super::single_hook::{SingleHook, remove_from_forge};
 use super::uninstall::{self, Uninstalled};
 use super::{relay, script};
-use crate::gate::settings::{AUTO_LAND_KEY, FOUNDED_KEY, LEDGER_KEY};
+use crate::gate::pre_receive::asks_about_all_refs;
+use crate::gate::settings::{AUTO_LAND_KEY, FOUNDED_KEY, LEDGER_KEY, REFS_KEY};
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
 use crate::repo::{FileKind, HOOKS_PATH, Repo, RepoError, is_executable};
@@ -28,8 +29,6 @@ const HOOKS: [(&str, &str); 2] = [
     ("proc-receive", include_str!("../../hooks/proc-receive")),
     ("pre-receive", include_str!("../../hooks/pre-receive")),
 ];
-/// The setting that says for which refs Git asks `proc-receive`.
-const REFS_KEY: &str = "receive.procReceiveRefs";
 
 /// What to install on a server.
 #[derive(Debug, Clone)]
@@ -204,6 +203,22 @@ pub fn install_server(
     })
 }
 
+/// Returns a file of an installed gate that is missing or has lost its end.
+pub(crate) fn incomplete_gate_file(repo: &Repo) -> Result<Option<PathBuf>, RepoError> {
+    let layout = InstallLayout::of(repo)?;
+    if !asks_about_all_refs(repo)? {
+        return Ok(Some(layout.config()));
+    }
+    for (event, template) in HOOKS {
+        let hook = HookFile::new(&layout, event).hook();
+        let last_line = template.lines().last().unwrap_or_default();
+        if !std::fs::read_to_string(&hook).is_ok_and(|text| text.contains(last_line)) {
+            return Ok(Some(hook));
+        }
+    }
+    Ok(None)
+}
+
 /// Removes the server gate. After that protected refs move like all others.
 pub fn uninstall_server(repo: &Repo) -> Result<Uninstalled, InstallError> {
     if !repo.is_bare() {
@@ -260,8 +275,7 @@ impl Installation<'_> {
         if options.auto_land {
             self.set(AUTO_LAND_KEY, "true")?;
         }
-        let asked_about = self.repo.config_all(REFS_KEY)?;
-        if !asked_about.iter().any(|value| value == "refs") {
+        if !asks_about_all_refs(self.repo)? {
             // Other values stay, because Git asks about refs that any of them names.
             self.remember(REFS_KEY, "refs")?;
             self.repo.add_config(REFS_KEY, "refs")?;

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::damage::Damage;
 use super::process::cause::reports_failed_write;
 use super::process::git::{self, GitError};
 use super::text::clean_text;
@@ -133,6 +134,22 @@ pub enum RepoError {
     },
 }
 
+/// The source of a [`RepoError::Io`] about a damaged file.
+#[derive(Debug, thiserror::Error)]
+#[error("it is cut off or damaged")]
+struct CutOff {
+    cure: String,
+}
+
+impl From<Damage> for RepoError {
+    fn from(Damage { file, cure }: Damage) -> Self {
+        Self::Io {
+            path: file,
+            source: io::Error::new(io::ErrorKind::InvalidData, CutOff { cure }),
+        }
+    }
+}
+
 impl RepoError {
     /// Returns what the user can do next. Returns `None` if the error itself says all there is to
     /// say.
@@ -166,7 +183,7 @@ impl RepoError {
             Self::TooLarge { .. } => "split the change".to_owned(),
             Self::Name { .. } => "choose another name".to_owned(),
             Self::Ambiguous { .. } => "write the full name of the ref, or the whole id".to_owned(),
-            Self::Io { .. } => return None,
+            Self::Io { source, .. } => source.get_ref()?.downcast_ref::<CutOff>()?.cure.clone(),
             Self::Settings { path, .. } => format!(
                 "if no other git command is running, remove {}.lock",
                 path.display()

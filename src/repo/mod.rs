@@ -10,11 +10,13 @@
 mod branches;
 mod caller;
 mod clone_lock;
+mod damage;
 mod directory;
 mod discover;
 mod error;
 mod hook_repository;
 mod hosting;
+mod left_locks;
 pub mod objects;
 mod process;
 pub mod refs;
@@ -35,6 +37,8 @@ mod work_tree;
 mod working_trees;
 
 pub(crate) use clone_lock::CloneLock;
+pub(crate) use damage::Damage;
+pub(crate) use left_locks::{git_processes_in, locks_in, remove_stale_locks};
 pub(crate) use directory::{is_same_directory, list_directory};
 pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};

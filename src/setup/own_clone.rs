@@ -9,7 +9,7 @@ use crate::client::file::create_private_directory;
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::EntryId;
-use crate::repo::{Repo, remove_all};
+use crate::repo::{Damage, Repo, remove_all};
 use crate::service::panel::Report;
 use crate::service::state::PanelHome;
 
@@ -34,8 +34,9 @@ pub(super) fn ensure(
         .and_then(|clone| Session::open(clone, site.context));
     if let Ok(session) = session
         && session.ledger() == ledger
+        && Damage::find(session.repo.git_dir()).is_none()
         // Reading all objects takes long, so it needs a reason.
-        && ((last_record(panel)?.failures.is_empty() && !session.repo.has_empty_object())
+        && (last_record(panel)?.failures.is_empty()
             || session.repo.passes_fsck()?)
     {
         return configure(site, panel, &session.repo);

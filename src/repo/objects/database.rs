@@ -11,7 +11,7 @@ use git2::{ErrorCode, ObjectType, Odb, Repository};
 use crate::fault;
 use crate::id::{ObjectFormat, Oid};
 use crate::repo::process::git::parse_oid;
-use crate::repo::{Repo, RepoError};
+use crate::repo::{Damage, Repo, RepoError};
 
 /// The largest number of bytes of an object that is read into memory as a whole.
 pub const MAX_BYTES: u64 = if cfg!(test) { 1 << 20 } else { 1 << 26 };
@@ -46,6 +46,7 @@ pub struct Objects {
     reader: OnceLock<Odb<'static>>,
     writer: OnceLock<Option<Mutex<Repository>>>,
     has_empty_tree: OnceLock<()>,
+    damaged_pack: OnceLock<Option<Damage>>,
     pub(super) remembers_digests: bool,
 }
 
@@ -97,6 +98,7 @@ impl Objects {
             reader: reader(repo)?.into(),
             writer: OnceLock::new(),
             has_empty_tree: OnceLock::new(),
+            damaged_pack: OnceLock::new(),
             remembers_digests: false,
         })
     }
@@ -259,10 +261,25 @@ impl Objects {
             Err(error) if error.code() != ErrorCode::NotFound => find(&reader(&self.repo)?, id),
             _ => first,
         };
-        match result {
-            Ok(found) => Ok(Some(found)),
-            Err(error) if error.code() == ErrorCode::NotFound => Ok(None),
-            Err(error) => Err(database(&format!("{action} {oid}"), &error)),
+        let error = match result {
+            Ok(found) => return Ok(Some(found)),
+            Err(error) => error,
+        };
+        let git_dir = self.repo.git_dir();
+        let is_missing = error.code() == ErrorCode::NotFound;
+        let damage = if is_missing {
+            // libgit2 skips a damaged pack without a word.
+            self.damaged_pack.get_or_init(|| Damage::in_packs(git_dir)).clone()
+        } else {
+            Damage::of_object(git_dir, oid)
+        };
+        match damage {
+            Some(damage) => Err(RepoError::Database {
+                action: format!("{action} {oid}"),
+                message: format!("{damage}, so restore it from another clone"),
+            }),
+            None if is_missing => Ok(None),
+            None => Err(database(&format!("{action} {oid}"), &error)),
         }
     }
 }

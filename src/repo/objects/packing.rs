@@ -1,8 +1,8 @@
 //! Packs the loose objects of a repository.
 
-use std::fs;
 use std::path::Path;
 
+use crate::repo::damage::loose_objects;
 use crate::repo::{Repo, RepoError};
 
 impl Repo {
@@ -10,11 +10,6 @@ impl Repo {
     pub(crate) fn passes_fsck(&self) -> Result<bool, RepoError> {
         let command = self.git("fsck").args(["--no-dangling", "--no-progress"]);
         Ok(command.output()?.status.success())
-    }
-
-    /// Returns whether a loose object is an empty file, as after a power cut.
-    pub(crate) fn has_empty_object(&self) -> bool {
-        loose_objects(self.git_dir()).any(|file| file.metadata().is_ok_and(|it| it.len() == 0))
     }
 
     /// Packs the objects in a git directory, if it has more than `most` loose ones. Git gets the
@@ -33,12 +28,6 @@ impl Repo {
             .run()?;
         Ok(())
     }
-}
-
-fn loose_objects(git_dir: &Path) -> impl Iterator<Item = fs::DirEntry> {
-    // Most of the 256 directories do not exist, and a file may be packed meanwhile.
-    let directories = (0..=u8::MAX).map(|byte| git_dir.join(format!("objects/{byte:02x}")));
-    directories.flat_map(fs::read_dir).flatten().flatten()
 }
 
 #[cfg(test)]

@@ -118,6 +118,9 @@ impl Reading {
             Err(error) if is_gone(&error) => return Some(()),
             Err(_) => return None,
         };
+        if !bytes.is_empty() && !bytes.ends_with(b"\n") {
+            return None;
+        }
         for line in bytes.split(|byte| *byte == b'\n') {
             // Skips comments, and the lines that give the target of a tag.
             if let [] | [b'#' | b'^', ..] = line {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::id::Oid;
 use crate::repo::process::git::{self, parse_oid};
-use crate::repo::{Repo, RepoError};
+use crate::repo::{Damage, Repo, RepoError};
 
 /// The largest number of refs that git is asked for by name. To look up more, all refs are listed.
 const BY_NAME: usize = 100;
@@ -22,7 +22,8 @@ impl Repo {
     /// Lists the refs with the given names, and the refs below them. Lists all refs if no name is
     /// given.
     ///
-    /// Leaves out broken refs, as git does, and refs whose name is not UTF-8.
+    /// Leaves out broken refs, as git does, and refs whose name is not UTF-8. Fails if the file of a
+    /// ref is cut off.
     pub fn list(&self, prefixes: &[&str]) -> Result<BTreeMap<String, Oid>, RepoError> {
         let refs = self.list_values(prefixes)?.into_iter();
         Ok(refs.map(|(name, value)| (name, value.oid)).collect())
@@ -83,6 +84,15 @@ impl Repo {
         let format = "--format=%(objectname) %(refname) %(symref)";
         let command = self.git("for-each-ref").args([format, "--"]);
         let output = command.args(prefixes).run()?;
+        // Git only warns of such damage, or says nothing, and the refs would seem not to exist.
+        let warnings = output.message();
+        let damage = warnings
+            .lines()
+            .filter_map(|line| line.strip_prefix("warning: ignoring broken ref "))
+            .find_map(|name| Damage::of_ref(self.git_dir(), name));
+        if let Some(damage) = damage.or_else(|| Damage::in_tables(self.git_dir())) {
+            return Err(damage.into());
+        }
         let lines = output.stdout.split(|b| *b == b'\n');
         let text = lines.filter_map(|line| std::str::from_utf8(line).ok());
         text.filter(|line| !line.is_empty())

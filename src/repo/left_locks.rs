@@ -1,0 +1,83 @@
+//! Finds the lock files that a killed Git has left.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::{RepoError, list_directory};
+use crate::fault;
+use crate::interrupt::running;
+
+/// The age at which a lock is stale, unless a git process may hold it.
+const STALE_AFTER: Duration = Duration::from_secs(20);
+
+/// Returns the locks of refs and settings in a git directory, whether or not somebody holds them.
+pub(crate) fn locks_in(git_dir: &Path) -> Result<Vec<PathBuf>, RepoError> {
+    let refs = git_dir.join("refs");
+    let mut directories = vec![git_dir.to_owned(), git_dir.join("reftable")];
+    let mut locks = Vec::new();
+    while let Some(directory) = directories.pop() {
+        for entry in list_directory(&directory)? {
+            let path = entry.path();
+            if path.extension().is_some_and(|it| it == "lock") {
+                locks.push(path);
+            } else if path.starts_with(&refs) && entry.file_type().is_ok_and(|it| it.is_dir()) {
+                directories.push(path);
+            }
+        }
+    }
+    Ok(locks)
+}
+
+/// Removes the stale locks of a repository without linked worktrees, which no person uses.
+pub(crate) fn remove_stale_locks(git_dir: &Path) -> Result<(), RepoError> {
+    let top = match git_dir.parent() {
+        Some(parent) if git_dir.ends_with(".git") => parent,
+        _ => git_dir,
+    };
+    for lock in locks_in(git_dir)? {
+        // The second look at the age comes last, because a new lock may have taken the name.
+        if is_old(&lock) && git_processes_in(top).is_none_or(|it| it.is_empty()) && is_old(&lock) {
+            match fs::remove_file(&lock) {
+                Ok(()) => tracing::info!(?lock, "removed a stale lock"),
+                Err(error) if error.kind() == ErrorKind::NotFound => {}
+                Err(error) => return Err(RepoError::io(&lock)(error)),
+            }
+        }
+    }
+    Ok(())
+}
+
+fn is_old(lock: &Path) -> bool {
+    let Ok(modified) = lock.metadata().and_then(|it| it.modified()) else {
+        return false;
+    };
+    // After a power cut, the clock may be behind.
+    let age = modified.elapsed().unwrap_or_else(|ahead| ahead.duration());
+    age >= fault::deadline(STALE_AFTER)
+}
+
+/// Returns the git processes that work in a directory, without those that have started this one.
+///
+/// Git goes to the git directory when it receives a push. Processes of other users are not seen, and
+/// whoever examines a server does it as the user that receives pushes. Returns `None` if the system
+/// does not show processes as files.
+pub(crate) fn git_processes_in(top: &Path) -> Option<Vec<u32>> {
+    if !Path::new("/proc/self/cwd").exists() {
+        return None;
+    }
+    let top = top.canonicalize().ok()?;
+    let mut others = running();
+    let mut own = std::process::id();
+    while let Some(index) = others.iter().position(|it| it.id == own) {
+        own = others.remove(index).parent;
+    }
+    others.retain(|process| {
+        // A process that cannot be read has ended, or belongs to another user.
+        let directory = fs::read_link(format!("/proc/{}/cwd", process.id));
+        process.name.starts_with("git") && directory.is_ok_and(|it| it.starts_with(&top))
+    });
+    Some(others.iter().map(|process| process.id).collect())
+}
+
