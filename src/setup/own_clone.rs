@@ -10,7 +10,7 @@ use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::EntryId;
 use crate::repo::{Damage, Repo, remove_all};
-use crate::service::panel::Report;
+use crate::service::panel::{Report, unlock_repositories};
 use crate::service::state::PanelHome;
 
 /// The settings that the clone of a panel takes from the user's clone.
@@ -28,6 +28,7 @@ pub(super) fn ensure(
         // A backup of files drops this directory while it is empty. Git needs it.
         create_private_directory(&panel.repository().join("refs"))?;
     }
+    unlock_repositories(panel)?;
     // Without a whole `.git`, Git finds any repository above the directory.
     let session = site
         .open(&path)

@@ -20,7 +20,7 @@ use crate::service::panel::proof::{Bench, Proof};
 use crate::service::panel::report::{Report, context_of_panel, request_in};
 use crate::service::panel::settings::Settings;
 use crate::service::panel::{
-    Link, LoopEnd, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers,
+    Link, LoopEnd, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers, unlock_repositories,
 };
 use crate::service::restore::ensure_may_sign;
 use crate::service::state::signed::{SignedSettings, unsigned};
@@ -161,6 +161,7 @@ impl Keeper<'_> {
         };
         let mut settings = Settings::parse(signed.text(), &self.file, &self.serve.host)?;
         settings.name.clone_from(&self.name);
+        unlock_repositories(&self.home())?;
         self.prove(&signed, &settings, report)?;
         if self.home().is_untried() {
             report.failure = None;

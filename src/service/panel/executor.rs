@@ -18,6 +18,7 @@ use super::settings::Settings;
 use super::survey::{Sources, Survey, date, main_branch};
 use super::team_settings::TeamDuties;
 use super::testers::Testers;
+use super::watchdog::Watchdog;
 use crate::client::note::Note;
 use crate::client::runtime::events::{Event, EventKind, Moment};
 use crate::client::runtime::jobs::Job;
@@ -83,6 +84,7 @@ pub(crate) struct Panel<'a> {
     copied: BTreeSet<Oid>,
     /// The changes whose turns were announced.
     holders: BTreeSet<EntryId>,
+    watchdog: Watchdog,
     opened: Instant,
     is_interrupted: fn() -> bool,
     /// Exports the main branch for the reviewers, while no change waits for that.
@@ -165,6 +167,7 @@ impl<'a> Panel<'a> {
             publisher,
             copied: BTreeSet::new(),
             holders: BTreeSet::new(),
+            watchdog: Watchdog::default(),
             opened: Instant::now(),
             is_interrupted: request.is_interrupted,
             _first_export: first_export,
@@ -202,6 +205,10 @@ impl<'a> Panel<'a> {
                 stamps = self.observer.stamps();
                 let tick = self.observer.tick(&mut ticker)?;
                 next_sync = self.opened.elapsed() + until_next_sync(&tick, polling);
+                if self.observer.session.is_fetch_incomplete() {
+                    ticker.wake();
+                    next_sync = next_sync.min(self.opened.elapsed() + RETRY);
+                }
                 has_synced = !tick.is_skipped;
                 self.publisher.publish(link, tick.events);
             }
@@ -240,6 +247,8 @@ impl<'a> Panel<'a> {
             if !errors.is_empty() {
                 pause = pause.min(RETRY);
             }
+            let clone = &self.observer.session.repo;
+            pause = pause.min(self.watchdog.inspect_if_due(&self.settings.directory, clone));
             errors.extend(self.directory.keep_up(&self.observer.session).err());
             self.record_round(link, &ticker, failed_step, &errors);
             if let Some(ready) = ready.take() {
@@ -256,6 +265,7 @@ impl<'a> Panel<'a> {
                     {
                         forge.driver.poll_soon();
                     }
+                    self.watchdog.note_push();
                     ticker.wake();
                     next_sync = Duration::ZERO;
                 }
@@ -276,14 +286,16 @@ impl<'a> Panel<'a> {
         let reviewers = &self.directory.health().reviewers;
         let mut readiness = assess(&session.loaded.tally, reviewers, self.driver());
         let of_ticks = ticker.failures().chain(self.members.failures());
-        let mut failures = BTreeSet::from_iter(of_ticks.map(str::to_owned).chain(failed_step));
-        for failure in &failures {
-            readiness.fail(failure.clone());
-        }
-        // The other failures may concern only one change.
-        failures.extend(errors.iter().map(|it| it.message.clone()));
+        let mut blocking = BTreeSet::from_iter(of_ticks.map(str::to_owned).chain(failed_step));
+        // The other failures may concern only one change, or pass by themselves.
+        let mut failures = BTreeSet::from_iter(errors.iter().map(|it| it.message.clone()));
         let unfetched = session.notes.iter().filter_map(Note::why_not_fetched);
         failures.extend(unfetched.map(str::to_owned));
+        blocking.extend(self.watchdog.record_round(&failures));
+        for failure in &blocking {
+            readiness.fail(failure.clone());
+        }
+        failures.extend(blocking);
         self.directory.record_round(failures, readiness.clone());
         // Ticks have published their failures themselves.
         self.publisher.publish_failures(link, errors);

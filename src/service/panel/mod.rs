@@ -40,6 +40,7 @@ mod test_run;
 mod testers;
 mod waiters;
 mod warm_run;
+mod watchdog;
 
 pub(crate) use by_hand::{ByHand, review_by_program};
 pub(crate) use executor::{LoopEnd, Panel, Polling};
@@ -52,3 +53,4 @@ pub(crate) use queue::{Wake, Waker};
 pub(crate) use report::{Report, TriedNow, context_of_panel};
 pub(crate) use runner::{Link, PanelEvent, PanelNews, Runner, Serve, Wakers};
 pub(crate) use serve::serve;
+pub(crate) use watchdog::unlock_repositories;

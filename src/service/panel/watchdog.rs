@@ -1,0 +1,100 @@
+//! Notices that a panel makes no progress (`ledger-spec/machines.md`, "Health"), and keeps its own
+//! repositories usable.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant, SystemTime};
+
+use crate::client::Result;
+use crate::install::incomplete_gate_file;
+use crate::repo::{Damage, Repo, remove_stale_locks};
+use crate::service::state::PanelHome;
+use crate::{fault, quote};
+
+/// How long rounds may fail before the panel counts as failing.
+const GRACE: Duration = Duration::from_secs(25);
+
+/// The time between two inspections. A push that fails on damage never reaches the panel, so an idle
+/// panel inspects too.
+const INTERVAL: Duration = Duration::from_secs(15);
+
+#[derive(Default)]
+pub(super) struct Watchdog {
+    /// Since when something has failed in every round.
+    failing_since: Option<Instant>,
+    inspected: Option<Instant>,
+    /// What the last inspection has found.
+    problem: Option<String>,
+    /// The times of the gate's files when the settings were in order. `None` to read them again.
+    settings_read: Option<[Option<SystemTime>; 3]>,
+}
+
+impl Watchdog {
+    /// Makes the next inspection read the settings, in which the user may have defined a new hook.
+    /// That starts processes, which an idle panel avoids.
+    pub fn note_push(&mut self) {
+        self.settings_read = None;
+    }
+
+    /// Inspects the panel's own repositories if that is due. Returns the time until the next call.
+    pub fn inspect_if_due(&mut self, directory: &Path, clone: &Repo) -> Duration {
+        let interval = fault::deadline(INTERVAL);
+        if let Some(left) = self.inspected.and_then(|it| interval.checked_sub(it.elapsed())) {
+            return left;
+        }
+        let found = self.inspect(&PanelHome(directory.to_owned()), clone);
+        self.problem = found.unwrap_or_else(|error| Some(error.message));
+        self.inspected = Some(Instant::now());
+        interval
+    }
+
+    /// Records the failures of a round. Returns those that last, and what the inspection has found.
+    pub fn record_round(&mut self, failures: &BTreeSet<String>) -> BTreeSet<String> {
+        let mut lasting = BTreeSet::from_iter(self.problem.clone());
+        if failures.is_empty() {
+            self.failing_since = None;
+            return lasting;
+        }
+        let since = self.failing_since.get_or_insert_with(Instant::now);
+        if since.elapsed() >= fault::deadline(GRACE) {
+            lasting.extend(failures.iter().cloned());
+        }
+        lasting
+    }
+
+    fn inspect(&mut self, panel: &PanelHome, clone: &Repo) -> Result<Option<String>> {
+        unlock_repositories(panel)?;
+        let gate_files = ["config", "hooks/pre-receive", "hooks/proc-receive"];
+        // A missing file has no time, which is a change too.
+        let times = gate_files.map(|it| panel.repository().join(it).metadata().ok()?.modified().ok());
+        for git_dir in own_git_dirs(panel) {
+            let is_gate = git_dir == panel.repository();
+            if let Some(damage) = Damage::find(&git_dir) {
+                let cure = if is_gate { &damage.cure } else { "run: git quorum start" };
+                return Ok(Some(format!("{damage}; {cure}")));
+            }
+            if self.settings_read == Some(times) {
+                continue;
+            }
+            let repo = clone.open_other(&git_dir)?;
+            if is_gate && let Some(file) = incomplete_gate_file(&repo)? {
+                return Ok(Some(format!("{} is incomplete; run: git quorum start", quote::path(file))));
+            }
+            repo.disable_configured_hooks()?;
+        }
+        self.settings_read = Some(times);
+        Ok(None)
+    }
+}
+
+/// Removes stale locks from the repositories that only this panel uses.
+pub(crate) fn unlock_repositories(panel: &PanelHome) -> Result<()> {
+    Ok(own_git_dirs(panel).iter().try_for_each(|it| remove_stale_locks(it))?)
+}
+
+/// The clone of a panel that `serve` runs from a file is the user's.
+fn own_git_dirs(panel: &PanelHome) -> Vec<PathBuf> {
+    let mut git_dirs = vec![panel.repository(), panel.clone_directory().join(".git")];
+    git_dirs.retain(|it| panel.service().is_some() && it.exists());
+    git_dirs
+}
