@@ -45,7 +45,7 @@ fn example_of(word: String) -> String {
 
 /// Fails unless the program understands a command line that begins with `git quorum`.
 pub fn assert_accepted(line: &str) {
-    let line = &line.replace(" ...", " --as a --key k --protect main");
+    let line = &line.replace("git --git-dir=. ", "git ").replace(" ...", " --as a --key k --protect main");
     let words = shell_words(line).into_iter().map(example_of);
     let words: Vec<_> = words.collect();
     assert_eq!(words[..2], ["git", "quorum"], "{line}");
@@ -64,6 +64,7 @@ pub fn assert_accepted(line: &str) {
 
 /// The commands of this program in a text.
 pub fn commands_in(text: &str) -> Vec<String> {
+    let text = &text.replace("git --git-dir=. ", "git ");
     let starts = text.match_indices("git quorum ").map(|(at, _)| at);
     let command = |at: usize| {
         let rest = &text[at..];

@@ -198,6 +198,8 @@ fn matching(directory: &Path, is_wanted: fn(&str) -> bool) -> Result<Vec<Leftove
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::doctor::Status;
     use crate::repo::testing::Sandbox;

@@ -89,9 +89,6 @@ pub fn install_clone(repo: &Repo, options: &CloneOptions) -> Result<InstalledClo
     if is_first_install && repo.fetch_runs_hook_for_each_ref().unwrap_or(false) {
         notes.push(MANY_REFS.to_owned());
     }
-    if active::is_used_by_jj(repo) {
-        notes.push(active::JJ_RUNS_NO_HOOKS.to_owned());
-    }
     let mut changes = Vec::new();
     let made = apply_plan(&plan, &patterns, &mut changes).and_then(|()| check_hooks_run(&plan));
     if let Err(error) = made {

@@ -15,14 +15,14 @@ const STALE_AFTER: Duration = Duration::from_secs(20);
 /// Returns the locks of refs and settings in a git directory, whether or not somebody holds them.
 pub(crate) fn locks_in(git_dir: &Path) -> Result<Vec<PathBuf>, RepoError> {
     let refs = git_dir.join("refs");
-    let mut directories = vec![git_dir.to_owned(), git_dir.join("reftable")];
+    let mut directories = vec![git_dir.to_owned(), git_dir.join("reftable"), refs.clone()];
     let mut locks = Vec::new();
     while let Some(directory) = directories.pop() {
         for entry in list_directory(&directory)? {
             let path = entry.path();
             if path.extension().is_some_and(|it| it == "lock") {
                 locks.push(path);
-            } else if path.starts_with(&refs) && entry.file_type().is_ok_and(|it| it.is_dir()) {
+            } else if directory.starts_with(&refs) && entry.file_type().is_ok_and(|it| it.is_dir()) {
                 directories.push(path);
             }
         }

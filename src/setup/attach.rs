@@ -14,7 +14,7 @@ use crate::client::error::path_setting;
 use crate::client::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY};
 use crate::client::session::service::{AUTHORS, PANEL_KEY, follow_landing};
 use crate::client::session::{MEMBER_KEY, REMOTE_KEY, pinned_ledger};
-use crate::client::setup::install::{Install, Uninstall, install, uninstall};
+use crate::client::setup::install::{Install, Uninstall, install, note_on_jj, uninstall};
 use crate::client::setup::switch_ledger::{Succeed, succeed};
 use crate::client::{Error, Note, Result, parse_name};
 use crate::id::EntryId;
@@ -188,6 +188,7 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
             quote::line(&error.message)
         )));
     }
+    notes.extend(note_on_jj(repo));
     repo.unset_config(DRAFT_KEY)?;
     Ok(notes)
 }

@@ -215,7 +215,7 @@ mod tests {
         let all = table::walk(Command::TABLE);
         let examples = all.iter().flat_map(|command| command.row.examples);
         for (line, _) in examples.chain(help::EXAMPLES) {
-            if line.starts_with("git quorum") {
+            if line.starts_with("git quorum") || line.starts_with("git --git-dir") {
                 command_lines::assert_accepted(line);
             }
         }

@@ -72,6 +72,7 @@ pub fn install(repo: &Repo, request: &Install) -> Result<Answer<Installed>> {
             if options.remote.is_none() && !repo.remotes()?.is_empty() {
                 notes.push(Note::NoRemoteForLanes);
             }
+            notes.extend(note_on_jj(repo));
             Ok(Answer::yes(Installed::Clone(installed)).notes(notes))
         }
         Install::Server {
@@ -137,6 +138,11 @@ fn partial_server(server: &Repo) -> Error {
     };
     error.code = Code::Incomplete;
     error
+}
+
+/// Warns a user of Jujutsu that the hooks do not cover it.
+pub(crate) fn note_on_jj(repo: &Repo) -> Option<Note> {
+    install::is_used_by_jj(repo).then(|| Note::Install(install::JJ_RUNS_NO_HOOKS.to_owned()))
 }
 
 /// Says what the gate changes for the server's own hooks.
