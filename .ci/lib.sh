@@ -5,7 +5,7 @@ cache=${QUORUM_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/git-quorum-ci}
 mkdir -p "$cache"
 
 export CARGO_TERM_COLOR=never CARGO_INCREMENTAL=0
-export GIT_QUORUM_NEWER_GIT=$cache/git/inst/bin
+export GIT_QUORUM_NEWER_GIT=$cache/git/bin
 export GIT_QUORUM_ECOSYSTEMS=$cache/ecosystems
 export GIT_QUORUM_GITEA=$cache/gitea/bin/gitea
 export GIT_QUORUM_MANAGERS=$cache/managers
@@ -34,6 +34,11 @@ run_tests() {
     local skipped=(on_demand::)
     mapfile -t -O 1 skipped < <(tests_for_newer_kernel)
     cargo test "${everything[@]}" --no-fail-fast "$@" --include-ignored "${skipped[@]/#/--skip=}"
+}
+
+# with_git_3 COMMAND...: runs a command whose git has the defaults of Git 3.0.
+with_git_3() {
+    PATH=$cache/git/git3:$PATH "$@"
 }
 
 # step TITLE: prints how long the last step took, and begins the next one.

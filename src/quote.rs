@@ -144,8 +144,24 @@ pub fn shell_path(path: &Path) -> String {
 
 /// The commands that advice can ask for in a bare repository. All others belong in a clone.
 const SERVER_COMMANDS: [&str; 18] = [
-    "config", "fetch --unshallow", "fsck", "gc", "repack", "replace", "symbolic-ref", "update-ref",
-    "quorum audit", "quorum doctor", "quorum faults", "quorum install", "quorum log", "quorum show", "quorum status", "quorum uninstall", "quorum verify", "quorum why",
+    "config",
+    "fetch --unshallow",
+    "fsck",
+    "gc",
+    "repack",
+    "replace",
+    "symbolic-ref",
+    "update-ref",
+    "quorum audit",
+    "quorum doctor",
+    "quorum faults",
+    "quorum install",
+    "quorum log",
+    "quorum show",
+    "quorum status",
+    "quorum uninstall",
+    "quorum verify",
+    "quorum why",
 ];
 
 /// Makes the commands in a piece of advice name their bare repository, as Git 3.0 demands.

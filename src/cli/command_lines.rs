@@ -45,7 +45,9 @@ fn example_of(word: String) -> String {
 
 /// Fails unless the program understands a command line that begins with `git quorum`.
 pub fn assert_accepted(line: &str) {
-    let line = &line.replace("git --git-dir=. ", "git ").replace(" ...", " --as a --key k --protect main");
+    let line = &line
+        .replace("git --git-dir=. ", "git ")
+        .replace(" ...", " --as a --key k --protect main");
     let words = shell_words(line).into_iter().map(example_of);
     let words: Vec<_> = words.collect();
     assert_eq!(words[..2], ["git", "quorum"], "{line}");

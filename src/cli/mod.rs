@@ -169,7 +169,9 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
             Err(error) => Err(Failure::of_code(Code::Usage, error.to_string())),
         },
     });
-    let mut answer = answer.map_err(repository_advice::explain_damage).map_err(sandbox::with_advice);
+    let mut answer = answer
+        .map_err(repository_advice::explain_damage)
+        .map_err(sandbox::with_advice);
     repository_advice::name_repository(&mut answer, args);
     match news {
         Some(scope) => design_news::add(answer, scope),

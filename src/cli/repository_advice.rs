@@ -19,7 +19,10 @@ pub(super) fn name_repository(answer: &mut CommandResult, args: &[OsString]) {
         let Some(git) = advice.strip_suffix(" quorum ...") else {
             return advice.to_owned();
         };
-        let words = args.iter().skip(1).map(|it| shell_word(&it.to_string_lossy()));
+        let words = args
+            .iter()
+            .skip(1)
+            .map(|it| shell_word(&it.to_string_lossy()));
         format!("{git} quorum {}", Vec::from_iter(words).join(" "))
     });
 }
@@ -44,7 +47,10 @@ pub(super) fn explain_damage(failure: Failure) -> Failure {
 /// Returns the git directories of the command, also if Git no longer recognises them.
 fn git_dirs() -> Vec<PathBuf> {
     if let Some(repo) = shell::opened_repo() {
-        let mut both = vec![repo.git_dir().to_owned(), repo.worktree_git_dir().to_owned()];
+        let mut both = vec![
+            repo.git_dir().to_owned(),
+            repo.worktree_git_dir().to_owned(),
+        ];
         both.dedup();
         return both;
     }
@@ -52,6 +58,8 @@ fn git_dirs() -> Vec<PathBuf> {
     let Ok(start) = std::fs::canonicalize(named) else {
         return Vec::new();
     };
-    let mut places = start.ancestors().flat_map(|it| [it.join(".git"), it.to_owned()]);
+    let mut places = start
+        .ancestors()
+        .flat_map(|it| [it.join(".git"), it.to_owned()]);
     Vec::from_iter(places.find(|it| it.join("objects").is_dir() && it.join("refs").is_dir()))
 }

@@ -15,7 +15,9 @@ use crate::charter::Charter;
 use crate::gate::is_protected;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::{EntryId, Oid};
-use crate::install::{ForeignHooks, JJ_RUNS_NO_HOOKS, is_installed, is_used_by_jj, lacking_refspecs, why_not_run};
+use crate::install::{
+    ForeignHooks, JJ_RUNS_NO_HOOKS, is_installed, is_used_by_jj, lacking_refspecs, why_not_run,
+};
 use crate::quote::shell_word;
 use crate::repo::{RefEdit, RefError, Repo, RepoError, TransportError};
 use crate::store::{Loaded, find_ledgers, load_with_incoming};
@@ -45,7 +47,13 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
     report_silenced(&ForeignHooks::of(repo)?, INSTALL, &mut findings);
     examine_installation(repo, &mut findings);
     if is_used_by_jj(repo) {
-        findings.add("jj", Weight::Advised, Status::Missing, JJ_RUNS_NO_HOOKS.to_owned(), "");
+        findings.add(
+            "jj",
+            Weight::Advised,
+            Status::Missing,
+            JJ_RUNS_NO_HOOKS.to_owned(),
+            "",
+        );
     }
     if let Some(ledger) = pinned {
         examine_ledger(repo, ledger, remote, &mut findings)?;

@@ -48,7 +48,11 @@ pub(super) fn report_damage(repo: &Repo, findings: &mut Findings) {
 pub(super) fn report_old_locks(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
     for lock in locks_in(repo.git_dir())?.into_iter().map(Leftover::at) {
         if lock.age >= LONGER_THAN_A_PUSH {
-            let found = format!("{} is {} old", lock.path.display(), duration(lock.age.as_secs()));
+            let found = format!(
+                "{} is {} old",
+                lock.path.display(),
+                duration(lock.age.as_secs())
+            );
             let mend = format!("if no git command is running: {}", removal(&[lock.path]));
             findings.missing("left-locks", &found, &mend);
         }

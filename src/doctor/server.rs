@@ -194,9 +194,11 @@ fn examine_ledger(
     let lone = match &single {
         Some(gate) if !gate.shadow => lone_script(repo, gate, findings),
         // The server's own hook runs first, and could refuse an attempt before the gate sees it.
-        None if foreign.pre_receive_is_taken => {
-            LoneHook::copy(self.repo, &repo.git_dir().join("hooks/proc-receive"), "proc-receive")
-        }
+        None if foreign.pre_receive_is_taken => LoneHook::copy(
+            repo,
+            &repo.git_dir().join("hooks/proc-receive"),
+            "proc-receive",
+        ),
         _ => None,
     };
     let receive_pack = lone.as_ref().map(LoneHook::receive_pack);
@@ -409,7 +411,7 @@ impl ServerTests<'_> {
     fn try_proc_receive_alone(&self, target: &str, findings: &mut Findings) {
         let check = "proc-receive-alone";
         let hook = self.repo.git_dir().join("hooks").join("proc-receive");
-        let Some(lone) = LoneHook::copy(&hook, "proc-receive") else {
+        let Some(lone) = LoneHook::copy(self.repo, &hook, "proc-receive") else {
             let why = "proc-receive could not be copied, so it was not tested alone";
             let mend = "run git quorum install --server; the directory that TMPDIR names must be \
                         writable, and its path must be plain text";

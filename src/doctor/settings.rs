@@ -72,7 +72,10 @@ pub(super) fn examine_repository(
         holds: "the repository borrows no objects from another one",
         missing: "the repository borrows objects from another repository, which may lose them",
     };
-    let mend = &format!("git repack -a -d && rm {}", crate::quote::shell_path(&alternates));
+    let mend = &format!(
+        "git repack -a -d && rm {}",
+        crate::quote::shell_path(&alternates)
+    );
     findings.want("no-alternates", !borrowed, wording, mend);
     Ok(())
 }

@@ -21,7 +21,7 @@ use crate::gate::pre_receive::asks_about_all_refs;
 use crate::gate::settings::{AUTO_LAND_KEY, FOUNDED_KEY, LEDGER_KEY, REFS_KEY};
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
-use crate::repo::{FileKind, HOOKS_PATH, Repo, RepoError, is_executable};
+use crate::repo::{FileKind, HOOK_EVENTS, HOOKS_PATH, Repo, RepoError, is_executable};
 use crate::store::{LoadError, Trust, find_ledgers, load};
 
 /// The hooks of the server gate, with their scripts.
@@ -400,7 +400,7 @@ fn check_hooks_path(repo: &Repo, layout: &InstallLayout) -> Result<bool, Install
 
 /// Whether a directory holds an executable hook that is not ours.
 fn has_hooks(folder: &Path) -> bool {
-    let events = relay::EVENTS.iter().chain(&relay::SENSITIVE_EVENTS);
+    let events = HOOK_EVENTS.iter().chain(&relay::SENSITIVE_EVENTS);
     events
         .map(|event| folder.join(event))
         .any(|path| is_executable(&path) && !script::is_ours(&path))

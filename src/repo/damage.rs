@@ -50,7 +50,10 @@ impl Damage {
         if fs::read(&head).is_ok_and(|it| !it.starts_with(b"ref: refs/") && !is_id(&it)) {
             let has_tables = git_dir.join("reftable").exists();
             let branch = if has_tables { ".invalid" } else { "BRANCH" };
-            let cure = format!("write it again: echo 'ref: refs/heads/{branch}' >{}", shell_path(&head));
+            let cure = format!(
+                "write it again: echo 'ref: refs/heads/{branch}' >{}",
+                shell_path(&head)
+            );
             return Some(Self { file: head, cure });
         }
         let config = git_dir.join("config");
@@ -77,7 +80,8 @@ impl Damage {
         let file = git_dir.join(name);
         let bytes = fs::read(&file).ok()?;
         let is_part = bytes.iter().all(|it| it.is_ascii_hexdigit() || *it == 0);
-        let is_ignored = name.ends_with(".lock") || name.contains("/.") || name.contains(char::is_control);
+        let is_ignored =
+            name.ends_with(".lock") || name.contains("/.") || name.contains(char::is_control);
         if !is_part || is_id(&bytes) || is_ignored {
             return None;
         }
@@ -85,7 +89,9 @@ impl Damage {
         let cure = if name.starts_with("refs/quorum/") || name.starts_with("refs/remotes/") {
             format!("remove it, and the next sync of a member restores the ref: rm {path}")
         } else {
-            format!("look up its commit in the reflog or in another clone, then: echo COMMIT >{path}")
+            format!(
+                "look up its commit in the reflog or in another clone, then: echo COMMIT >{path}"
+            )
         };
         Some(Self { file, cure })
     }
@@ -99,7 +105,9 @@ impl Damage {
         }
         let mut tables = names.lines().map(|name| list.with_file_name(name));
         let cut = tables.find(|table| {
-            let lacks_footer = |size| tail(table, size).is_ok_and(|it| it.len() < size || !it.starts_with(b"REFT"));
+            let lacks_footer = |size| {
+                tail(table, size).is_ok_and(|it| it.len() < size || !it.starts_with(b"REFT"))
+            };
             lacks_footer(68) && lacks_footer(72)
         });
         cut.map(Self::needing_backup)
@@ -109,7 +117,8 @@ impl Damage {
     pub(super) fn in_packs(git_dir: &Path) -> Option<Self> {
         let files = fs::read_dir(git_dir.join("objects/pack")).ok()?.flatten();
         let index = files.map(|it| it.path()).find(|path| {
-            path.extension().is_some_and(|it| it == "idx") && matches!(fits_its_pack(path), Ok(false))
+            path.extension().is_some_and(|it| it == "idx")
+                && matches!(fits_its_pack(path), Ok(false))
         })?;
         let pack = index.with_extension("pack");
         // Git names a pack after its checksum.
@@ -129,7 +138,12 @@ impl Damage {
     fn in_loose_objects(git_dir: &Path) -> Option<Self> {
         let mut files = Vec::from_iter(loose_objects(git_dir));
         // Git writes new objects to other names first.
-        files.retain(|it| it.file_name().as_encoded_bytes().iter().all(u8::is_ascii_hexdigit));
+        files.retain(|it| {
+            it.file_name()
+                .as_encoded_bytes()
+                .iter()
+                .all(u8::is_ascii_hexdigit)
+        });
         files.sort_by_cached_key(|it| Reverse(it.metadata().and_then(|it| it.modified()).ok()));
         let started = Instant::now();
         let mut in_time = files.iter().take_while(|_| started.elapsed() < SEARCH_TIME);

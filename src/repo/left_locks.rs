@@ -22,7 +22,8 @@ pub(crate) fn locks_in(git_dir: &Path) -> Result<Vec<PathBuf>, RepoError> {
             let path = entry.path();
             if path.extension().is_some_and(|it| it == "lock") {
                 locks.push(path);
-            } else if directory.starts_with(&refs) && entry.file_type().is_ok_and(|it| it.is_dir()) {
+            } else if directory.starts_with(&refs) && entry.file_type().is_ok_and(|it| it.is_dir())
+            {
                 directories.push(path);
             }
         }
@@ -80,4 +81,3 @@ pub(crate) fn git_processes_in(top: &Path) -> Option<Vec<u32>> {
     });
     Some(others.iter().map(|process| process.id).collect())
 }
-

@@ -38,12 +38,12 @@ mod working_trees;
 
 pub(crate) use clone_lock::CloneLock;
 pub(crate) use damage::Damage;
-pub(crate) use left_locks::{git_processes_in, locks_in, remove_stale_locks};
 pub(crate) use directory::{is_same_directory, list_directory};
 pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
 pub(crate) use hosting::{GitService, HttpCall};
+pub(crate) use left_locks::{git_processes_in, locks_in, remove_stale_locks};
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};
 pub use objects::blobs::PieceSink;

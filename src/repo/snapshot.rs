@@ -155,7 +155,8 @@ impl Repo {
 
     /// Returns a command that keeps its index, and all else that it writes, in `private`.
     fn git_aside(&self, name: &'static str, private: &Path) -> Result<GitCommand, RepoError> {
-        Ok(self.git(name)
+        Ok(self
+            .git(name)
             .env("GIT_INDEX_FILE", private.join("index"))
             // Otherwise Git refreshes the index of each submodule.
             .env("GIT_OPTIONAL_LOCKS", "0")

@@ -22,7 +22,12 @@ pub(crate) struct Sandbox {
 impl Sandbox {
     pub fn new() -> Self {
         let dir = TempDir::with_prefix_in("git-quorum-", temp_root()).unwrap();
-        std::fs::write(dir.path().join("gitconfig"), "").unwrap();
+        // Tests run plain git inside bare repositories, which Git 3.0 refuses by default.
+        std::fs::write(
+            dir.path().join("gitconfig"),
+            "[safe]\nbareRepository = all\n",
+        )
+        .unwrap();
         std::fs::create_dir(dir.path().join("home")).unwrap();
         let mut env = Environment::scrubbed(std::env::vars_os());
         for (name, value) in isolation(dir.path()) {

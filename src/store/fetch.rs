@@ -41,7 +41,9 @@ impl<'a> PatientFetch<'a> {
         };
         let stops_all_refs = matches!(
             &error,
-            TransportError::Other(RepoError::Git(GitError::StrayFile { .. } | GitError::Locked { .. }))
+            TransportError::Other(RepoError::Git(
+                GitError::StrayFile { .. } | GitError::Locked { .. }
+            ))
         );
         if stops_all_refs || error.needs_backoff() {
             return Err(error);

@@ -423,7 +423,7 @@ fn git_takes(file: &str) -> bool {
     let directory = TestDir::on_disk();
     let run = |args: &[&str]| {
         let mut git = Command::new("git");
-        git.env_remove("GIT_DIR")
+        git.env("GIT_DIR", ".")
             .env("GIT_CONFIG_GLOBAL", "/dev/null")
             .env("GIT_CONFIG_NOSYSTEM", "1");
         git.current_dir(directory.path())
@@ -433,7 +433,7 @@ fn git_takes(file: &str) -> bool {
             .status
             .success()
     };
-    assert!(run(&["init", "-q", "--bare"]));
+    assert!(run(&["init", "-q", "--bare", "--object-format=sha1"]));
     let path = spec().join("vectors/proofs").join(file);
     run(&[
         "fetch",
@@ -476,7 +476,7 @@ fn the_program_makes_proofs_with_the_refs_and_commits_of_the_vectors() {
         assert!(
             Command::new("git")
                 .env_remove("GIT_DIR")
-                .args(["init", "-q", "--bare"])
+                .args(["init", "-q", "--bare", "--object-format=sha1"])
                 .arg(directory.path())
                 .status()
                 .unwrap()

@@ -60,6 +60,7 @@ impl Stock {
             .current_dir(home)
             .env("HOME", home)
             .env("GIT_CONFIG_NOSYSTEM", "1")
+            .env("GIT_DIR", home)
             .env("TZ", "UTC")
             .env("LC_ALL", "C");
         command

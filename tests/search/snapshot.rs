@@ -39,9 +39,9 @@ impl Place {
 
     fn holding(lab: Lab) -> Place {
         let dir = TestDir::new();
-        std::fs::write(dir.path().join("gitconfig"), "").unwrap();
+        std::fs::write(dir.path().join("gitconfig"), "[safe]\nbareRepository = all\n").unwrap();
         let created = command(dir.path(), "git", dir.path())
-            .args(["init", "-q", "--bare", "r"])
+            .args(["init", "-q", "--bare", "--object-format=sha1", "r"])
             .output()
             .unwrap();
         assert!(created.status.success());
@@ -187,6 +187,7 @@ fn environment(dir: &Path) -> Vec<(std::ffi::OsString, std::ffi::OsString)> {
         ("HOME", dir.into()),
         ("GIT_CONFIG_GLOBAL", dir.join("gitconfig").into()),
         ("GIT_CONFIG_NOSYSTEM", "1".into()),
+        ("GIT_DEFAULT_REF_FORMAT", "files".into()),
         ("GIT_QUORUM_STATE", dir.join("state").into()),
         // `status` prints when it first saw a change wait, and tests compare two runs.
         ("GIT_QUORUM_TIME", "1800000000".into()),

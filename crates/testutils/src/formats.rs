@@ -4,7 +4,7 @@ use std::path::Path;
 
 use git_quorum::id::ObjectFormat;
 
-/// Names other formats than `sha1,files`, for example `sha256` or `sha256,reftable`.
+/// Names other formats than `sha1,files`, for example `sha256,reftable` or `git3`.
 const VARIABLE: &str = "GIT_QUORUM_TEST_FORMATS";
 
 /// How a repository stores its refs.
@@ -21,6 +21,8 @@ pub enum RefFormat {
 pub struct Formats {
     pub objects: ObjectFormat,
     pub refs: RefFormat,
+    /// Whether Git opens a bare repository only by its name.
+    needs_names: bool,
 }
 
 impl Formats {
@@ -28,9 +30,18 @@ impl Formats {
     pub const SHA256_FILES: Formats = Formats::of(ObjectFormat::Sha256, RefFormat::Files);
     pub const SHA1_REFTABLE: Formats = Formats::of(ObjectFormat::Sha1, RefFormat::Reftable);
     pub const SHA256_REFTABLE: Formats = Formats::of(ObjectFormat::Sha256, RefFormat::Reftable);
+    /// The three defaults of Git 3.0.
+    pub const GIT_3: Formats = Formats {
+        needs_names: true,
+        ..Formats::SHA256_REFTABLE
+    };
 
     const fn of(objects: ObjectFormat, refs: RefFormat) -> Formats {
-        Formats { objects, refs }
+        Formats {
+            objects,
+            refs,
+            needs_names: false,
+        }
     }
 
     /// Returns the formats that the environment names.
@@ -42,6 +53,7 @@ impl Formats {
         let mut formats = Formats::SHA1_FILES;
         for name in text.split(',').filter(|name| !name.is_empty()) {
             match name {
+                "git3" => formats = Formats::GIT_3,
                 "sha1" => formats.objects = ObjectFormat::Sha1,
                 "sha256" => formats.objects = ObjectFormat::Sha256,
                 "files" => formats.refs = RefFormat::Files,
@@ -55,6 +67,21 @@ impl Formats {
     /// Returns these formats with refs in files, for a test that writes such files itself.
     pub fn with_files(self) -> Formats {
         Formats::of(self.objects, RefFormat::Files)
+    }
+
+    /// Returns the global settings. Unlike variables, they also reach the repositories of a panel.
+    pub fn settings(self) -> &'static str {
+        if self.needs_names {
+            "[safe]\nbareRepository = explicit\n[init]\ndefaultObjectFormat = sha256\ndefaultRefFormat = reftable\n"
+        } else {
+            "[safe]\nbareRepository = all\n"
+        }
+    }
+
+    /// Returns the variable without which Git would refuse to work in a directory, if there is one.
+    pub fn naming(self, directory: &Path) -> Option<(&'static str, &Path)> {
+        let is_bare = directory.join("HEAD").is_file() && !directory.ends_with(".git");
+        (self.needs_names && is_bare).then_some(("GIT_DIR", directory))
     }
 
     /// Returns the variables with which Git makes new repositories in these formats.

@@ -99,7 +99,8 @@ impl Site {
         // Git's own housekeeping would change the object database during the test.
         std::fs::write(
             dir.path().join("gitconfig"),
-            "[receive]\nautogc = false\n[maintenance]\nauto = false\n",
+            "[receive]\nautogc = false\n[maintenance]\nauto = false\n".to_owned()
+                + formats.settings(),
         )
         .unwrap();
         std::fs::create_dir(dir.path().join("home")).unwrap();
@@ -162,6 +163,7 @@ impl Site {
         command
             .env("PATH", search)
             .envs(self.formats.git_defaults())
+            .envs(self.formats.naming(dir))
             .env("LC_ALL", "C")
             .current_dir(dir);
         command

@@ -98,7 +98,11 @@ impl World {
         // Git would start a process after each commit and push, only to find nothing to tidy up.
         let housekeeping =
             "[gc]\nauto = 0\n[maintenance]\nauto = false\n[receive]\nautogc = false\n";
-        std::fs::write(world.path("gitconfig"), format!("{config}{housekeeping}")).unwrap();
+        std::fs::write(
+            world.path("gitconfig"),
+            [config, housekeeping, formats.settings()].concat(),
+        )
+        .unwrap();
         // Every clone counts the pushes that it tries, and every server counts the pushes that it
         // accepts. These hooks run very often, so they start no further process.
         world.script(
@@ -158,6 +162,7 @@ impl World {
         command
             .env_clear()
             .envs(self.env())
+            .envs(self.formats.naming(dir))
             .current_dir(dir)
             .stdin(Stdio::null());
         command
@@ -464,6 +469,32 @@ impl Seat {
             "{args:?}: what, why, and what next: {envelope}"
         );
         envelope
+    }
+
+    /// Runs a line of the shell in the clone. Commits get the same ids in each clone.
+    pub fn sh(&self, line: &str) -> Run {
+        let mut command = self.world.command("sh", &self.dir);
+        command.env("PATH", self.world.path_with_program());
+        command.args(["-c", line]).envs(self.env.clone());
+        command.env("GIT_QUORUM_STATE", &self.state);
+        command.env("NAME", self.dir.file_name().unwrap());
+        command.env("GIT_SEQUENCE_EDITOR", "true");
+        for name in ["GIT_AUTHOR_DATE", "GIT_COMMITTER_DATE"] {
+            command.env(name, "1700000000 +0000");
+        }
+        let output = command.output().unwrap();
+        Run {
+            code: output.status.code().unwrap(),
+            out: String::from_utf8_lossy(&output.stdout).into_owned(),
+            err: String::from_utf8_lossy(&output.stderr).into_owned(),
+        }
+    }
+
+    /// Runs a line that must succeed, and returns all that it prints.
+    pub fn works(&self, line: &str) -> String {
+        let run = self.sh(line);
+        assert_eq!(run.code, 0, "{line}: {run:?}");
+        run.out + &run.err
     }
 
     pub fn git(&self, args: &[&str]) -> String {

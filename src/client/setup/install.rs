@@ -109,7 +109,10 @@ pub fn install_gate(
     if installed.forge.is_none() && !installed.shadow {
         notes.extend(notes_on_foreign_hooks(server, &installed)?);
     }
-    let doctor = format!("git --git-dir={} quorum doctor", shell_path(server.git_dir()));
+    let doctor = format!(
+        "git --git-dir={} quorum doctor",
+        shell_path(server.git_dir())
+    );
     let next = if form.into.is_some() {
         "give the files to the forge; for GitLab, pipe a tar of custom_hooks to `gitaly hooks set`"
             .to_owned()

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::rule;
 use super::state::{
-    CloneState, Protected, is_from_remote, ledger_remote, read_and_update_list, read_values, tracking, unreadable,
+    CloneState, Protected, is_from_remote, ledger_remote, read_and_update_list, read_values,
+    tracking, unreadable,
 };
 use super::transaction::{NewValue, Update};
 use crate::gate::commands::PushedRef;
@@ -75,7 +76,9 @@ pub(super) fn judge_pull(
     judge: impl FnOnce(&CloneState) -> Result<(), Refusal>,
 ) -> Result<(), Refusal> {
     let panel = ledger_remote(repo)?;
-    let mut refspecs = repo.config_all(&format!("remote.{panel}.fetch")).map_err(unreadable)?;
+    let mut refspecs = repo
+        .config_all(&format!("remote.{panel}.fetch"))
+        .map_err(unreadable)?;
     // A fetch into the branch itself would start this hook again.
     refspecs.retain(|it| it.split_once(':').is_none_or(|(_, to)| is_from_remote(to)));
     let fetched = repo.expecting_quick_listing().fetch(&panel, &refspecs);

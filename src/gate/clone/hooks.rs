@@ -11,8 +11,8 @@ use super::protected_list;
 use super::recovery::{Stopped, is_amend, with_merge_abort, with_proposal, with_way_back};
 use super::rule;
 use super::state::{
-    CloneState, Protected, is_from_remote, ledger_remote, may_be_protected, read_and_update_list, read_values,
-    tracking, unreadable,
+    CloneState, Protected, is_from_remote, ledger_remote, may_be_protected, read_and_update_list,
+    read_values, tracking, unreadable,
 };
 use super::transaction::{NewValue, Update};
 use crate::charter::RefName;
@@ -93,7 +93,11 @@ fn judge_updates(
         return Ok(());
     }
     let state = state?;
-    values.extend(arriving.into_iter().filter(|(name, _)| !protected.covers(name)));
+    values.extend(
+        arriving
+            .into_iter()
+            .filter(|(name, _)| !protected.covers(name)),
+    );
     let stopped = Stopped::of(repo, reflog_action.unwrap_or_default());
     for update in moves {
         let mut judged = judge_update(repo, &state, update, &remote, &values, stopped);

@@ -269,7 +269,9 @@ impl Objects {
         let is_missing = error.code() == ErrorCode::NotFound;
         let damage = if is_missing {
             // libgit2 skips a damaged pack without a word.
-            self.damaged_pack.get_or_init(|| Damage::in_packs(git_dir)).clone()
+            self.damaged_pack
+                .get_or_init(|| Damage::in_packs(git_dir))
+                .clone()
         } else {
             Damage::of_object(git_dir, oid)
         };

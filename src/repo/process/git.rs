@@ -292,13 +292,17 @@ impl GitCommand {
             self.env.set(&variable, value);
             self.config.push(format!("--config-env={key}={variable}"));
         } else {
-            self.config.extend(["-c".to_owned(), format!("{key}={value}")]);
+            self.config
+                .extend(["-c".to_owned(), format!("{key}={value}")]);
         }
         self
     }
 
     /// Adds several settings.
-    pub(in crate::repo) fn configs(mut self, settings: &[(impl AsRef<str>, impl AsRef<str>)]) -> Self {
+    pub(in crate::repo) fn configs(
+        mut self,
+        settings: &[(impl AsRef<str>, impl AsRef<str>)],
+    ) -> Self {
         for (key, value) in settings {
             self = self.config(key.as_ref(), value.as_ref());
         }

@@ -203,8 +203,7 @@ impl ReusedFolder {
     }
 
     fn git(&self, name: &'static str) -> GitCommand {
-        GitCommand::new(&self.repo.env, &self.files, name)
-            .configs(&self.no_hooks)
+        GitCommand::new(&self.repo.env, &self.files, name).configs(&self.no_hooks)
     }
 
     /// Makes a repository that borrows the objects and has the tags, for `git describe` in builds.

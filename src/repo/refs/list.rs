@@ -61,8 +61,18 @@ impl Repo {
             None => self.ask_for_values(prefixes)?,
         };
         for (name, &oid) in self.pending_refs.iter() {
-            if prefixes.is_empty() || prefixes.iter().any(|it| matches_prefix(name.as_bytes(), it)) {
-                listed.insert(name.clone(), RefValue { oid, symbolic: None });
+            if prefixes.is_empty()
+                || prefixes
+                    .iter()
+                    .any(|it| matches_prefix(name.as_bytes(), it))
+            {
+                listed.insert(
+                    name.clone(),
+                    RefValue {
+                        oid,
+                        symbolic: None,
+                    },
+                );
             }
         }
         Ok(listed)

@@ -157,7 +157,9 @@ impl Repo {
         for pause in PAUSES {
             let started = Instant::now();
             match self.attempt(edits, &input) {
-                Err(RefError::Locked { .. }) if started.elapsed() < LONG_ATTEMPT => self.pause(pause),
+                Err(RefError::Locked { .. }) if started.elapsed() < LONG_ATTEMPT => {
+                    self.pause(pause)
+                }
                 result => return result,
             }
         }

@@ -15,7 +15,9 @@ use crate::repo::process::cause::{
 };
 use crate::repo::process::git::{self, GitCommand, GitError, Output, parse_oid};
 use crate::repo::text::quoted_lines;
-use crate::repo::{PushReport, RefPush, Repo, RepoError, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, TransportError};
+use crate::repo::{
+    PushReport, RefPush, Repo, RepoError, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, TransportError,
+};
 
 impl Repo {
     /// Lists the refs of a remote that match one of the patterns, or all refs if there is no
@@ -79,7 +81,10 @@ impl Repo {
         self.check_listener(remote)?;
         let timeout = self.config(TABLE_TIMEOUT_KEY)?;
         let command = fetch_options(self.git("fetch"))
-            .config(TABLE_TIMEOUT_KEY, timeout.as_deref().unwrap_or(TABLE_TIMEOUT))
+            .config(
+                TABLE_TIMEOUT_KEY,
+                timeout.as_deref().unwrap_or(TABLE_TIMEOUT),
+            )
             .limited(self.time_limit(remote)?)
             .watched(&self.watcher)
             .args(["--stdin", "--", checked(remote)?]);

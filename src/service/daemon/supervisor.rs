@@ -20,7 +20,8 @@ use crate::service::panel::proof::{Bench, Proof};
 use crate::service::panel::report::{Report, context_of_panel, request_in};
 use crate::service::panel::settings::Settings;
 use crate::service::panel::{
-    Link, LoopEnd, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers, unlock_repositories,
+    Link, LoopEnd, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers,
+    unlock_repositories,
 };
 use crate::service::restore::ensure_may_sign;
 use crate::service::state::signed::{SignedSettings, unsigned};

@@ -248,7 +248,10 @@ impl<'a> Panel<'a> {
                 pause = pause.min(RETRY);
             }
             let clone = &self.observer.session.repo;
-            pause = pause.min(self.watchdog.inspect_if_due(&self.settings.directory, clone));
+            pause = pause.min(
+                self.watchdog
+                    .inspect_if_due(&self.settings.directory, clone),
+            );
             errors.extend(self.directory.keep_up(&self.observer.session).err());
             self.record_round(link, &ticker, failed_step, &errors);
             if let Some(ready) = ready.take() {

@@ -39,7 +39,10 @@ impl Watchdog {
     /// Inspects the panel's own repositories if that is due. Returns the time until the next call.
     pub fn inspect_if_due(&mut self, directory: &Path, clone: &Repo) -> Duration {
         let interval = fault::deadline(INTERVAL);
-        if let Some(left) = self.inspected.and_then(|it| interval.checked_sub(it.elapsed())) {
+        if let Some(left) = self
+            .inspected
+            .and_then(|it| interval.checked_sub(it.elapsed()))
+        {
             return left;
         }
         let found = self.inspect(&PanelHome(directory.to_owned()), clone);
@@ -66,11 +69,16 @@ impl Watchdog {
         unlock_repositories(panel)?;
         let gate_files = ["config", "hooks/pre-receive", "hooks/proc-receive"];
         // A missing file has no time, which is a change too.
-        let times = gate_files.map(|it| panel.repository().join(it).metadata().ok()?.modified().ok());
+        let times =
+            gate_files.map(|it| panel.repository().join(it).metadata().ok()?.modified().ok());
         for git_dir in own_git_dirs(panel) {
             let is_gate = git_dir == panel.repository();
             if let Some(damage) = Damage::find(&git_dir) {
-                let cure = if is_gate { &damage.cure } else { "run: git quorum start" };
+                let cure = if is_gate {
+                    &damage.cure
+                } else {
+                    "run: git quorum start"
+                };
                 return Ok(Some(format!("{damage}; {cure}")));
             }
             if self.settings_read == Some(times) {
@@ -78,7 +86,10 @@ impl Watchdog {
             }
             let repo = clone.open_other(&git_dir)?;
             if is_gate && let Some(file) = incomplete_gate_file(&repo)? {
-                return Ok(Some(format!("{} is incomplete; run: git quorum start", quote::path(file))));
+                return Ok(Some(format!(
+                    "{} is incomplete; run: git quorum start",
+                    quote::path(file)
+                )));
             }
             repo.disable_configured_hooks()?;
         }
@@ -89,7 +100,9 @@ impl Watchdog {
 
 /// Removes stale locks from the repositories that only this panel uses.
 pub(crate) fn unlock_repositories(panel: &PanelHome) -> Result<()> {
-    Ok(own_git_dirs(panel).iter().try_for_each(|it| remove_stale_locks(it))?)
+    Ok(own_git_dirs(panel)
+        .iter()
+        .try_for_each(|it| remove_stale_locks(it))?)
 }
 
 /// The clone of a panel that `serve` runs from a file is the user's.

@@ -29,7 +29,7 @@ impl Shelf {
         let bare = dir.path().join("r");
         let init = Command::new("git")
             .env_remove("GIT_DIR")
-            .args(["init", "-q", "--bare"])
+            .args(["init", "-q", "--bare", "--object-format=sha1"])
             .arg(&bare)
             .status();
         assert!(init.unwrap().success());

@@ -2,5 +2,6 @@
 #![cfg(unix)]
 
 mod managers;
+mod other_tools;
 mod paths;
 mod plain;

@@ -108,7 +108,7 @@ fn the_doctor_says_that_it_did_not_test_the_server(git: &Git) {
     assert!(run.out.starts_with(verdict), "{run:?}");
     assert!(
         run.out
-            .ends_with("next: on the server, run: git quorum doctor\n"),
+            .ends_with("next: in the server's repository, run: git --git-dir=. quorum doctor\n"),
         "{run:?}"
     );
 

@@ -851,17 +851,15 @@ fn the_gate_leaves_ordinary_branches_alone() {
     if !cfg!(target_os = "macos") {
         use std::os::unix::ffi::OsStrExt as _;
         let spec = [format!("{second}:refs/heads/").as_bytes(), b"\xff"].concat();
-        let mut push = std::process::Command::new("git");
-        push.current_dir(site.desk())
-            .arg("push")
+        let mut push = site.git_command(&site.desk());
+        push.arg("push")
             .arg(site.server())
             .arg(std::ffi::OsStr::from_bytes(&spec));
         assert!(push.output().unwrap().status.success());
         let deletion = std::ffi::OsStr::from_bytes(b":refs/heads/\xff");
-        let mut push = std::process::Command::new("git");
+        let mut push = site.git_command(&site.desk());
         assert!(
-            push.current_dir(site.desk())
-                .arg("push")
+            push.arg("push")
                 .arg(site.server())
                 .arg(deletion)
                 .output()

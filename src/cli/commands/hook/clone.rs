@@ -6,7 +6,8 @@ use crate::cli::hints::Hint;
 use crate::cli::{CommandResult, Failure, Reply};
 use crate::client::{Code, has_service};
 use crate::gate::clone::{
-    PushTarget, StrangeLine, judge_merge, judge_push, judge_transaction, prepare_judgement, pushes, updates,
+    PushTarget, StrangeLine, judge_merge, judge_push, judge_transaction, prepare_judgement, pushes,
+    updates,
 };
 use crate::gate::{NextCommand, Refusal};
 use crate::repo::Repo;

@@ -1,8 +1,6 @@
 //! All commands show the same health of a panel, also if its files are damaged.
 
 use std::fs;
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
 
 use serde_json::Value;
 use testutils::fixtures::dashboard::client::{Dashboard, text};
@@ -110,16 +108,6 @@ fn a_frozen_and_a_dead_service_are_shown_as_such() {
     );
 }
 
-/// Returns the status code of `GET /healthz`.
-fn healthz(solo: &Solo) -> String {
-    let host = format!("127.0.0.1:{}", solo.address()["port"]);
-    let mut stream = TcpStream::connect(&host).unwrap();
-    write!(stream, "GET /healthz HTTP/1.0\r\nHost: {host}\r\n\r\n").unwrap();
-    let mut response = String::new();
-    stream.read_to_string(&mut response).unwrap();
-    response.split(' ').nth(1).unwrap().to_owned()
-}
-
 #[test]
 fn a_failed_login_and_a_failed_panel_reach_every_kind_of_monitor() {
     let solo = Solo::unstarted();
@@ -133,10 +121,10 @@ fn a_failed_login_and_a_failed_panel_reach_every_kind_of_monitor() {
             let mut events = lines.lines().flat_map(serde_json::from_str::<Value>);
             events.any(|it| it["event"] == event && it["health"]["status"] == "failing")
         });
-        assert_eq!(healthz(&solo), "503");
+        assert_eq!(solo.healthz(), "503");
         assert_eq!(solo.app.run(&["doctor"]).code, 7);
     };
-    assert_eq!(healthz(&solo), "200");
+    assert_eq!(solo.healthz(), "200");
 
     fs::write(solo.panel().join("homes/a/before"), "exit 77").unwrap();
     solo.write("code", "fine\n");

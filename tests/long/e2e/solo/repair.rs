@@ -213,12 +213,8 @@ fn what_a_crash_or_a_restore_has_left_is_named_or_repaired() {
         "cd '{}' && git pack-refs --all && find refs -type d -empty -delete",
         home.display()
     ));
-    solo.app.run(&["start"]);
-    solo.write("two", "fine\n");
-    solo.app.ok(&["propose", "-m", "Work"]);
-    solo.wait(|| solo.app.ok(&["status"])["panel"]["failures"] != json!([]));
     solo.app.ok(&["start"]);
-    solo.wait(|| solo.has("two"));
+    solo.lands("two");
 
     fs::write(solo.panel().join("repo.git/refs/heads/main.lock"), "").unwrap();
     solo.write("three", "fine\n");
