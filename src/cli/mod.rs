@@ -170,6 +170,7 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
         },
     });
     let mut answer = answer
+        .map_err(repository_advice::explain_broken_hooks)
         .map_err(repository_advice::explain_damage)
         .map_err(sandbox::with_advice);
     repository_advice::name_repository(&mut answer, args);

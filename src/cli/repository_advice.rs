@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use super::output::reword_next;
 use super::{CommandResult, Exit, Failure, shell};
 use crate::client::Code;
+use crate::install::why_not_run;
 use crate::quote::shell_word;
 use crate::repo::Damage;
 
@@ -58,8 +59,29 @@ fn git_dirs() -> Vec<PathBuf> {
     let Ok(start) = std::fs::canonicalize(named) else {
         return Vec::new();
     };
-    let mut places = start
-        .ancestors()
-        .flat_map(|it| [it.join(".git"), it.to_owned()]);
-    Vec::from_iter(places.find(|it| it.join("objects").is_dir() && it.join("refs").is_dir()))
+    for directory in start.ancestors() {
+        let dot_git = directory.join(".git");
+        if let Ok(link) = std::fs::read_to_string(&dot_git) {
+            let named = link.trim_end().strip_prefix("gitdir: ");
+            return Vec::from_iter(named.map(|it| directory.join(it)));
+        }
+        for place in [dot_git, directory.to_owned()] {
+            if place.join("objects").is_dir() && place.join("refs").is_dir() {
+                return vec![place];
+            }
+        }
+    }
+    Vec::new()
+}
+
+/// Says so if Git has refused an update while our hooks are broken, as in a clone that has moved.
+pub(super) fn explain_broken_hooks(failure: Failure) -> Failure {
+    if failure.code == Code::RefRefused.as_str()
+        && let Some(Ok(Some(why))) = shell::opened_repo().map(why_not_run)
+    {
+        return failure.hint(format!(
+            "{why}; install the hooks again: git quorum install"
+        ));
+    }
+    failure
 }

@@ -256,6 +256,10 @@ fn fix_for_error(error: &(dyn std::error::Error + 'static)) -> Option<&'static s
 /// The same for what Git or a hook printed.
 fn fix_for_output(output: &str) -> Option<&'static str> {
     let known = [
+        (
+            ".lock exists",
+            "if no git command is running, remove that lock file",
+        ),
         ("dubious ownership", RUN_AS_RECEIVER),
         (
             "bad object refs/",

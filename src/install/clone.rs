@@ -320,7 +320,7 @@ fn place_in_ours(
 ) -> Result<PathBuf, InstallError> {
     let hook = HookFile::in_ours(&plan.layout, event);
     let (from, to) = (hook.hook(), plan.earlier.join(event));
-    if !hook.is_foreign() {
+    if !hook.is_foreign() || hook.is_emptied() {
         return Ok(from);
     }
     if plan.earlier == plan.layout.own_hooks()

@@ -75,6 +75,11 @@ impl HookFile {
         !matches!(look(&self.hook()), HookKind::Nothing | HookKind::Ours)
     }
 
+    /// Whether the file is empty, as one of our scripts may be after a crash.
+    pub fn is_emptied(&self) -> bool {
+        self.hook().metadata().is_ok_and(|it| it.len() == 0)
+    }
+
     /// Whether somebody else's hook, if there is one, can run after ours under its own name. Under
     /// another name, a hook that chooses its checks by its name would accept everything.
     pub fn can_be_chained(&self) -> bool {

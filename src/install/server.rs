@@ -170,8 +170,7 @@ pub fn install_server(
     let override_path = check_hooks_path(repo, &layout)?;
     // Git speaks a protocol with `proc-receive`, so no other one can run after ours.
     let file = HookFile::new(&layout, "proc-receive");
-    let is_emptied = file.hook().metadata().is_ok_and(|it| it.len() == 0);
-    if file.is_foreign() && !is_emptied {
+    if file.is_foreign() && !file.is_emptied() {
         return Err(InstallError::ForeignHook(file.hook()));
     }
     let ledger = choose_ledger(repo, options.ledger)?;

@@ -1,16 +1,51 @@
-//! Finds the lock files that a killed Git has left.
+//! Finds the lock files that a killed Git has left, and says how long to wait for a lock.
 
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::{RepoError, list_directory};
-use crate::fault;
+use super::{Repo, RepoError, list_directory};
 use crate::interrupt::running;
+
+/// The setting that says how long Git waits for the one lock of all refs in tables.
+pub(crate) const TABLE_TIMEOUT_KEY: &str = "reftable.lockTimeout";
+/// Our value for it, in milliseconds. Git's 100 are too few when hooks run under that lock.
+pub(crate) const TABLE_TIMEOUT: &str = "5000";
+
+/// The age at which a lock is not worth another wait. Callers retry at several levels, so their waits
+/// would add up.
+const OVERDUE_AFTER: Duration = Duration::from_secs(5);
 
 /// The age at which a lock is stale, unless a git process may hold it.
 const STALE_AFTER: Duration = Duration::from_secs(20);
+
+impl Repo {
+    /// Returns the settings with which Git does not wait for an overdue lock of many refs. A timeout
+    /// that the user has chosen stays.
+    pub(super) fn lock_timeouts(&self) -> Result<Vec<(&str, &str)>, RepoError> {
+        let mut settings = Vec::new();
+        for (lock, key, usual) in [
+            (
+                "reftable/tables.list.lock",
+                TABLE_TIMEOUT_KEY,
+                TABLE_TIMEOUT,
+            ),
+            ("packed-refs.lock", "core.packedRefsTimeout", "1000"),
+        ] {
+            if is_overdue(&self.git_dir().join(lock))
+                && self.config(key)?.is_none_or(|it| it == usual)
+            {
+                settings.push((key, "0"));
+            }
+        }
+        Ok(settings)
+    }
+}
+
+pub(super) fn is_overdue(lock: &Path) -> bool {
+    age(lock) >= OVERDUE_AFTER
+}
 
 /// Returns the locks of refs and settings in a git directory, whether or not somebody holds them.
 pub(crate) fn locks_in(git_dir: &Path) -> Result<Vec<PathBuf>, RepoError> {
@@ -37,6 +72,7 @@ pub(crate) fn remove_stale_locks(git_dir: &Path) -> Result<(), RepoError> {
         Some(parent) if git_dir.ends_with(".git") => parent,
         _ => git_dir,
     };
+    let is_old = |lock: &Path| age(lock) >= STALE_AFTER;
     for lock in locks_in(git_dir)? {
         // The second look at the age comes last, because a new lock may have taken the name.
         if is_old(&lock) && git_processes_in(top).is_none_or(|it| it.is_empty()) && is_old(&lock) {
@@ -50,13 +86,13 @@ pub(crate) fn remove_stale_locks(git_dir: &Path) -> Result<(), RepoError> {
     Ok(())
 }
 
-fn is_old(lock: &Path) -> bool {
+/// A lock that is gone counts as new.
+fn age(lock: &Path) -> Duration {
     let Ok(modified) = lock.metadata().and_then(|it| it.modified()) else {
-        return false;
+        return Duration::ZERO;
     };
     // After a power cut, the clock may be behind.
-    let age = modified.elapsed().unwrap_or_else(|ahead| ahead.duration());
-    age >= fault::deadline(STALE_AFTER)
+    modified.elapsed().unwrap_or_else(|ahead| ahead.duration())
 }
 
 /// Returns the git processes that work in a directory, without those that have started this one.

@@ -43,7 +43,9 @@ pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
 pub(crate) use hosting::{GitService, HttpCall};
-pub(crate) use left_locks::{git_processes_in, locks_in, remove_stale_locks};
+pub(crate) use left_locks::{
+    TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, git_processes_in, locks_in, remove_stale_locks,
+};
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};
 pub use objects::blobs::PieceSink;
@@ -82,7 +84,6 @@ pub use refs::hold::Held;
 pub use refs::lookup::{full_names_that_find, names_that_find};
 pub use refs::symbolic::Target;
 pub use refs::transaction::{Expect, RefEdit, RefError};
-pub(crate) use refs::transaction::{TABLE_TIMEOUT, TABLE_TIMEOUT_KEY};
 pub use refs::{RefValue, valid_ref_name};
 pub(crate) use remotes::configured::remote_label;
 pub use remotes::configured::{TrackingRef, public_address};

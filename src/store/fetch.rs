@@ -39,14 +39,17 @@ impl<'a> PatientFetch<'a> {
         let Err(error) = self.repo.fetch(self.remote, refspecs) else {
             return Ok(());
         };
-        let stops_all_refs = matches!(
+        let is_stray_file = matches!(
             &error,
-            TransportError::Other(RepoError::Git(
-                GitError::StrayFile { .. } | GitError::Locked { .. }
-            ))
+            TransportError::Other(RepoError::Git(GitError::StrayFile { .. }))
         );
-        if stops_all_refs || error.needs_backoff() {
+        if is_stray_file || error.needs_backoff() {
             return Err(error);
+        }
+        if let TransportError::Other(RepoError::Git(GitError::Locked { .. })) = error {
+            // This is the one lock of all refs, so no part of the fetch would succeed.
+            self.give_up(refspecs, &error);
+            return Ok(());
         }
         let is_full = error.cannot_write();
         self.failed_writes += usize::from(is_full);

@@ -68,7 +68,7 @@ fn the_demo_reports_what_happened_and_leaves_no_files() {
         facts("first-decision")["decided"],
         facts("proposal")["proposal"]
     );
-    assert_eq!(facts("first-landing")["main"].as_str().unwrap().len(), 40);
+    assert!([40, 64].contains(&facts("first-landing")["main"].as_str().unwrap().len()));
     assert_ne!(facts("first-landing")["main"], facts("landing")["main"]);
 
     assert_eq!(facts("rivals")["rivals"], json!([decided]));
@@ -106,7 +106,7 @@ fn the_demo_reports_what_happened_and_leaves_no_files() {
         0
     );
 
-    assert_eq!(facts("landing")["main"].as_str().unwrap().len(), 40);
+    assert!([40, 64].contains(&facts("landing")["main"].as_str().unwrap().len()));
     refused(&story, "rival-refused", &["[SUPERSEDED]"]);
     assert_eq!(
         *facts("verify"),

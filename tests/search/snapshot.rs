@@ -39,7 +39,11 @@ impl Place {
 
     fn holding(lab: Lab) -> Place {
         let dir = TestDir::new();
-        std::fs::write(dir.path().join("gitconfig"), "[safe]\nbareRepository = all\n").unwrap();
+        std::fs::write(
+            dir.path().join("gitconfig"),
+            "[safe]\nbareRepository = all\n",
+        )
+        .unwrap();
         let created = command(dir.path(), "git", dir.path())
             .args(["init", "-q", "--bare", "--object-format=sha1", "r"])
             .output()

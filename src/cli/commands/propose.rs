@@ -241,8 +241,16 @@ fn run_and_wait(
     let depends_on_panel = has_service(repo);
     // A stopped panel ends the wait, but nothing shows whether the members of a team are running.
     let mut must_explain = !depends_on_panel && !shell::is_json();
+    let mut must_explain_landing = must_explain;
     let started = Instant::now();
-    let mut answer = propose_and_wait(repo, writing, order, owner, |so_far| {
+    let mut answer = propose_and_wait(repo, writing, order, owner, |so_far, not_landed| {
+        if let Some(why) = not_landed
+            && must_explain_landing
+        {
+            must_explain_landing = false;
+            must_explain = false;
+            note_if_possible(format!("The landing fails, and is tried again: {why}"));
+        }
         let panel = panel_health::read(repo);
         let is_reading = panel
             .as_ref()

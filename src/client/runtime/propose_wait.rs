@@ -71,12 +71,14 @@ pub(crate) struct Awaited {
 ///
 /// After the landing, a clean branch without newer commits moves to
 /// the landed commit.
+///
+/// `report` also gets the reason why the last landing has failed.
 pub(crate) fn propose_and_wait(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     order: &ProposeWait,
     mut owner: Option<OwnersOverride>,
-    mut report: impl FnMut(&Progress) -> ControlFlow<()>,
+    mut report: impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let started = Instant::now();
     let pinned = pin_target(repo, &order.request.target)?;
@@ -226,7 +228,7 @@ fn follow(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     (id, plan): (EntryId, LoopOptions),
-    report: &mut impl FnMut(&Progress) -> ControlFlow<()>,
+    report: &mut impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let mut member = CloneNode::open(repo, context, write, plan)?;
     if member.session.may_land() && !has_service(repo) {
@@ -256,7 +258,7 @@ fn follow(
             || progress.waits_for_other_agent()
             || lacks_merge;
         if goes_on && !step.is_last {
-            let is_ending = report(&progress).is_break();
+            let is_ending = report(&progress, step.not_landed.as_deref()).is_break();
             if !(is_ending && was_ending) {
                 was_ending = is_ending;
                 step.member.plan.ticks_at_once = is_ending;

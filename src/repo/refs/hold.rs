@@ -6,7 +6,7 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Child;
 
-use super::transaction::{RefEdit, RefError, TABLE_TIMEOUT_KEY};
+use super::transaction::{RefEdit, RefError};
 use crate::repo::Repo;
 use crate::repo::process::git::{GitError, Output};
 
@@ -24,8 +24,7 @@ impl Repo {
         let input = self.preparation(edits)?;
         let mut child = self
             .git("update-ref")
-            // Callers make many attempts, and a stale lock would hold up each of them.
-            .config(TABLE_TIMEOUT_KEY, "1000")
+            .configs(&self.lock_timeouts()?)
             .args(["--no-deref", "--stdin", "-z"])
             .start()?;
         if let Some(stdin) = &mut child.stdin {

@@ -1,6 +1,6 @@
 //! Moves several refs at once, or none of them. Knows nothing of what a ref is for.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -8,6 +8,7 @@ use super::list::check_ref_name;
 use crate::fault;
 use crate::id::{ObjectFormat, Oid};
 use crate::quote::shell_word;
+use crate::repo::left_locks::is_overdue;
 use crate::repo::process::cause::{blocked_name, contains_any};
 use crate::repo::process::git::{self, Output};
 use crate::repo::text::quoted_lines;
@@ -19,14 +20,6 @@ pub(in crate::repo) const PAUSES: [Duration; 3] = [
     Duration::from_millis(150),
     Duration::from_millis(400),
 ];
-
-/// The setting that says how long Git waits for the one lock of all refs in tables.
-pub(crate) const TABLE_TIMEOUT_KEY: &str = "reftable.lockTimeout";
-/// Our value for it, in milliseconds. Git's 100 are too few when hooks run under that lock.
-pub(crate) const TABLE_TIMEOUT: &str = "5000";
-
-/// After an attempt of this length, Git itself has waited long enough for a lock.
-const LONG_ATTEMPT: Duration = Duration::from_secs(4);
 
 /// Words in git's message if a hook stopped a transaction, or git allows none now.
 const REFUSED: [&str; 3] = [
@@ -154,33 +147,32 @@ impl Repo {
             return Ok(());
         }
         let input = [self.preparation(edits)?, b"commit\0".to_vec()].concat();
-        for pause in PAUSES {
-            let started = Instant::now();
-            match self.attempt(edits, &input) {
-                Err(RefError::Locked { .. }) if started.elapsed() < LONG_ATTEMPT => {
-                    self.pause(pause)
+        let mut pauses = PAUSES.iter();
+        loop {
+            let output = self.attempt(&input)?;
+            if output.status.success() {
+                if !output.stdout.ends_with(b"commit: ok\n") {
+                    return Err(git::unreadable("update-ref", &output.stdout).into());
                 }
-                result => return result,
+                return Ok(());
+            }
+            let is_hopeless = output.lock_file().is_some_and(|it| is_overdue(it.as_ref()));
+            match (self.why_refused(edits, &output)?, pauses.next()) {
+                (RefError::Locked { .. }, Some(pause)) if !is_hopeless => self.pause(*pause),
+                (error, _) => return Err(error),
             }
         }
-        self.attempt(edits, &input)
     }
 
-    fn attempt(&self, edits: &[RefEdit], input: &[u8]) -> Result<(), RefError> {
-        let command =
-            self.git("update-ref")
-                .args(["--no-deref", "--stdin", "-z", "-m", "git-quorum"]);
+    fn attempt(&self, input: &[u8]) -> Result<Output, RepoError> {
+        let command = self
+            .git("update-ref")
+            .configs(&self.lock_timeouts()?)
+            .args(["--no-deref", "--stdin", "-z", "-m", "git-quorum"]);
         fault::point("refs.move");
         let output = command.input(input.to_vec()).output()?;
         fault::point("refs.moved");
-        if !output.status.success() {
-            return Err(self.why_refused(edits, &output)?);
-        }
-        if output.stdout.ends_with(b"commit: ok\n") {
-            Ok(())
-        } else {
-            Err(git::unreadable("update-ref", &output.stdout).into())
-        }
+        Ok(output)
     }
 
     /// Returns why git refused these edits.

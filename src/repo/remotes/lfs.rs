@@ -34,8 +34,12 @@ impl Repo {
         }
         self.keep_lfs_files_of(url, old, new)?;
         let old = old.unwrap_or(new.format().zero());
-        let mut output = self
-            .git("lfs")
+        let mut command = self.git("lfs");
+        if self.remote_directory(url).is_some() {
+            // Git LFS runs Git inside this repository, which the user has named.
+            command = command.config("safe.bareRepository", "all");
+        }
+        let mut output = command
             .limited(self.time_limit(url)?)
             .config(&format!("remote.{REMOTE}.url"), checked(url)?)
             // An author's lock on a file must not stop her own change.

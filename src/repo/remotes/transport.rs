@@ -85,6 +85,7 @@ impl Repo {
                 TABLE_TIMEOUT_KEY,
                 timeout.as_deref().unwrap_or(TABLE_TIMEOUT),
             )
+            .configs(&self.lock_timeouts()?)
             .limited(self.time_limit(remote)?)
             .watched(&self.watcher)
             .args(["--stdin", "--", checked(remote)?]);

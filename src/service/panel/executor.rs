@@ -290,15 +290,21 @@ impl<'a> Panel<'a> {
         let mut readiness = assess(&session.loaded.tally, reviewers, self.driver());
         let of_ticks = ticker.failures().chain(self.members.failures());
         let mut blocking = BTreeSet::from_iter(of_ticks.map(str::to_owned).chain(failed_step));
+        blocking.extend(self.watchdog.problem.clone());
         // The other failures may concern only one change, or pass by themselves.
-        let mut failures = BTreeSet::from_iter(errors.iter().map(|it| it.message.clone()));
+        let mut failures = blocking.clone();
+        failures.extend(errors.iter().map(|it| it.message.clone()));
         let unfetched = session.notes.iter().filter_map(Note::why_not_fetched);
         failures.extend(unfetched.map(str::to_owned));
-        blocking.extend(self.watchdog.record_round(&failures));
-        for failure in &blocking {
-            readiness.fail(failure.clone());
+        let of_checks = self.planner.obstacle_to_checks().map(str::to_owned);
+        self.watchdog
+            .record_round(!failures.is_empty() || of_checks.is_some());
+        if self.watchdog.keeps_failing() {
+            blocking.extend(failures.iter().cloned().chain(of_checks));
         }
-        failures.extend(blocking);
+        for problem in blocking {
+            readiness.fail(problem);
+        }
         self.directory.record_round(failures, readiness.clone());
         // Ticks have published their failures themselves.
         self.publisher.publish_failures(link, errors);

@@ -1,15 +1,14 @@
 //! Notices that a panel makes no progress (`ledger-spec/machines.md`, "Health"), and keeps its own
 //! repositories usable.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
 use crate::client::Result;
 use crate::install::incomplete_gate_file;
+use crate::quote;
 use crate::repo::{Damage, Repo, remove_stale_locks};
 use crate::service::state::PanelHome;
-use crate::{fault, quote};
 
 /// How long rounds may fail before the panel counts as failing.
 const GRACE: Duration = Duration::from_secs(25);
@@ -24,7 +23,7 @@ pub(super) struct Watchdog {
     failing_since: Option<Instant>,
     inspected: Option<Instant>,
     /// What the last inspection has found.
-    problem: Option<String>,
+    pub problem: Option<String>,
     /// The times of the gate's files when the settings were in order. `None` to read them again.
     settings_read: Option<[Option<SystemTime>; 3]>,
 }
@@ -38,31 +37,28 @@ impl Watchdog {
 
     /// Inspects the panel's own repositories if that is due. Returns the time until the next call.
     pub fn inspect_if_due(&mut self, directory: &Path, clone: &Repo) -> Duration {
-        let interval = fault::deadline(INTERVAL);
         if let Some(left) = self
             .inspected
-            .and_then(|it| interval.checked_sub(it.elapsed()))
+            .and_then(|it| INTERVAL.checked_sub(it.elapsed()))
         {
             return left;
         }
         let found = self.inspect(&PanelHome(directory.to_owned()), clone);
         self.problem = found.unwrap_or_else(|error| Some(error.message));
         self.inspected = Some(Instant::now());
-        interval
+        INTERVAL
     }
 
-    /// Records the failures of a round. Returns those that last, and what the inspection has found.
-    pub fn record_round(&mut self, failures: &BTreeSet<String>) -> BTreeSet<String> {
-        let mut lasting = BTreeSet::from_iter(self.problem.clone());
-        if failures.is_empty() {
+    pub fn record_round(&mut self, has_failed: bool) {
+        if has_failed {
+            self.failing_since.get_or_insert_with(Instant::now);
+        } else {
             self.failing_since = None;
-            return lasting;
         }
-        let since = self.failing_since.get_or_insert_with(Instant::now);
-        if since.elapsed() >= fault::deadline(GRACE) {
-            lasting.extend(failures.iter().cloned());
-        }
-        lasting
+    }
+
+    pub fn keeps_failing(&self) -> bool {
+        self.failing_since.is_some_and(|it| it.elapsed() >= GRACE)
     }
 
     fn inspect(&mut self, panel: &PanelHome, clone: &Repo) -> Result<Option<String>> {

@@ -112,3 +112,20 @@ fn a_panel_removes_a_stale_lock_and_is_unhealthy_while_an_unknown_cause_stops_it
     clone.git(&["config", "core.hooksPath", "/dev/null"]);
     solo.wait(|| solo.has("next") && solo.healthz() == "200");
 }
+
+#[test]
+fn a_panel_whose_checks_cannot_start_is_unhealthy() {
+    let solo = Solo::new();
+    solo.lands("first");
+    solo.app
+        .at(solo.panel())
+        .works("mkdir -p warm caches && mv warm caches ~ && touch warm caches");
+    solo.write("next", "fine\n");
+    assert_eq!(outcome(&solo), Ok(Outcome::Unhealthy));
+    assert!(
+        solo.app
+            .run(&["doctor"])
+            .out
+            .contains("The check tests has no result")
+    );
+}

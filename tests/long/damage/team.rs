@@ -128,7 +128,8 @@ fn check_error(command: &str, run: &Run, case: &Case) -> Result<(), String> {
     // Nothing tells these from a repository with fewer refs or settings.
     let is_rollback = matches!(
         (case.name(), case.harm),
-        ("packed-refs", Harm::Empty) | ("config" | "hooks.config" | "HEAD", Harm::Cut(_))
+        ("packed-refs" | "config", Harm::Empty)
+            | ("config" | "hooks.config" | "HEAD", Harm::Cut(_))
     );
     // `timeout` and a panic exit with more than 100, and Git with 128 before it starts our program.
     let has_ended = run.code < 100 || run.code == 128;

@@ -10,11 +10,11 @@ use super::remembered::repeat_failures;
 use super::situation::OpenChange;
 use crate::backoff::Backoff;
 use crate::charter::MemberName;
-use crate::client::Result;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::no_result::no_result_notices;
 use crate::client::changes::retry::{due_retries, evidence_of_retry};
 use crate::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
+use crate::client::{Code, Result};
 use crate::consensus::{
     ConditionKind, DueCheck, ProposalReport, Slot, State, Tally, head_evidence,
 };
@@ -57,6 +57,8 @@ pub(super) struct Checks {
     usual: BTreeMap<MemberName, Duration>,
     /// The proposals whose last run had no result, also those that have lost their slot.
     without_result: BTreeSet<EntryId>,
+    /// Why the last run of all had no result, unless its change is to blame.
+    last_error: Option<String>,
     queue: ChangeQueue,
 }
 
@@ -92,6 +94,14 @@ impl Checks {
             .collect()
     }
 
+    /// Returns why checks get no result, while a change waits for one.
+    pub fn obstacle(&self) -> Option<&str> {
+        if self.without_result.is_empty() {
+            return None;
+        }
+        self.last_error.as_deref()
+    }
+
     /// Takes note of how long a check takes on the main branch.
     pub fn observe(&mut self, result: &Result<MainCheck>) {
         if let Ok(main) = result
@@ -104,6 +114,12 @@ impl Checks {
     pub fn finish(&mut self, planning: &Planning<'_>, id: &CheckId, result: Result<CheckOutcome>) {
         let Some(run) = self.runs.get_mut(id) else {
             return;
+        };
+        self.last_error = match &result {
+            Err(error) if !matches!(error.code, Code::FilesMissing | Code::TooLarge) => Some(
+                format!("The check {} has no result: {}", id.check, error.message),
+            ),
+            _ => None,
         };
         if result.is_err() {
             let (first, longest) = CHECK_BACKOFF;

@@ -123,6 +123,11 @@ impl Planner {
         self.attempts.health(situation, name, has_stand_in)
     }
 
+    /// Returns why checks get no result, while a change waits for one.
+    pub fn obstacle_to_checks(&self) -> Option<&str> {
+        self.checks.obstacle()
+    }
+
     /// Returns the known results of checks on the main branch.
     pub fn results_on_main(&self) -> impl Iterator<Item = &MainCheck> {
         self.main.results()
