@@ -8,10 +8,10 @@ git -C app quorum team new alice bob carol dave --check 'test -f hello'
 
 # A local clone inherits the mark of a partial clone. The hint removes it.
 touch server.git/objects/pack/pack-1.promisor
-if git -C server.git quorum install --server 2>install.log; then exit 1; fi
+if git --git-dir=server.git quorum install --server 2>install.log; then exit 1; fi
 grep -F '[INCOMPLETE]' install.log
 (cd server.git && eval "$(sed -n 's/.*remove the mark: //p' ../install.log)")
-git -C server.git quorum install --server
+git --git-dir=server.git quorum install --server
 
 git-quorum -C app team watch >watch.log 2>&1 &
 watch=$! agents=
@@ -53,7 +53,7 @@ grep 'carol objects to .*: It adds a password' bad.log
 if git -C app-bob push --no-verify origin HEAD:main; then exit 1; fi
 
 propose alice hello 'Hello'
-test "$(git -C server.git ls-tree --name-only main)" = hello
+test "$(git --git-dir=server.git ls-tree --name-only main)" = hello
 
 # The watch has run the tests, prints a landing once, and ends well on a signal.
 await '^landed: ' watch.log

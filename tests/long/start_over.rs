@@ -70,7 +70,10 @@ fn start_over(joined: &[&str], gate: bool) {
         run_step("alice", delete);
     }
     let said = found(directory, "main");
-    assert!(said.contains("git quorum install --server"), "{said}");
+    assert!(
+        said.contains("git --git-dir=. quorum install --server"),
+        "{said}"
+    );
     assert!(!said.contains("no such ref"), "{said}");
     succeed(
         directory,

@@ -45,7 +45,7 @@ mod tests {
         for round in 0..4 {
             for number in 0..3 {
                 let file = repo.git_dir().join("content");
-                fs::write(&file, format!("{round} {number}")).unwrap();
+                std::fs::write(&file, format!("{round} {number}")).unwrap();
                 unreachable.push(git(&["hash-object", "-w", file.to_str().unwrap()]));
             }
             repo.pack_objects_of(repo.git_dir(), 3).unwrap();

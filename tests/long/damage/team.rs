@@ -68,8 +68,10 @@ impl Scene {
 
     /// Runs a command in Alice's clone. `git` may have options.
     fn run(&self, git: &str, command: &str) -> Run {
+        // `doctor` makes many pushes, which a busy machine slows down.
+        let seconds = if command == "doctor" { 30 } else { 10 };
         self.alice
-            .sh(&format!("timeout -k 1 10 {git} quorum {command}"))
+            .sh(&format!("timeout -k 1 {seconds} {git} quorum {command}"))
     }
 
     fn answers(&self, git: &str) -> [String; 4] {

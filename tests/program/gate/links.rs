@@ -100,7 +100,7 @@ fn neither_a_symbolic_ref_at_a_protected_name_nor_its_target_moves() {
     refused_everywhere(&mut site, "refs/heads/trunk", second, "SYMBOLIC_REF");
     site.refused(
         &[&format!("{second}:refs/heads/trunk")],
-        &[MAIN, "git symbolic-ref --delete"],
+        &[MAIN, "git --git-dir=. symbolic-ref --delete"],
     );
     let p = site.propose(site.lab.ledger, first, second);
     site.decide(p);
@@ -108,7 +108,10 @@ fn neither_a_symbolic_ref_at_a_protected_name_nor_its_target_moves() {
     all.extend([site.proposal_ref(p), format!("{second}:{MAIN}")]);
     site.refused(
         &parts(&all),
-        &["SYMBOLIC_REF", "git symbolic-ref --delete refs/heads/main"],
+        &[
+            "SYMBOLIC_REF",
+            "git --git-dir=. symbolic-ref --delete refs/heads/main",
+        ],
     );
     // The same holds for a symbolic ref below a protected pattern that leads to a missing branch.
     link(&site, "refs/heads/release/1", "refs/heads/later");

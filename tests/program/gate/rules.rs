@@ -932,7 +932,10 @@ fn the_gate_refuses_everything_when_it_cannot_tell_what_is_protected() {
     site.git(&site.server(), &["config", "--unset", "quorum.ledger"], b"");
     site.refused(
         &[&ordinary],
-        &["GATE_UNAVAILABLE", "git quorum install --server"],
+        &[
+            "GATE_UNAVAILABLE",
+            "git --git-dir=. quorum install --server",
+        ],
     );
     site.set("quorum.ledger", &ledger);
 

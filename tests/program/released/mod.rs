@@ -16,7 +16,7 @@ mod verifiers;
 fn an_old_orchestrator_decides_a_change() {
     let folder = tempfile::tempdir().unwrap();
     let finished = orchestrator::run(folder.path()).unwrap();
-    let main = finished.server.join("refs/heads/main");
-    let main = std::fs::read_to_string(main).unwrap();
-    assert_eq!(main.trim(), finished.commit, "{}", finished.decided);
+    let server = git_quorum::repo::Repo::open(&finished.server).unwrap();
+    let main = server.read("refs/heads/main").unwrap().unwrap();
+    assert_eq!(main.to_string(), finished.commit, "{}", finished.decided);
 }

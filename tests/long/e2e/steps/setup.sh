@@ -202,8 +202,8 @@ InstallServer() {
     team alice
     cd ../server.git
     reach install
-    says 'git quorum install --server'
-    NEXT='git quorum install --server'
+    says 'git --git-dir=. quorum install --server'
+    NEXT='git --git-dir=. quorum install --server'
     changes has_gate
 }
 
