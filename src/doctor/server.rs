@@ -12,6 +12,7 @@ use super::single_hook::{INSTALL, LoneHook, examine_script, lone_script, try_wit
 use super::targets::{targets, throw_away};
 use crate::audit::{Backing, Holder, Location, audit_ref, set_back_from};
 use crate::charter::{Charter, RefName};
+use crate::gate::pre_receive::asks_about_all_refs;
 use crate::gate::settings::LEDGER_KEY;
 use crate::gate::{freeing_command, held_branches, is_ledger_name, is_protected};
 use crate::id::{EntryId, Oid};
@@ -72,6 +73,9 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
     examine_permissions(&[repo.git_dir(), &config, &hooks, &script], &mut findings);
     examine_writers(repo, &mut findings);
     examine_sharing(repo, &mut findings)?;
+    for finding in &mut findings.0 {
+        finding.mend = repo.as_user_names_it(&finding.mend);
+    }
     Ok(Diagnosis {
         kind: RepositoryKind::Server,
         repository: repo.git_dir().to_owned(),
@@ -126,10 +130,7 @@ fn examine_hook(
         wording,
         mend,
     );
-    let asks = repo
-        .config_all("receive.procReceiveRefs")?
-        .iter()
-        .any(|value| value == "refs");
+    let asks = asks_about_all_refs(repo)?;
     let wording = Wording {
         holds: "Git asks the gate about every ref",
         missing: "Git is not set to ask the gate about every ref (receive.procReceiveRefs)",
@@ -194,9 +195,11 @@ fn examine_ledger(
     let lone = match &single {
         Some(gate) if !gate.shadow => lone_script(repo, gate, findings),
         // The server's own hook runs first, and could refuse an attempt before the gate sees it.
-        None if foreign.pre_receive_is_taken => {
-            LoneHook::copy(&repo.git_dir().join("hooks/proc-receive"), "proc-receive")
-        }
+        None if foreign.pre_receive_is_taken => LoneHook::copy(
+            repo,
+            &repo.git_dir().join("hooks/proc-receive"),
+            "proc-receive",
+        ),
         _ => None,
     };
     let receive_pack = lone.as_ref().map(LoneHook::receive_pack);
@@ -409,7 +412,7 @@ impl ServerTests<'_> {
     fn try_proc_receive_alone(&self, target: &str, findings: &mut Findings) {
         let check = "proc-receive-alone";
         let hook = self.repo.git_dir().join("hooks").join("proc-receive");
-        let Some(lone) = LoneHook::copy(&hook, "proc-receive") else {
+        let Some(lone) = LoneHook::copy(self.repo, &hook, "proc-receive") else {
             let why = "proc-receive could not be copied, so it was not tested alone";
             let mend = "run git quorum install --server; the directory that TMPDIR names must be \
                         writable, and its path must be plain text";

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use super::findings::{Findings, Weight, Wording};
-use super::leftovers::examine_stray_files;
+use super::leftovers::{examine_stray_files, report_damage};
 use crate::install::ForeignHooks;
 use crate::repo::{Repo, RepoError};
 
@@ -18,6 +18,7 @@ pub(super) fn examine_repository(
     findings: &mut Findings,
 ) -> Result<(), RepoError> {
     // Git stops at such a file in most attempts that follow.
+    report_damage(repo, findings);
     examine_stray_files(repo, findings);
     let partial = repo.is_partial()?;
     let whole = !repo.is_shallow() && !partial;
@@ -71,7 +72,10 @@ pub(super) fn examine_repository(
         holds: "the repository borrows no objects from another one",
         missing: "the repository borrows objects from another repository, which may lose them",
     };
-    let mend = "git repack -a -d && rm objects/info/alternates";
+    let mend = &format!(
+        "git repack -a -d && rm {}",
+        crate::quote::shell_path(&alternates)
+    );
     findings.want("no-alternates", !borrowed, wording, mend);
     Ok(())
 }

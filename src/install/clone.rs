@@ -21,7 +21,7 @@ use crate::gate::clone::lines_of;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
-use crate::repo::{FileKind, Repo, is_executable};
+use crate::repo::{FileKind, HOOK_EVENTS, Repo, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, is_executable};
 use crate::store::{LoadError, Trust, load};
 
 /// What helps with a Git that starts hooks for each fetched ref.
@@ -230,6 +230,11 @@ impl ClonePlan<'_> {
         if chosen.is_none_or(|algorithm| algorithm == "skipping") {
             text.push_str(NEGOTIATION);
         }
+        // Also with refs in files, because `git refs migrate` can change that.
+        let timeout = self.repo.config(TABLE_TIMEOUT_KEY)?;
+        if timeout.is_none_or(|it| it == TABLE_TIMEOUT) {
+            text.push_str(&format!("[reftable]\n\tlockTimeout = {TABLE_TIMEOUT}\n"));
+        }
         match self.manner {
             Manner::Config => {
                 for (event, _) in CLONE_HOOKS {
@@ -315,7 +320,7 @@ fn place_in_ours(
 ) -> Result<PathBuf, InstallError> {
     let hook = HookFile::in_ours(&plan.layout, event);
     let (from, to) = (hook.hook(), plan.earlier.join(event));
-    if !hook.is_foreign() {
+    if !hook.is_foreign() || hook.is_emptied() {
         return Ok(from);
     }
     if plan.earlier == plan.layout.own_hooks()
@@ -341,7 +346,7 @@ fn put_directory(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), 
     let sensitive = relay::SENSITIVE_EVENTS
         .into_iter()
         .filter(|event| is_executable(&earlier.join(event)));
-    for event in relay::EVENTS.into_iter().chain(sensitive) {
+    for event in HOOK_EVENTS.into_iter().chain(sensitive) {
         if is_our_event(event) {
             continue;
         }

@@ -21,6 +21,7 @@ mod single_hook;
 mod uninstall;
 mod upgrade;
 
+pub(crate) use active::{JJ_RUNS_NO_HOOKS, is_used_by_jj};
 pub use active::{is_installed, why_not_run};
 pub use clone::{CloneOptions, InstalledClone, install_clone};
 pub use error::InstallError;
@@ -28,6 +29,7 @@ pub(crate) use foreign_hooks::ForeignHooks;
 pub use forge::Forge;
 pub use manner::Manner;
 pub use script::lost_program;
+pub(crate) use server::incomplete_gate_file;
 pub use server::{
     GateForm, InstalledServer, ServerOptions, install_gate, install_server, uninstall_server,
 };

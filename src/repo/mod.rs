@@ -10,11 +10,13 @@
 mod branches;
 mod caller;
 mod clone_lock;
+mod damage;
 mod directory;
 mod discover;
 mod error;
 mod hook_repository;
 mod hosting;
+mod left_locks;
 pub mod objects;
 mod process;
 pub mod refs;
@@ -35,11 +37,15 @@ mod work_tree;
 mod working_trees;
 
 pub(crate) use clone_lock::CloneLock;
+pub(crate) use damage::Damage;
 pub(crate) use directory::{is_same_directory, list_directory};
 pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
 pub(crate) use hosting::{GitService, HttpCall};
+pub(crate) use left_locks::{
+    TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, git_processes_in, locks_in, remove_stale_locks,
+};
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};
 pub use objects::blobs::PieceSink;
@@ -92,6 +98,7 @@ pub(crate) use remotes::unattended::Login;
 pub use repository::Repo;
 pub(crate) use root_cause::{git_output_behind, is_past_deadline, obstacle_behind};
 pub use settings::hooks::HOOKS_PATH;
+pub(crate) use settings::hooks_off::HOOK_EVENTS;
 pub use sharing::{FileKind, Sharing};
 pub(crate) use snapshot::UntrackedFile;
 pub use text::{clean_text, is_unprintable};

@@ -1,6 +1,6 @@
 //! An open repository: where it is, how git runs in it, and the commits that revisions name.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -50,6 +50,8 @@ pub struct Repo {
     pub(super) sources: Arc<[Repo]>,
     /// A revision that keeps naming one commit ([`Repo::pinning`]).
     pub(super) pinned: Option<Arc<(String, Oid)>>,
+    /// Refs that are listed as if they had moved already ([`Repo::with_pending_refs`]).
+    pub(super) pending_refs: Arc<BTreeMap<String, Oid>>,
 }
 
 impl Repo {
@@ -90,6 +92,15 @@ impl Repo {
         Ok(Self::of(discover::find(command, dir)?, env))
     }
 
+    /// Opens a directory that the user or this program has named: a working tree, or a bare
+    /// repository. With `safe.bareRepository`, Git would not discover the latter.
+    pub(crate) fn at(directory: &Path, env: Environment) -> Result<Repo, RepoError> {
+        if directory.join("HEAD").is_file() && !directory.join(".git").exists() {
+            return Self::open_with(directory, env);
+        }
+        Self::discover_with(directory, env)
+    }
+
     pub(super) fn of(found: Found, env: Environment) -> Repo {
         Repo {
             common_dir: found.common_dir,
@@ -108,6 +119,7 @@ impl Repo {
             expects_quick_listing: false,
             sources: Arc::default(),
             pinned: None,
+            pending_refs: Arc::default(),
         }
     }
 

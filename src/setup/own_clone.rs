@@ -9,8 +9,8 @@ use crate::client::file::create_private_directory;
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::EntryId;
-use crate::repo::{Repo, remove_all};
-use crate::service::panel::Report;
+use crate::repo::{Damage, Repo, remove_all};
+use crate::service::panel::{Report, unlock_repositories};
 use crate::service::state::PanelHome;
 
 /// The settings that the clone of a panel takes from the user's clone.
@@ -28,14 +28,16 @@ pub(super) fn ensure(
         // A backup of files drops this directory while it is empty. Git needs it.
         create_private_directory(&panel.repository().join("refs"))?;
     }
+    unlock_repositories(panel)?;
     // Without a whole `.git`, Git finds any repository above the directory.
     let session = site
         .open(&path)
         .and_then(|clone| Session::open(clone, site.context));
     if let Ok(session) = session
         && session.ledger() == ledger
+        && Damage::find(session.repo.git_dir()).is_none()
         // Reading all objects takes long, so it needs a reason.
-        && ((last_record(panel)?.failures.is_empty() && !session.repo.has_empty_object())
+        && (last_record(panel)?.failures.is_empty()
             || session.repo.passes_fsck()?)
     {
         return configure(site, panel, &session.repo);

@@ -46,6 +46,11 @@ impl<'a> PatientFetch<'a> {
         if is_stray_file || error.needs_backoff() {
             return Err(error);
         }
+        if let TransportError::Other(RepoError::Git(GitError::Locked { .. })) = error {
+            // This is the one lock of all refs, so no part of the fetch would succeed.
+            self.give_up(refspecs, &error);
+            return Ok(());
+        }
         let is_full = error.cannot_write();
         self.failed_writes += usize::from(is_full);
         match refspecs {

@@ -244,9 +244,17 @@ fn run_and_wait(
     let depends_on_panel = has_service(repo);
     // A stopped panel ends the wait, but nothing shows whether the members of a team are running.
     let mut must_explain = !depends_on_panel && !shell::is_json();
+    let mut must_explain_landing = must_explain;
     let started = Instant::now();
     let mut must_warn = true;
-    let mut answer = propose_and_wait(repo, writing, order, owner, |so_far| {
+    let mut answer = propose_and_wait(repo, writing, order, owner, |so_far, not_landed| {
+        if let Some(why) = not_landed
+            && must_explain_landing
+        {
+            must_explain_landing = false;
+            must_explain = false;
+            note_if_possible(format!("The landing fails, and is tried again: {why}"));
+        }
         // The author should hear of markers while she can still replace the change.
         if must_warn && !shell::is_json() {
             must_warn = false;

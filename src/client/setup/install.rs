@@ -72,6 +72,7 @@ pub fn install(repo: &Repo, request: &Install) -> Result<Answer<Installed>> {
             if options.remote.is_none() && !repo.remotes()?.is_empty() {
                 notes.push(Note::NoRemoteForLanes);
             }
+            notes.extend(note_on_jj(repo));
             Ok(Answer::yes(Installed::Clone(installed)).notes(notes))
         }
         Install::Server {
@@ -108,7 +109,10 @@ pub fn install_gate(
     if installed.forge.is_none() && !installed.shadow {
         notes.extend(notes_on_foreign_hooks(server, &installed)?);
     }
-    let doctor = format!("git -C {} quorum doctor", shell_path(server.git_dir()));
+    let doctor = format!(
+        "git --git-dir={} quorum doctor",
+        shell_path(server.git_dir())
+    );
     let next = if form.into.is_some() {
         "give the files to the forge; for GitLab, pipe a tar of custom_hooks to `gitaly hooks set`"
             .to_owned()
@@ -137,6 +141,11 @@ fn partial_server(server: &Repo) -> Error {
     };
     error.code = Code::Incomplete;
     error
+}
+
+/// Warns a user of Jujutsu that the hooks do not cover it.
+pub(crate) fn note_on_jj(repo: &Repo) -> Option<Note> {
+    install::is_used_by_jj(repo).then(|| Note::Install(install::JJ_RUNS_NO_HOOKS.to_owned()))
 }
 
 /// Says what the gate changes for the server's own hooks.
@@ -260,7 +269,7 @@ impl From<InstallError> for Error {
             InstallError::NoLedger => (Code::NoLedger, Some(NextStep::ChooseLedger)),
             InstallError::Several(_) => {
                 let step = "choose one in a clone: git quorum join --genesis ID\n\
-                            or on a server: git quorum install --server --genesis ID";
+                            or on a server: git --git-dir=. quorum install --server --genesis ID";
                 (Code::SeveralLedgers, Some(advice(step)))
             }
             InstallError::OtherLedger { .. } => (Code::OtherLedger, Some(NextStep::Unpin)),

@@ -24,6 +24,7 @@ impl Repo {
         let input = self.preparation(edits)?;
         let mut child = self
             .git("update-ref")
+            .configs(&self.lock_timeouts()?)
             .args(["--no-deref", "--stdin", "-z"])
             .start()?;
         if let Some(stdin) = &mut child.stdin {

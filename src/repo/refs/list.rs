@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::id::Oid;
 use crate::repo::process::git::{self, parse_oid};
-use crate::repo::{Repo, RepoError};
+use crate::repo::{Damage, Repo, RepoError};
 
 /// The largest number of refs that git is asked for by name. To look up more, all refs are listed.
 const BY_NAME: usize = 100;
@@ -22,7 +22,8 @@ impl Repo {
     /// Lists the refs with the given names, and the refs below them. Lists all refs if no name is
     /// given.
     ///
-    /// Leaves out broken refs, as git does, and refs whose name is not UTF-8.
+    /// Leaves out broken refs, as git does, and refs whose name is not UTF-8. Fails if the file of a
+    /// ref is cut off.
     pub fn list(&self, prefixes: &[&str]) -> Result<BTreeMap<String, Oid>, RepoError> {
         let refs = self.list_values(prefixes)?.into_iter();
         Ok(refs.map(|(name, value)| (name, value.oid)).collect())
@@ -55,9 +56,33 @@ impl Repo {
                 return Err(RepoError::bad_name("the ref name", prefix));
             }
         }
-        match self.list_from_files(prefixes) {
-            Some(listed) => Ok(listed),
-            None => self.ask_for_values(prefixes),
+        let mut listed = match self.list_from_files(prefixes) {
+            Some(listed) => listed,
+            None => self.ask_for_values(prefixes)?,
+        };
+        for (name, &oid) in self.pending_refs.iter() {
+            if prefixes.is_empty()
+                || prefixes
+                    .iter()
+                    .any(|it| matches_prefix(name.as_bytes(), it))
+            {
+                listed.insert(
+                    name.clone(),
+                    RefValue {
+                        oid,
+                        symbolic: None,
+                    },
+                );
+            }
+        }
+        Ok(listed)
+    }
+
+    /// Returns the same repository, which lists these values of an open transaction.
+    pub(crate) fn with_pending_refs(&self, values: BTreeMap<String, Oid>) -> Repo {
+        Repo {
+            pending_refs: values.into(),
+            ..self.clone()
         }
     }
 
@@ -69,6 +94,15 @@ impl Repo {
         let format = "--format=%(objectname) %(refname) %(symref)";
         let command = self.git("for-each-ref").args([format, "--"]);
         let output = command.args(prefixes).run()?;
+        // Git only warns of such damage, or says nothing, and the refs would seem not to exist.
+        let warnings = output.message();
+        let damage = warnings
+            .lines()
+            .filter_map(|line| line.strip_prefix("warning: ignoring broken ref "))
+            .find_map(|name| Damage::of_ref(self.git_dir(), name));
+        if let Some(damage) = damage.or_else(|| Damage::in_tables(self.git_dir())) {
+            return Err(damage.into());
+        }
         let lines = output.stdout.split(|b| *b == b'\n');
         let text = lines.filter_map(|line| std::str::from_utf8(line).ok());
         text.filter(|line| !line.is_empty())
@@ -132,6 +166,15 @@ fn parse_line(line: &str) -> Result<(String, RefValue), RepoError> {
         target => Some(target.to_owned()),
     };
     Ok((name.to_owned(), RefValue { oid, symbolic }))
+}
+
+/// Returns whether a name is the prefix itself, or is in the directory that the prefix names.
+pub(super) fn matches_prefix(name: &[u8], prefix: &str) -> bool {
+    match name.strip_prefix(prefix.as_bytes()) {
+        Some([] | [b'/', ..]) => true,
+        Some(_) => prefix.ends_with('/'),
+        None => false,
+    }
 }
 
 /// Fails unless a name is a full ref name.

@@ -8,6 +8,7 @@ use super::list::check_ref_name;
 use crate::fault;
 use crate::id::{ObjectFormat, Oid};
 use crate::quote::shell_word;
+use crate::repo::left_locks::is_overdue;
 use crate::repo::process::cause::{blocked_name, contains_any};
 use crate::repo::process::git::{self, Output};
 use crate::repo::text::quoted_lines;
@@ -146,30 +147,32 @@ impl Repo {
             return Ok(());
         }
         let input = [self.preparation(edits)?, b"commit\0".to_vec()].concat();
-        for pause in PAUSES {
-            match self.attempt(edits, &input) {
-                Err(RefError::Locked { .. }) => self.pause(pause),
-                result => return result,
+        let mut pauses = PAUSES.iter();
+        loop {
+            let output = self.attempt(&input)?;
+            if output.status.success() {
+                if !output.stdout.ends_with(b"commit: ok\n") {
+                    return Err(git::unreadable("update-ref", &output.stdout).into());
+                }
+                return Ok(());
+            }
+            let is_hopeless = output.lock_file().is_some_and(|it| is_overdue(it.as_ref()));
+            match (self.why_refused(edits, &output)?, pauses.next()) {
+                (RefError::Locked { .. }, Some(pause)) if !is_hopeless => self.pause(*pause),
+                (error, _) => return Err(error),
             }
         }
-        self.attempt(edits, &input)
     }
 
-    fn attempt(&self, edits: &[RefEdit], input: &[u8]) -> Result<(), RefError> {
-        let command =
-            self.git("update-ref")
-                .args(["--no-deref", "--stdin", "-z", "-m", "git-quorum"]);
+    fn attempt(&self, input: &[u8]) -> Result<Output, RepoError> {
+        let command = self
+            .git("update-ref")
+            .configs(&self.lock_timeouts()?)
+            .args(["--no-deref", "--stdin", "-z", "-m", "git-quorum"]);
         fault::point("refs.move");
         let output = command.input(input.to_vec()).output()?;
         fault::point("refs.moved");
-        if !output.status.success() {
-            return Err(self.why_refused(edits, &output)?);
-        }
-        if output.stdout.ends_with(b"commit: ok\n") {
-            Ok(())
-        } else {
-            Err(git::unreadable("update-ref", &output.stdout).into())
-        }
+        Ok(output)
     }
 
     /// Returns why git refused these edits.

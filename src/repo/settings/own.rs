@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::hooks::HOOKS_PATH;
 use crate::repo::process::git::GitCommand;
-use crate::repo::{Repo, RepoError};
+use crate::repo::{Repo, RepoError, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY};
 
 /// How the lines begin that [`Repo::include_settings_of`] writes. Git never writes this form.
 const INCLUDE: &str = "[include] path = ";
@@ -16,6 +16,9 @@ impl Repo {
     /// that it is the repository with the gate, or a clone of that.
     pub(crate) fn set_own_settings(&self, is_local: bool) -> Result<(), RepoError> {
         let mut settings = vec![(HOOKS_PATH, if self.bare { "hooks" } else { "/dev/null" })];
+        if !self.refs_are_files()? {
+            settings.push((TABLE_TIMEOUT_KEY, TABLE_TIMEOUT));
+        }
         if is_local {
             settings.extend([("protocol.file.allow", "always"), ("push.gpgSign", "false")]);
         }
@@ -36,6 +39,24 @@ impl Repo {
                 self.set_config(key, value)?;
             }
         }
+        self.disable_configured_hooks()
+    }
+
+    /// Turns off the hooks that the user's settings define, for everybody who uses this repository.
+    pub(crate) fn disable_configured_hooks(&self) -> Result<(), RepoError> {
+        let names = self.hook_switches(self.bare.then_some("pre-receive"))?;
+        self.edit_config(|old| {
+            let lines = BTreeSet::from_iter(old.split_inclusive(|byte| *byte == b'\n'));
+            let mut text = old.to_vec();
+            for name in &names {
+                let line = format!("[hook {}] enabled = false\n", quoted(name));
+                // After a line that is cut off, the text would mean something else.
+                if !lines.contains(line.as_bytes()) && text.ends_with(b"\n") {
+                    text.extend(line.bytes());
+                }
+            }
+            text
+        })?;
         Ok(())
     }
 
@@ -44,8 +65,7 @@ impl Repo {
     pub(crate) fn include_settings_of(&self, user: &Repo) -> Result<(), RepoError> {
         let mut lines = String::new();
         for file in user.includes_beyond(self.git_dir())? {
-            let escaped = file.replace('\\', r"\\").replace('"', "\\\"");
-            lines += &format!("{INCLUDE}\"{}\"\n", escaped.replace('\n', r"\n"));
+            lines += &format!("{INCLUDE}{}\n", quoted(&file));
         }
         self.edit_config(|old| {
             let all = old.split_inclusive(|byte| *byte == b'\n');
@@ -75,8 +95,12 @@ impl Repo {
 
     /// Returns the file of each setting that a git directory gets from the user or the system.
     fn origins_in(&self, git_dir: &Path) -> Result<Vec<String>, RepoError> {
-        let output = GitCommand::new(&self.env, &self.work_dir, "config")
-            .git_dir(git_dir)
+        let mut command = GitCommand::new(&self.env, &self.work_dir, "config").git_dir(git_dir);
+        if git_dir != self.own_dir {
+            // Git would take our directory for its working tree, and `includeIf "worktree:"` matches.
+            command = command.env("GIT_IMPLICIT_WORK_TREE", "0");
+        }
+        let output = command
             .args([
                 "--list",
                 "--null",
@@ -94,4 +118,10 @@ impl Repo {
         }
         Ok(files)
     }
+}
+
+/// Quotes a text for a settings file.
+fn quoted(text: &str) -> String {
+    let escaped = text.replace('\\', r"\\").replace('"', "\\\"");
+    format!("\"{}\"", escaped.replace('\n', r"\n"))
 }

@@ -21,6 +21,7 @@ use crate::service::panel::report::{Report, context_of_panel, request_in};
 use crate::service::panel::settings::Settings;
 use crate::service::panel::{
     Link, LoopEnd, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers,
+    unlock_repositories,
 };
 use crate::service::restore::ensure_may_sign;
 use crate::service::state::signed::{SignedSettings, unsigned};
@@ -161,6 +162,7 @@ impl Keeper<'_> {
         };
         let mut settings = Settings::parse(signed.text(), &self.file, &self.serve.host)?;
         settings.name.clone_from(&self.name);
+        unlock_repositories(&self.home())?;
         self.prove(&signed, &settings, report)?;
         if self.home().is_untried() {
             report.failure = None;
@@ -209,7 +211,7 @@ impl Keeper<'_> {
         };
         // Until the admission, the charter may give these names to another machine.
         of_driver.members.clear();
-        let repo = Repo::discover_with(&settings.clone, settings.git(&self.serve.git)?)?;
+        let repo = Repo::at(&settings.clone, settings.git(&self.serve.git)?)?;
         let read_ledger = || fetched_session(&repo, &self.context, &WriteOptions::default());
         let mut session = read_ledger()?;
         let mut standby = Standby::new(&of_driver, &session, &self.context)?;
@@ -241,7 +243,7 @@ impl Keeper<'_> {
             return Ok(());
         };
         if let Some(of_driver) = settings.of_driver() {
-            let repo = Repo::discover_with(&settings.clone, settings.git(&self.serve.git)?)?;
+            let repo = Repo::at(&settings.clone, settings.git(&self.serve.git)?)?;
             let session = Session::open(repo, &self.context)?;
             Standby::new(&of_driver, &session, &self.context)?.take_lanes(&session)?;
         }

@@ -207,7 +207,7 @@ fn text(team: &Team, charter: &Charter, steps: &[String]) -> String {
 fn steps(made: &MadeTeam, repo: &Repo, needs_gate: bool) -> Vec<String> {
     let mut steps = Vec::new();
     if needs_gate {
-        steps.push("Make the server refuse other changes. In its repository, run: git quorum install --server".to_owned());
+        steps.push("Make the server refuse other changes. In its repository, run: git --git-dir=. quorum install --server".to_owned());
     }
     if !made.elsewhere.is_empty() {
         steps.push(format!(
