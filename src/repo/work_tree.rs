@@ -100,9 +100,11 @@ impl Repo {
 
     /// Returns whether a cherry-pick or a revert has stopped here.
     pub(crate) fn is_picking(&self) -> bool {
-        ["CHERRY_PICK_HEAD", "REVERT_HEAD", "sequencer"]
-            .iter()
-            .any(|it| self.own_dir.join(it).exists())
+        // With reftable, these are no files. A failed look-up only spoils a hint.
+        let exists = |name: &str| matches!(self.resolve(name), Ok(Some(_)));
+        self.own_dir.join("sequencer").exists()
+            || exists("CHERRY_PICK_HEAD")
+            || exists("REVERT_HEAD")
     }
 
     /// Checks out a commit, and moves the current branch there. Git refuses to overwrite a file that
