@@ -32,7 +32,6 @@ impl Repo {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use crate::repo::testing::Sandbox;
 
     #[test]
