@@ -10,11 +10,12 @@ use crate::cli::report::{csv, html, markdown, parts, terminal};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::evidence::audit::report::Report;
-use crate::client::evidence::audit::{Audit, Audited, Scope, audit_with_merges};
-use crate::client::evidence::compat::report::{ReportWithMerges, without_records};
+use crate::client::evidence::compat::audit::bare::without_records;
+use crate::client::evidence::compat::audit::json::ReportWithMerges;
+use crate::client::evidence::compat::audit::report::Report;
 use crate::client::evidence::examination::AuditVerdict;
 use crate::client::evidence::export::{CharterRecord, Document};
+use crate::client::evidence::register::{Audit, Audited, Scope, audit_with_merges};
 use crate::client::evidence::violation::require_evidence;
 use crate::client::session::published::fetch_published;
 use crate::client::{Error, NextStep, Note, SHOWN};
@@ -142,14 +143,17 @@ pub fn run(args: AuditArgs) -> CommandResult {
     if view.forge.next_step().is_some() {
         answer.next = fetched.sync_first(&repo, answer.next.take())?;
     } else if view
-        .report
+        .examination
         .violations
         .iter()
         .any(|it| view.examination.freshness.may_explain(it))
     {
         answer.next = Some(NextStep::Sync);
     }
-    require_evidence(fetched.failure.as_deref(), &answer.view.report.violations)?;
+    require_evidence(
+        fetched.failure.as_deref(),
+        &answer.view.examination.violations,
+    )?;
     let view = &answer.view;
     let mut document = file(args.format, view, args.all);
     let text = match args.format {
@@ -199,7 +203,9 @@ pub fn html_page(report: &Report) -> String {
 
 /// The report as files for people who do not have git-quorum.
 pub fn documents(view: &Audited, charters: &[CharterRecord]) -> Result<Vec<Document>, Error> {
-    let Audited { report, forge, .. } = view;
+    let Audited {
+        register, forge, ..
+    } = view;
     let mut documents = vec![
         named("report.html", html::page(view, false)),
         named("decisions.csv", csv::table(view)),
@@ -208,7 +214,7 @@ pub fn documents(view: &Audited, charters: &[CharterRecord]) -> Result<Vec<Docum
     if !forge.forge_branches.is_empty() {
         documents.push(named("merges.json", json_text(forge)?));
     }
-    for row in &report.decisions {
+    for row in &register.decisions {
         let name = format!("decisions/{}.json", row.dossier.proposal);
         documents.push(named(&name, json_text(row)?));
     }
@@ -227,7 +233,7 @@ fn file(format: Format, view: &Audited, all: bool) -> Option<String> {
     let conclusions = &view.examination.conclusions;
     Some(match format {
         Format::Text | Format::Json => return None,
-        Format::Csv => match (&view.report.reviewers, &conclusions.commits) {
+        Format::Csv => match (&view.register.reviewers, &conclusions.commits) {
             (Some(reviewers), _) => csv::reviewers(reviewers),
             (None, Some(commits)) => csv::commits(commits, conclusions),
             (None, None) => csv::table(view),

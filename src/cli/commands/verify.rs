@@ -195,7 +195,7 @@ fn verified_text(checked: &Checked, least: Severity, all: bool) -> Text {
     let mut sections = Vec::from_iter(attention::section(found, least, limit));
     if all {
         sections.extend(changes::on_each_ref(found, &[], limit));
-        let values = Block::Lines(details::values(found.ledger, found));
+        let values = Block::Lines(details::values(found));
         let decisions = checked
             .decisions
             .shown

@@ -11,13 +11,13 @@ use crate::cli::texts::decision_record::{
 use crate::cli::texts::{self, defects, records};
 use crate::client::SHOWN;
 use crate::client::evidence::accounts::CommitRow;
-use crate::client::evidence::audit::Audited;
-use crate::client::evidence::audit::report::{DecisionRow, Question};
 use crate::client::evidence::decision_record::Signer;
 use crate::client::evidence::examination::Conclusions;
 use crate::client::evidence::merges::commits::{GapView, RequestFact};
 use crate::client::evidence::records::record::{ChangeRecord, ForgeCommit};
 use crate::client::evidence::records::{ChangeException, KnownDefect};
+use crate::client::evidence::register::Audited;
+use crate::client::evidence::register::model::{DecisionRow, Question};
 use crate::client::evidence::words;
 use crate::id::Oid;
 use crate::ledger::Verdict;
@@ -94,7 +94,7 @@ enum Cell {
 /// the merges whose clearances are not listed.
 pub fn table(view: &Audited) -> String {
     let Audited {
-        report,
+        register,
         forge,
         examination,
         ..
@@ -109,7 +109,7 @@ pub fn table(view: &Audited) -> String {
     let clearances = forge.clearances_by_proposal();
     let merges = forge.merges_by_clearance();
     let by_proposal = examination.changes.by_proposal();
-    for row in &report.decisions {
+    for row in &register.decisions {
         let id = row.dossier.proposal;
         let mut all = Vec::from(cells(row));
         if has_forge {

@@ -5,7 +5,6 @@ pub(crate) mod acknowledge;
 pub mod amendments;
 pub mod attest;
 pub(crate) mod attest_merges;
-pub mod audit;
 pub(crate) mod audited_decision;
 mod books;
 pub mod certificate;
@@ -29,6 +28,7 @@ pub(crate) mod merges;
 mod period;
 pub mod proof;
 pub mod records;
+pub(crate) mod register;
 mod selection;
 pub mod spot_checks;
 pub mod unexplained;
@@ -38,7 +38,7 @@ pub(crate) mod verify_wait;
 pub(crate) mod violation;
 pub(crate) mod words;
 
-pub use compat::{verify, why};
+pub use compat::{audit, verify, why};
 
 // A released path.
 #[doc(hidden)]

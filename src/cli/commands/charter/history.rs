@@ -5,7 +5,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::show::{CharterHistory, charter_history};
-use crate::client::evidence::audit::report::CharterPeriod;
+use crate::client::evidence::register::model::CharterPeriod;
 use crate::wording::with_commas;
 
 /// List all charters that were in force, and what each changed.

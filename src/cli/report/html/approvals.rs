@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use maud::{Markup, html};
 
 use super::parts::{said, scrolling, section};
-use crate::client::evidence::audit::table::ApprovalCount;
+use crate::client::evidence::register::table::ApprovalCount;
 
 /// Who approved whose proposals, and how often without a word.
 pub fn approvals(pairs: &[ApprovalCount]) -> Markup {

@@ -12,8 +12,8 @@ use crate::cli::texts::decision_record::{
 };
 use crate::cli::texts::merges::request_name;
 use crate::client::changes::forge::repeated::Repeated;
-use crate::client::evidence::audit::report::{DecisionRow, Report};
 use crate::client::evidence::decision_record::{CheckFact, DecisionFact, Dossier, ReviewFact};
+use crate::client::evidence::register::model::{DecisionRow, Register};
 use crate::client::evidence::words::day;
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
 use crate::ledger::Verdict;
@@ -25,8 +25,8 @@ use crate::wording::{counted, with_commas};
 const CERTIFICATE_BYTES: usize = 2_000_000;
 
 /// The list, with a field that filters it.
-pub fn decisions(report: &Report, index: &Index<'_>) -> Markup {
-    let rows = &report.decisions;
+pub fn decisions(register: &Register, index: &Index<'_>) -> Markup {
+    let rows = &register.decisions;
     let certificates = rows.iter().filter_map(|row| row.certificate.as_ref());
     let with_certificates = certificates.map(String::len).sum::<usize>() <= CERTIFICATE_BYTES;
     let content = html! {
@@ -38,7 +38,7 @@ pub fn decisions(report: &Report, index: &Index<'_>) -> Markup {
                 code { "git quorum certificate ID -o FILE" }
                 " writes the signatures of a quorum to a file that anybody can check."
             }
-            (filter(report))
+            (filter(register))
             @for row in rows { (decision(row, index, with_certificates)) }
         }
     };
@@ -46,8 +46,8 @@ pub fn decisions(report: &Report, index: &Index<'_>) -> Markup {
 }
 
 /// The search field, hidden until the page's script runs. It suggests exceptions, refs and authors.
-fn filter(report: &Report) -> Markup {
-    let rows = &report.decisions;
+fn filter(register: &Register) -> Markup {
+    let rows = &register.decisions;
     let exception_codes: BTreeSet<_> = rows
         .iter()
         .flat_map(|row| &row.exceptions)
@@ -60,7 +60,7 @@ fn filter(report: &Report) -> Markup {
             input id="q" type="search" list="words" autocomplete="off" spellcheck="false";
             datalist id="words" {
                 @for exception in exception_codes { option value=(exception) {} }
-                @for count in &report.population.subjects {
+                @for count in &register.counts.subjects {
                     @if !matches!(count.subject, Subject::Question(_)) {
                         option value=(quote::line(&count.subject.to_string())) {}
                     }

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use super::parts::{scrolling, section};
 use super::timeline::Axis;
 use crate::charter::MemberName;
-use crate::client::evidence::audit::report::{CharterMember, CharterPeriod};
+use crate::client::evidence::register::model::{CharterMember, CharterPeriod};
 use crate::wording::kind_name;
 
 /// A member, and the consecutive charters that list it with the same properties.

@@ -15,7 +15,7 @@ use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, PreEscaped, html};
 
 use crate::cli::report::parts::{audit, details};
-use crate::client::evidence::audit::Audited;
+use crate::client::evidence::register::Audited;
 use crate::id::Digest;
 use crate::quote;
 use parts::Index;
@@ -26,10 +26,10 @@ const SCRIPT: &str = include_str!("report.js");
 
 /// Returns the page. The protocol's details follow the report, and are folded unless `is_unfolded`.
 pub fn page(view: &Audited, is_unfolded: bool) -> String {
-    let report = &view.report;
+    let register = &view.register;
     let document = audit(view, usize::MAX);
     let index = Index::new(view);
-    let axis = Axis::of(report);
+    let axis = Axis::of(register);
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -45,15 +45,15 @@ pub fn page(view: &Audited, is_unfolded: bool) -> String {
             body {
                 main {
                     (body::document(&document, &index))
-                    footer { "The whole id of the ledger is " code { (report.ledger) } "." }
+                    footer { "The whole id of the ledger is " code { (view.examination.ledger) } "." }
                     details id="details" open[is_unfolded] {
                         summary { "Details: the timeline, and every review and vote" }
-                        (timeline::timeline(report, &index, axis))
+                        (timeline::timeline(view, &index, axis))
                         (approvals::approvals(&view.table.approvals))
-                        (members::members(&report.charters, axis))
-                        (flow::flow(&report.flow))
+                        (members::members(&register.charters, axis))
+                        (flow::flow(&register.flow))
                         @for part in details::tables(view) { (body::section(&part, &index)) }
-                        (decisions::decisions(report, &index))
+                        (decisions::decisions(register, &index))
                     }
                 }
                 script { (PreEscaped(SCRIPT)) }

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use maud::{Markup, html};
 
-use crate::client::evidence::audit::Audited;
-use crate::client::evidence::audit::report::{DecisionRow, Question};
 use crate::client::evidence::merges::report::ClearanceView;
 use crate::client::evidence::records::ChangeRecord;
+use crate::client::evidence::register::Audited;
+use crate::client::evidence::register::model::{DecisionRow, Question};
 use crate::client::evidence::words::day;
 use crate::id::{EntryId, Oid};
 use crate::quote;
@@ -25,15 +25,15 @@ pub struct Index<'a> {
 
 impl<'a> Index<'a> {
     pub fn new(view: &'a Audited) -> Self {
-        let report = &view.report;
-        let rows = report
+        let register = &view.register;
+        let rows = register
             .decisions
             .iter()
             .map(|row| (row.dossier.proposal, row));
-        let common = report
+        let common = register
             .exceptions
             .iter()
-            .filter(|found| found.decisions.len() * 2 >= report.decisions.len());
+            .filter(|found| found.decisions.len() * 2 >= register.decisions.len());
         Self {
             decisions: rows.collect(),
             records: view.examination.changes.by_proposal(),

@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 
 use super::parts::{Index, section};
-use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
+use crate::client::evidence::register::Audited;
+use crate::client::evidence::register::model::{DecisionRow, Question, Register};
 use crate::client::evidence::words::day;
 use crate::client::{parse_date, rfc3339};
 use crate::consensus::Subject;
@@ -41,8 +42,8 @@ pub struct Axis {
 
 impl Axis {
     /// Chooses the axis for the decisions of a report. `None` if there are none.
-    pub fn of(report: &Report) -> Option<Self> {
-        Self::around(report.decisions.iter().filter_map(decided).collect())
+    pub fn of(register: &Register) -> Option<Self> {
+        Self::around(register.decisions.iter().filter_map(decided).collect())
     }
 
     /// Chooses an axis that shows these times.
@@ -170,11 +171,11 @@ fn tracks(rows: &[DecisionRow]) -> Vec<Track<'_>> {
 }
 
 /// The section with the drawing. Empty if nothing was decided.
-pub fn timeline(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Markup {
+pub fn timeline(view: &Audited, index: &Index<'_>, axis: Option<Axis>) -> Markup {
     let Some(axis) = axis else {
         return html! {};
     };
-    let later = report.charters.iter().skip(1);
+    let later = view.register.charters.iter().skip(1);
     let changes: Vec<_> = later
         .filter_map(|period| seconds(&period.since))
         .filter(|time| (axis.from..=axis.to).contains(time))
@@ -184,7 +185,7 @@ pub fn timeline(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Marku
         figure {
             // The list of decisions says the same to readers who do not see the drawing.
             div aria-hidden="true" {
-                @for track in tracks(&report.decisions) {
+                @for track in tracks(&view.register.decisions) {
                     (track_drawing(&track, index, axis, &changes))
                 }
                 svg height="20" {
@@ -198,7 +199,7 @@ pub fn timeline(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Marku
             figcaption {
                 "A mark leads to its decision, and a tall one to the first of several. "
                 span class="key" { "One with an exception" } " "
-                @if !report.population.unexplained.is_empty() {
+                @if !view.examination.moves.is_empty() {
                     span class="key alarm" { "After a move that nobody decided" } " "
                 }
                 @if !changes.is_empty() { span class="key line" { "A new charter" } }

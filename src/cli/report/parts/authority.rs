@@ -4,21 +4,23 @@ use std::collections::{BTreeMap, HashMap};
 
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::texts::machines;
-use crate::client::evidence::audit::Audited;
-use crate::client::evidence::audit::panels::PanelCounts;
-use crate::client::evidence::audit::report::{CharterPeriod, DecisionRow};
 use crate::client::evidence::records::MaintainerList;
+use crate::client::evidence::register::Audited;
+use crate::client::evidence::register::model::{CharterPeriod, DecisionRow};
+use crate::client::evidence::register::panels::PanelCounts;
 use crate::client::evidence::words::{self, day};
 use crate::wording::{counted, kind_name, with_and, with_commas};
 
 pub fn section(view: &Audited) -> Option<Section> {
-    let Audited { report, table, .. } = view;
-    let decisions: HashMap<_, _> = report
+    let Audited {
+        register, table, ..
+    } = view;
+    let decisions: HashMap<_, _> = register
         .decisions
         .iter()
         .map(|it| (it.dossier.proposal, it))
         .collect();
-    let rows = report
+    let rows = register
         .charters
         .iter()
         .map(|it| charter(view, it, decisions.get(&it.charter).copied()));

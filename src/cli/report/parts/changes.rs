@@ -6,10 +6,10 @@ use super::commits;
 use crate::cli::report::document::{Block, Cell, Link, Row, Section, Table};
 use crate::cli::texts::records;
 use crate::client::Bounded;
-use crate::client::evidence::audit::report::{Exception, Question};
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::finding::concern;
 use crate::client::evidence::records::ChangeRecord;
+use crate::client::evidence::register::model::{Exception, Question};
 use crate::client::evidence::words;
 use crate::wording::{counted, with_commas};
 

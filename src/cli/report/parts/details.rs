@@ -8,21 +8,20 @@ use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::style::Text;
 use crate::cli::texts::{decision_record, merges};
 use crate::client::changes::finding_state::Mark;
-use crate::client::evidence::audit::Audited;
-use crate::client::evidence::audit::report::{
-    DecisionRow, Delays, Population, Report, SubjectCount,
-};
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::merges::report::ClearanceView;
+use crate::client::evidence::register::Audited;
+use crate::client::evidence::register::model::{
+    Counts, DecisionRow, Delays, Register, SubjectCount,
+};
 use crate::client::evidence::words;
 use crate::consensus::Subject;
-use crate::id::EntryId;
 use crate::quote;
 use crate::wording::{counted, with_commas};
 
 /// Returns the details that every format shows in the same way.
 pub fn tables(view: &Audited) -> Vec<Section> {
-    [ledger(view), exceptions(&view.report), undecided(view)]
+    [ledger(view), exceptions(&view.register), undecided(view)]
         .into_iter()
         .flatten()
         .collect()
@@ -44,7 +43,7 @@ pub fn approvals_and_decisions(view: &Audited) -> Vec<Section> {
     );
     let clearances = view.forge.clearances_by_proposal();
     let decisions = view
-        .report
+        .register
         .decisions
         .iter()
         .map(|row| decision(row, clearances.get(&row.dossier.proposal).copied()));
@@ -60,8 +59,8 @@ pub fn approvals_and_decisions(view: &Audited) -> Vec<Section> {
 }
 
 /// Returns `None` unless a sample was asked for.
-pub fn sample(report: &Report) -> Option<Section> {
-    let sample = report.sample.as_ref()?;
+pub fn sample(register: &Register) -> Option<Section> {
+    let sample = register.sample.as_ref()?;
     let drawn: HashSet<_> = sample.drawn.iter().collect();
     let all = counted(sample.of, "decision");
     let summary = format!(
@@ -69,7 +68,7 @@ pub fn sample(report: &Report) -> Option<Section> {
         drawn.len(),
         sample.seed
     );
-    let rows = report
+    let rows = register
         .decisions
         .iter()
         .filter(|row| drawn.contains(&row.dossier.proposal));
@@ -81,10 +80,11 @@ pub fn sample(report: &Report) -> Option<Section> {
 }
 
 /// Names the ledger, and each value of a protected ref with the decision behind it.
-pub fn values(ledger: EntryId, examined: &Examination) -> Vec<String> {
+pub fn values(examined: &Examination) -> Vec<String> {
     let entries = counted(examined.entries, "entry");
     let mut lines = vec![format!(
-        "ledger {ledger}: {entries}, every signature checked"
+        "ledger {}: {entries}, every signature checked",
+        examined.ledger
     )];
     lines.extend(examined.values.iter().map(ref_line));
     for branch in &examined.branches {
@@ -95,8 +95,8 @@ pub fn values(ledger: EntryId, examined: &Examination) -> Vec<String> {
 }
 
 fn ledger(view: &Audited) -> Option<Section> {
-    let report = &view.report;
-    let Population {
+    let register = &view.register;
+    let Counts {
         decided,
         listed,
         outside_period,
@@ -104,8 +104,8 @@ fn ledger(view: &Audited) -> Option<Section> {
         subjects,
         lanes,
         ..
-    } = &report.population;
-    let mut lines = values(report.ledger, &view.examination);
+    } = &register.counts;
+    let mut lines = values(&view.examination);
     lines.push(format!(
         "{} in the ledger = {listed} listed + {outside_period} outside of the period + \
          {other_refs} about other refs",
@@ -114,14 +114,14 @@ fn ledger(view: &Audited) -> Option<Section> {
     for (subject, decided, listed) in counts_by_subject(subjects) {
         lines.push(format!("{subject}: {decided} decided, {listed} listed"));
     }
-    if let Some(charter) = report.charters.last() {
+    if let Some(charter) = register.charters.last() {
         lines.push(format!(
             "the charter in force protects {}",
             with_commas(&charter.protects)
         ));
         lines.extend_from_slice(&charter.policy);
     }
-    lines.extend(report.delays.as_ref().map(delay_words));
+    lines.extend(register.delays.as_ref().map(delay_words));
     lines.push(
         "If another clone has a higher number for a member, this one lacks entries:".to_owned(),
     );
@@ -136,8 +136,8 @@ fn ledger(view: &Audited) -> Option<Section> {
     Section::of("Ledger", vec![Block::Lines(lines), Block::Table(table)])
 }
 
-fn exceptions(report: &Report) -> Option<Section> {
-    let rows = report.exceptions.iter().map(|it| {
+fn exceptions(register: &Register) -> Option<Section> {
+    let rows = register.exceptions.iter().map(|it| {
         Row::new([
             it.decisions.len().to_string(),
             it.question.code().to_owned(),
@@ -149,7 +149,7 @@ fn exceptions(report: &Report) -> Option<Section> {
 }
 
 fn undecided(view: &Audited) -> Option<Section> {
-    let rows = view.report.undecided.iter().map(|it| {
+    let rows = view.register.undecided.iter().map(|it| {
         Row::new([
             words::day(&it.proposed).to_owned(),
             it.proposal.short(),
@@ -228,9 +228,7 @@ fn ref_line(audit: &RefAudit) -> String {
     let value = audit.value.map_or("absent".to_owned(), |oid| oid.short());
     let found = match audit.backing {
         Backing::Backed => {
-            let by = audit
-                .decision
-                .map_or(String::new(), |id: EntryId| id.short());
+            let by = audit.decision.map_or(String::new(), |id| id.short());
             format!(
                 "backed by decision {by} ({} of {})",
                 audit.landed, audit.decided
@@ -292,6 +290,7 @@ fn counts_by_subject(subjects: &[SubjectCount]) -> Vec<(String, usize, usize)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::id::EntryId;
 
     #[test]
     fn questions_are_counted_together_after_everything_else() {

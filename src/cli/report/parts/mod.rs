@@ -11,16 +11,16 @@ pub mod verdict;
 
 use super::document::{Block, Document, Section, Severity};
 use crate::client::SHOWN;
-use crate::client::evidence::audit::Audited;
-use crate::client::evidence::audit::report::Report;
 use crate::client::evidence::examination::Examination;
+use crate::client::evidence::register::Audited;
+use crate::client::evidence::register::model::Register;
 use crate::client::evidence::words::day;
 use crate::wording::counted;
 
 /// Returns the report. Long lists are cut after `limit` items.
 pub fn audit(view: &Audited, limit: usize) -> Document {
     let Audited {
-        report,
+        register,
         examination: examined,
         ..
     } = view;
@@ -42,7 +42,7 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
     let mut sections = Vec::from_iter(attention);
     sections.extend(match examined.conclusions.commits {
         Some(_) => commits::tables(&examined.conclusions),
-        None => changes::on_each_ref(examined, &report.exceptions, limit),
+        None => changes::on_each_ref(examined, &register.exceptions, limit),
     });
     sections.extend(changes::outside(
         "Approved, and not landed yet",
@@ -54,10 +54,10 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
         &examined.changes.rejected,
         limit,
     ));
-    sections.extend(details::sample(report));
-    sections.extend(reviewers::section(report));
+    sections.extend(details::sample(register));
+    sections.extend(reviewers::section(register));
     sections.extend(authority::section(view));
-    let limits = Block::Lines(report.not_shown.iter().map(ToString::to_string).collect());
+    let limits = Block::Lines(register.not_shown.iter().map(ToString::to_string).collect());
     sections.extend(Section::of("What this report cannot prove", vec![limits]));
     Document {
         title: match view
@@ -69,7 +69,7 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
             Some(name) => format!("Audit report for the repository {name}"),
             None => "Audit report".to_owned(),
         },
-        scope: scope(report, examined),
+        scope: scope(register, examined),
         verdict,
         sections,
     }
@@ -82,7 +82,7 @@ pub fn only_reviewers(view: &Audited) -> Document {
         Severity::Unknown,
         SHOWN,
     ));
-    sections.extend(reviewers::section(&view.report));
+    sections.extend(reviewers::section(&view.register));
     Document {
         sections,
         ..audit(view, SHOWN)
@@ -90,25 +90,25 @@ pub fn only_reviewers(view: &Audited) -> Document {
 }
 
 /// Uses no clock, so that one ledger always gives the same report.
-fn scope(report: &Report, examined: &Examination) -> String {
-    let charters = report.charters.iter().map(|it| it.since.as_str());
+fn scope(register: &Register, examined: &Examination) -> String {
+    let charters = register.charters.iter().map(|it| it.since.as_str());
     let changes = examined.changes.records.iter().map(|it| it.time.as_str());
     let mut times = Vec::from_iter(charters.chain(changes));
     times.extend(
-        report
+        register
             .decisions
             .iter()
             .filter_map(|it| Some(it.dossier.decision.as_ref()?.time.as_str())),
     );
-    times.extend(report.undecided.iter().map(|it| it.proposed.as_str()));
+    times.extend(register.undecided.iter().map(|it| it.proposed.as_str()));
     times.retain(|it| !it.is_empty());
     let first = day(times.iter().min().unwrap_or(&""));
     let last = day(times.iter().max().unwrap_or(&""));
     // An open end must not lie beyond the other one.
     let is_date = |end: &&str| end.contains('-');
-    let from = report.from.as_deref();
-    let to = report.to.as_deref();
-    let only = report
+    let from = register.from.as_deref();
+    let to = register.to.as_deref();
+    let only = register
         .name
         .as_ref()
         .map(|name| format!(", only {}", name.short()));
@@ -117,7 +117,7 @@ fn scope(report: &Report, examined: &Examination) -> String {
         from.unwrap_or(to.filter(is_date).map_or(first, |to| to.min(first))),
         to.unwrap_or(from.filter(is_date).map_or(last, |from| from.max(last))),
         only.unwrap_or_default(),
-        report.ledger.short(),
+        examined.ledger.short(),
         env!("CARGO_PKG_VERSION")
     )
 }

@@ -3,8 +3,8 @@
 use super::details::duration;
 use crate::analysis::reviewers::Reviewer;
 use crate::cli::report::document::{Block, Row, Section, Table};
-use crate::client::evidence::audit::REVIEWERS_NOT_SHOWN;
-use crate::client::evidence::audit::report::Report;
+use crate::client::evidence::register::REVIEWERS_NOT_SHOWN;
+use crate::client::evidence::register::model::Register;
 
 /// The names of the columns.
 const HEAD: [&str; 12] = [
@@ -19,9 +19,9 @@ found, missed, faulty: it rejected, approved or proposed a change that was given
 undone: it approved a change that was reverted, or rejected after its decision. spot: spot checks.";
 
 /// Returns `None` unless the measures were asked for.
-pub fn section(report: &Report) -> Option<Section> {
+pub fn section(register: &Register) -> Option<Section> {
     let mut rows = Vec::new();
-    for reviewer in report.reviewers.as_ref()? {
+    for reviewer in register.reviewers.as_ref()? {
         let signs = reviewer
             .signs
             .iter()

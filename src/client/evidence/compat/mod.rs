@@ -1,6 +1,6 @@
 //! The views that releases have promised to programs. Each is a one-way conversion of an
 //! examination or an explanation, and neither those nor the renderers import this module.
 
-pub(crate) mod report;
+pub mod audit;
 pub mod verify;
 pub mod why;

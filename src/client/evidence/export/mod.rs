@@ -8,10 +8,11 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::audit::report::{CharterPeriod, Question, Report};
-use super::audit::{Audited, report_of};
 use super::certificate::certificate_text;
+use super::compat::audit::report::Report;
 use super::merges::report::ForgeReport;
+use super::register::model::{CharterPeriod, Question, Register};
+use super::register::{Audited, report_of};
 use crate::charter::Charter;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -100,7 +101,7 @@ struct Manifest<'a> {
 pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Answer<Exported>> {
     let documents = |view: &Audited, charters: &[CharterRecord]| {
         (request.documents)(&Evidence {
-            report: view.report.clone(),
+            report: Report::of(view.register.clone(), &view.examination),
             charters: charters.to_vec(),
         })
     };
@@ -118,13 +119,13 @@ pub(crate) fn export_with_merges(
     let mut folder = NewDirectory::begin(directory)?;
     let session = Session::open_afresh(repo, context, None)?;
     let audited = report_of(&session)?;
-    let report = &audited.report;
-    let mut refs = refs_of(&session, report)?;
+    let register = &audited.register;
+    let mut refs = refs_of(&session, register)?;
     add_forge_refs(&session, &audited.forge, &mut refs)?;
-    for document in documents(&audited, &charters_of(&session, report)?)? {
+    for document in documents(&audited, &charters_of(&session, register)?)? {
         folder.write(&document.name, document.text.as_bytes())?;
     }
-    for row in &report.decisions {
+    for row in &register.decisions {
         // The certificate of a batch is also that of its parts.
         if row.batch().is_some() {
             continue;
@@ -148,7 +149,7 @@ pub(crate) fn export_with_merges(
         .map_err(|error| Error::internal(error.to_string()))?;
     manifest.push('\n');
     folder.write("manifest.json", manifest.as_bytes())?;
-    let rows = report.decisions.iter();
+    let rows = register.decisions.iter();
     let overridden = rows
         .filter(|row| row.exceptions.contains(&Question::Overridden))
         .count();
@@ -158,9 +159,9 @@ pub(crate) fn export_with_merges(
         ledger: session.ledger(),
         manifest: Digest::of(manifest.as_bytes()),
         files: folder.files().len(),
-        decisions: report.decisions.len(),
-        violations: report.violations.len(),
-        unexplained: report.population.unexplained.len(),
+        decisions: register.decisions.len(),
+        violations: audited.examination.violations.len(),
+        unexplained: audited.examination.moves.len(),
     };
     folder.finish()?;
     let next = NextStep::CheckEvidence {
@@ -172,13 +173,13 @@ pub(crate) fn export_with_merges(
 
 /// Returns the refs of the bundle: those that carry the ledger, and the protected refs as the
 /// remote showed them last, or as they are here without a remote.
-fn refs_of(session: &Session, report: &Report) -> Result<BTreeMap<String, Oid>> {
+fn refs_of(session: &Session, register: &Register) -> Result<BTreeMap<String, Oid>> {
     let values = session.protected_values()?.into_iter();
     let mut refs = portable_refs(&session.loaded);
     refs.extend(values.map(|(name, value)| (name.to_string(), value)));
     // No protected ref leads to the commit behind a cherry-pick, and `verify` compares the two.
     let loaded = &session.loaded;
-    for row in report
+    for row in register
         .decisions
         .iter()
         .filter(|row| row.dossier.cherry_pick.is_some())
@@ -237,10 +238,10 @@ fn add_cleared_commits(loaded: &Loaded, refs: &mut BTreeMap<String, Oid>) -> Res
     Ok(())
 }
 
-fn charters_of(session: &Session, report: &Report) -> Result<Vec<CharterRecord>> {
+fn charters_of(session: &Session, register: &Register) -> Result<Vec<CharterRecord>> {
     let dag = session.loaded.tally.dag();
     let mut records = Vec::new();
-    for period in &report.charters {
+    for period in &register.charters {
         let node = dag.charter(period.charter).ok_or_else(missing)?;
         records.push(CharterRecord {
             period: period.clone(),

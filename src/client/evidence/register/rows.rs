@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use super::model::{DecisionRow, Question};
 use super::questions::{Suspects, questions_about};
-use super::report::{DecisionRow, Question, UnexplainedMove};
 use crate::audit::weakening::{weakenings, weakens_policy};
 use crate::audit::{DecisionAudit, ObjectCheck, Verification, commits_let_in};
 use crate::charter::{Charter, MemberName};
@@ -13,6 +13,7 @@ use crate::client::evidence::fault::convicted;
 use crate::client::evidence::period::Moments;
 use crate::client::evidence::records::landings::landings;
 use crate::client::evidence::records::record::ChangeState;
+use crate::client::evidence::unexplained::UnexplainedMove;
 use crate::client::evidence::violation::problem_of;
 use crate::client::session::Session;
 use crate::consensus::Tally;

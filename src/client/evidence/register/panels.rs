@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::report::DecisionRow;
+use super::model::DecisionRow;
 use crate::client::evidence::records::testimony::Testimony;
 use crate::consensus::Tally;
 

@@ -1,10 +1,9 @@
-//! The report for auditors: every decision that this clone knows, what is unusual about them, and
-//! what the report cannot show. Checks every signature again and trusts no cache.
+//! `audit`: examines the whole ledger, and lists the decisions and charters of a period beside that.
 
 pub(crate) mod charters;
+pub(crate) mod model;
 pub(crate) mod panels;
-mod questions;
-pub mod report;
+pub(crate) mod questions;
 pub(crate) mod repository;
 mod rows;
 pub(crate) mod table;
@@ -14,7 +13,6 @@ use std::collections::{BTreeSet, HashMap};
 use super::earlier::Predecessor;
 use super::examination::Examination;
 use super::examine::{Material, examine};
-use super::fault::FaultView;
 use super::finding::{AuditFinding, FindingKind};
 use super::merges::report::ForgeReport;
 use super::selection::Selection;
@@ -41,9 +39,9 @@ use crate::time::rfc3339;
 
 pub(crate) use charters::charter_periods;
 
-use questions::{approval_matrix, delays, exceptions};
-use report::Question::AgentsOnly;
-use report::{DecisionRow, LaneEnd, Population, Report, Sample, SubjectCount, Undecided, changes};
+use model::Question::AgentsOnly;
+use model::{Counts, DecisionRow, LaneEnd, Register, Sample, SubjectCount, Undecided, changes};
+use questions::{delays, exceptions};
 use repository::Repository;
 use rows::{RowMaker, carrying_batch, decided, was_brought};
 use table::MergeTable;
@@ -93,8 +91,7 @@ const FORGE_NOT_SHOWN: [&str; 2] = [
 #[derive(Debug, Clone)]
 pub(crate) struct Audited {
     pub examination: Examination,
-    /// The decisions and the charters.
-    pub report: Report,
+    pub register: Register,
     pub forge: ForgeReport,
     pub table: MergeTable,
     pub repository: Repository,
@@ -114,22 +111,6 @@ pub(crate) struct Scope {
     /// Whether to list every commit.
     pub commits: bool,
     pub fetched: Refresh,
-}
-
-/// Makes the report. A violation is a part of the report, not a negative result. The open gaps of a
-/// branch that a forge merges are a violation.
-pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
-    Ok(audit_with_merges(repo, context, request, &Scope::default())?.map(|view| view.report))
-}
-
-/// Makes the report, with the measures of each reviewer. They cover the changes of refs that were
-/// proposed in the period.
-pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
-    let scope = Scope {
-        reviewers: true,
-        ..Scope::default()
-    };
-    Ok(audit_with_merges(repo, context, request, &scope)?.map(|view| view.report))
 }
 
 /// Makes the report, with the merges and gaps of forge branches.
@@ -158,9 +139,9 @@ pub(crate) fn audit_with_merges(
     )?;
     let mut view = report_on(&latest, earlier.as_ref(), &selection, request, scope)?;
     if scope.reviewers {
-        add_reviewers(&selection, &mut view.report);
+        add_reviewers(&selection, &mut view.register);
     }
-    let violations = &view.report.violations;
+    let violations = &view.examination.violations;
     let mut notes = Vec::from_iter(session.note_on_earlier_ledger()?);
     notes.extend(latest.notes_on_forge()?);
     if selection.period.is_reversed() {
@@ -170,10 +151,7 @@ pub(crate) fn audit_with_merges(
     }
     let mut verify = NextStep::Verify;
     if scope.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
-        notes.extend(note_on_published_copy(
-            violations,
-            &view.report.population.values,
-        ));
+        notes.extend(note_on_published_copy(violations, &view.examination.values));
         verify = NextStep::VerifyGenesis(latest.ledger());
     }
     let next = view.forge.next_step();
@@ -184,12 +162,12 @@ pub(crate) fn audit_with_merges(
         .notes(notes))
 }
 
-fn add_reviewers(selection: &Selection<'_>, report: &mut Report) {
+fn add_reviewers(selection: &Selection<'_>, register: &mut Register) {
     let records = review_records(&selection.session.loaded, |change, name| {
         selection.has_ref(name) && selection.has_proposal(change)
     });
-    report.reviewers = Some(reviewers(&records));
-    report.not_shown.push(REVIEWERS_NOT_SHOWN);
+    register.reviewers = Some(reviewers(&records));
+    register.not_shown.push(REVIEWERS_NOT_SHOWN);
 }
 
 /// Makes the whole report of a ledger that was read afresh.
@@ -282,10 +260,8 @@ fn report_on(
         of: changes.len(),
         drawn: draw(&changes, *size, seed),
     });
-    let mut population = population(tally, &rows, outside_period, other_refs);
-    population.unexplained.clone_from(&examination.moves);
-    population.values.clone_from(&examination.values);
-    if !population.is_complete {
+    let counts = count(tally, &rows, outside_period, other_refs);
+    if !counts.is_complete {
         let mut findings = std::mem::take(&mut examination.conclusions.findings);
         let text = "the counts of decisions do not add up, so this report may lack some";
         findings.push(AuditFinding::new(FindingKind::Missing, text.to_owned()));
@@ -308,18 +284,13 @@ fn report_on(
     if !forge.forge_branches.is_empty() {
         not_shown.extend(FORGE_NOT_SHOWN);
     }
-    let report = Report {
-        ledger: session.ledger(),
-        pinned: session.pinned,
+    let register = Register {
         from: request.from.clone(),
         to: request.to.clone(),
-        population,
-        violations: examination.violations.clone(),
-        faults: verified.faults.iter().map(FaultView::new).collect(),
+        counts,
         exceptions,
         undecided,
         delays: delays(&rows),
-        matrix: approval_matrix(&rows),
         reviewers: None,
         charters: charter_periods(tally),
         flow: Flow::of(charter).steps().to_vec(),
@@ -330,7 +301,7 @@ fn report_on(
     };
     Ok(Audited {
         examination,
-        report,
+        register,
         forge,
         table,
         repository: Repository::of(session)?,
@@ -350,13 +321,8 @@ fn mark_merged(rows: &mut [DecisionRow], forge: &ForgeReport) {
     }
 }
 
-/// Counts what the ledger has, apart from the list of rows. Lists no values and no moves.
-fn population(
-    tally: &Tally,
-    rows: &[DecisionRow],
-    outside_period: usize,
-    other_refs: usize,
-) -> Population {
+/// Counts what the ledger has, apart from the list of rows.
+fn count(tally: &Tally, rows: &[DecisionRow], outside_period: usize, other_refs: usize) -> Counts {
     let mut decided: HashMap<&Subject, usize> = HashMap::new();
     for proposal in tally.proposals() {
         if tally.is_decided(proposal.id) || carrying_batch(tally, proposal.id).is_some() {
@@ -384,17 +350,14 @@ fn population(
     });
     let total = decided.values().sum();
     let by_subject: usize = tally.subjects().filter_map(|it| decided.get(it)).sum();
-    Population {
+    Counts {
         decided: total,
         listed: rows.len(),
         outside_period,
         other_refs,
         is_complete: rows.len() + outside_period + other_refs == total && by_subject == total,
-        entries: dag.entries().len(),
         lanes: lanes.collect(),
         subjects: subjects.collect(),
-        values: Vec::new(),
-        unexplained: Vec::new(),
     }
 }
 

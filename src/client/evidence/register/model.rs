@@ -1,4 +1,4 @@
-//! The report for auditors as one plain data structure. Every format is made from it.
+//! What `audit` lists beside the examination, as plain data.
 
 use std::collections::BTreeSet;
 
@@ -7,86 +7,46 @@ use serde::Serialize;
 
 use crate::analysis::flow::FlowStep;
 use crate::analysis::reviewers::Reviewer;
-use crate::audit::RefAudit;
 use crate::charter::{MemberKind, MemberName, RefName, RefPattern};
 use crate::client::changes::merged::MergeFact;
 use crate::client::changes::proposal::ProposalState;
 use crate::client::evidence::decision_record::{Dossier, Signer};
-use crate::client::evidence::fault::FaultView;
-pub use crate::client::evidence::unexplained::UnexplainedMove;
-use crate::client::evidence::violation::ViolationView;
 use crate::consensus::Subject;
 use crate::id::EntryId;
 
-/// What this clone knows about the decisions of a period.
-///
-/// The lists are complete. The same entries and refs give the same report, byte for byte.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct Report {
-    /// The ledger.
-    pub ledger: EntryId,
-    /// Whether this clone pins the ledger id.
-    pub pinned: bool,
-    /// The start of the period, as it was asked for. `None` for the start of the ledger.
+/// The decisions and charters of a period.
+#[derive(Debug, Clone)]
+pub(crate) struct Register {
+    /// The ends of the period, as they were asked for.
     pub from: Option<String>,
-    /// The end of the period, as it was asked for. `None` for everything until now.
     pub to: Option<String>,
     /// The one ref that was asked about. `None` for all.
-    #[serde(rename = "ref")]
     pub name: Option<RefName>,
-    /// What there is, and the counts that show that nothing was left out.
-    pub population: Population,
-    /// Why the repository does not hold what was decided. Empty if it does.
-    pub violations: Vec<ViolationView>,
-    /// What members did against the rules, in the whole ledger.
-    pub faults: Vec<FaultView>,
-    /// What an auditor looks at first. Every question is listed, also without findings.
-    pub exceptions: Vec<Exception>,
-    /// Proposals of the period that were not decided.
-    pub undecided: Vec<Undecided>,
-    /// The time from proposals to decisions. `None` if nothing was decided.
-    pub delays: Option<Delays>,
-    /// Who approved whose proposals, among the listed decisions.
-    pub matrix: Vec<ApprovalPair>,
-    /// What each member did as a reviewer. Absent unless it was asked for.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub reviewers: Option<Vec<Reviewer>>,
-    /// All charters that were in force, the first one first.
-    pub charters: Vec<CharterPeriod>,
-    /// The steps of a change under the charter in force.
-    pub flow: Vec<FlowStep>,
-    /// Decisions sampled at random. `None` if none were asked for.
-    pub sample: Option<Sample>,
-    /// The decisions of the period, in the order in which they were made. The parts of a batch
-    /// follow it. Their `decision` names the batch.
+    pub counts: Counts,
+    /// In the order in which they were made. The parts of a batch follow it.
     pub decisions: Vec<DecisionRow>,
-    /// What the report cannot show.
+    /// Every question, also if it finds nothing.
+    pub exceptions: Vec<Exception>,
+    pub undecided: Vec<Undecided>,
+    pub delays: Option<Delays>,
+    pub reviewers: Option<Vec<Reviewer>>,
+    /// The first one first.
+    pub charters: Vec<CharterPeriod>,
+    pub flow: Vec<FlowStep>,
+    pub sample: Option<Sample>,
     pub not_shown: Vec<&'static str>,
 }
 
-/// The decisions and refs that this clone knows.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct Population {
-    /// How many proposals were decided. The parts of a decided batch count too.
+/// The counts that show that no decision was left out.
+#[derive(Debug, Clone)]
+pub(crate) struct Counts {
     pub decided: usize,
-    /// How many of them the report lists.
     pub listed: usize,
-    /// How many of them are outside of the period.
     pub outside_period: usize,
-    /// How many of them are about other refs than the one that was asked about.
     pub other_refs: usize,
-    /// Whether these counts add up.
     pub is_complete: bool,
-    /// How many entries the ledger has. Every signature was checked.
-    pub entries: usize,
-    /// The last entries of every lane. Compare them with those of another clone.
     pub lanes: Vec<LaneEnd>,
-    /// The decisions of each subject.
     pub subjects: Vec<SubjectCount>,
-    /// The known values of protected refs, and whether a decision backs them.
-    pub values: Vec<RefAudit>,
-    /// Moves of protected refs that no decision made, and that can have lasted into the period.
-    pub unexplained: Vec<UnexplainedMove>,
 }
 
 /// An end of a lane.
@@ -267,19 +227,6 @@ pub struct Delays {
     pub median: i64,
     /// The longest time.
     pub longest: i64,
-}
-
-/// How often one member approved proposals of another one.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
-pub struct ApprovalPair {
-    /// The member that approved.
-    pub approver: MemberName,
-    /// The author of the proposals.
-    pub author: MemberName,
-    /// How many proposals were approved.
-    pub approved: usize,
-    /// How many of them were approved without a text and without evidence.
-    pub silent: usize,
 }
 
 /// A charter, and who could approve under it.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::report::{ApprovalPair, DecisionRow, Delays, Exception, Question, changes};
+use super::model::{DecisionRow, Delays, Exception, Question, changes};
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::forge::relayed::RelayedAct;
 use crate::client::evidence::decision_record::{Dossier, ReviewFact, Signer};
@@ -98,7 +98,7 @@ fn share_panel(tally: &Tally, dossier: &Dossier, members: &[&Signer]) -> bool {
 }
 
 /// Returns the members that approved a proposal, and for each whether it did so without a word.
-pub(super) fn approvers_of(dossier: &Dossier) -> BTreeMap<&MemberName, bool> {
+pub(crate) fn approvers_of(dossier: &Dossier) -> BTreeMap<&MemberName, bool> {
     let mut silent = BTreeMap::new();
     for review in dossier.reviews.iter().filter(|it| is_approval(it)) {
         *silent.entry(&review.member.name).or_insert(true) &= review.is_silent();
@@ -118,28 +118,6 @@ pub(super) fn exceptions(rows: &[DecisionRow], has_policy: bool) -> Vec<Exceptio
         });
     }
     exceptions
-}
-
-/// Counts who approved whose proposals. Several approvals of one proposal count once.
-pub(super) fn approval_matrix(rows: &[DecisionRow]) -> Vec<ApprovalPair> {
-    let mut pairs: BTreeMap<(MemberName, MemberName), (usize, usize)> = BTreeMap::new();
-    for dossier in rows.iter().map(|row| &row.dossier) {
-        for (approver, is_silent) in approvers_of(dossier) {
-            let pair = (approver.clone(), dossier.proposer.name.clone());
-            let (approved, silent) = pairs.entry(pair).or_default();
-            *approved += 1;
-            *silent += usize::from(is_silent);
-        }
-    }
-    pairs
-        .into_iter()
-        .map(|((approver, author), (approved, silent))| ApprovalPair {
-            approver,
-            author,
-            approved,
-            silent,
-        })
-        .collect()
 }
 
 /// Sums up the time from proposals to decisions. `None` without decisions.

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, HashMap};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::model::{DecisionRow, Question, Undecided};
 use super::panels::PanelCounts;
 use super::questions::approvers_of;
-use super::report::{ApprovalPair, DecisionRow, Question, Undecided};
 use crate::client::Result;
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::evidence::records::approvers::ApprovalBasis;
@@ -49,17 +49,6 @@ pub(crate) struct ApprovalCount {
     pub approved: usize,
     /// How many signed approvals have neither a text nor evidence.
     pub silent: usize,
-}
-
-impl From<&ApprovalPair> for ApprovalCount {
-    fn from(pair: &ApprovalPair) -> Self {
-        Self {
-            approver: pair.approver.to_string(),
-            author: pair.author.to_string(),
-            approved: pair.approved,
-            silent: pair.silent,
-        }
-    }
 }
 
 impl MergeTable {

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::report::{CharterMember, CharterPeriod};
+use super::model::{CharterMember, CharterPeriod};
 use crate::audit::account::dates::date_of;
 use crate::audit::weakening::weakenings;
 use crate::charter::{Charter, Member, MemberName};
