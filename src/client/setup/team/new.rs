@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::branch::{default_branch, local_branch, local_value, no_remote, pushed_value};
 use super::recorded_paths;
+use crate::audit::account::notebook::Notebook;
 use crate::charter::{
     Charter, Member, MemberKind, MemberName, PathPattern, PublicKey, RefPattern, Version,
 };
@@ -546,8 +547,27 @@ impl<'a> TeamPlan<'a> {
         let draft = scratch.path().join("clone");
         let clone = self.repo.clone_remote(remote, &draft, COPIED)?;
         clone.switch_to(pushed_value(&clone, "origin", &self.branch)?)?;
+        self.hand_over_start(&clone, member, ledger)?;
         self.join(&clone, member, ledger)?;
         fs::rename(&draft, folder).map_err(|error| Error::file(folder, error))
+    }
+
+    /// The creator signs the start with her first entry, so her clone needs what this one saw. A new
+    /// look at the remote could make a bypass look old.
+    fn hand_over_start(&self, clone: &Repo, member: &TeamMember, ledger: EntryId) -> Result<()> {
+        let here = Notebook::of(self.repo, ledger);
+        let there = Notebook::of(clone, ledger);
+        let all = here
+            .read()
+            .map_err(|error| Error::file(here.directory(), error))?;
+        for noted in all {
+            if noted.signer.as_ref() == Some(&member.name) {
+                there
+                    .write(clone.sharing()?, &noted)
+                    .map_err(|error| Error::file(there.directory(), error))?;
+            }
+        }
+        Ok(())
     }
 
     fn join(&self, tree: &Repo, member: &TeamMember, ledger: EntryId) -> Result<()> {
