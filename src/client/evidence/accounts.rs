@@ -9,6 +9,7 @@ use super::decision_record::signed_dossier;
 use super::finding::AuditFinding;
 use super::freshness::Freshness;
 use super::merges::cause::GapCause;
+use super::merges::commits::GapView;
 use super::records::record::{ChangeRecord, ForgeCommit};
 use super::selection::Selection;
 use super::unexplained::UndecidedCommit;
@@ -263,6 +264,14 @@ fn way_of(record: &ChangeRecord) -> Way {
     }
 }
 
+/// A gap that missing commits explain accuses nobody.
+pub(super) fn status_of_gap(gap: &GapView) -> CommitStatus {
+    match gap.cause {
+        GapCause::MissingObjects => CommitStatus::Unknown,
+        _ => CommitStatus::Bypass,
+    }
+}
+
 /// Returns the merges and gaps among some records, by branch.
 pub(super) fn forge_moves(
     objects: &Objects,
@@ -278,12 +287,10 @@ pub(super) fn forge_moves(
                 merge.commit,
                 CommitStatus::Approved,
             ),
-            Some(ForgeCommit::Gap(gap))
-                if gap.cause == GapCause::MissingObjects || freshness.may_lack(record) =>
-            {
+            Some(ForgeCommit::Gap(gap)) if freshness.may_lack(record) => {
                 (None, gap.commit, CommitStatus::Unknown)
             }
-            Some(ForgeCommit::Gap(gap)) => (None, gap.commit, CommitStatus::Bypass),
+            Some(ForgeCommit::Gap(gap)) => (None, gap.commit, status_of_gap(gap)),
         };
         let from = objects.parents(*first.unwrap_or(&to))?.first().copied();
         let cause = Cause::new(status, Way::Forge(to), record.proposal);

@@ -133,7 +133,9 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
     }
     finder.add_forge()?;
     let mut findings = finder.findings;
-    findings.extend(ledger::of_members(&found, selection));
+    findings.extend(ledger::of_faults(&found, selection));
+    findings.extend(ledger::of_handovers(&found, selection));
+    findings.extend(ledger::of_acknowledgements(&found, selection));
     findings.extend(ledger::of_charters(&books, selection));
     findings.extend(ledger::of_copy(session, material.fetched)?);
     findings.extend(of_rejected);

@@ -4,6 +4,7 @@ use super::earlier::EarlierLedger;
 use super::merges::commits::{AcceptedRange, AcknowledgementView};
 use super::records::record::ChangeRecord;
 use super::unexplained::{MoveContent, UnexplainedMove};
+use crate::charter::RefName;
 use crate::client::Bounded;
 use crate::id::Oid;
 use crate::quote;
@@ -39,6 +40,11 @@ fn number(record: &ChangeRecord) -> String {
         .request
         .as_ref()
         .map_or(String::new(), |it| format!("#{} ", it.number))
+}
+
+/// Names the ref from whose account a commit has its status.
+pub fn inherited(from: &RefName) -> String {
+    format!("inherited from {}", from.short())
 }
 
 /// Says which decision followed a move, and what it did about it.

@@ -7,7 +7,7 @@ use super::Session;
 use crate::audit::account::Book;
 use crate::audit::account::notebook::{Notebook, Noted};
 use crate::audit::account::notices::{Seen, Sighting, Topic};
-use crate::audit::account::sightings::MOST_SIGHTINGS;
+use crate::audit::account::sightings::{MOST_SIGHTINGS, Sighted};
 use crate::audit::account::starts::{Starts, Transition, Values};
 use crate::charter::{MemberName, RefName, Version};
 use crate::client::clock::{Clock as _, SystemClock};
@@ -24,6 +24,12 @@ impl Session {
         notebook
             .read()
             .map_err(|error| Error::file(notebook.directory(), error))
+    }
+
+    /// Returns what the members and this clone have seen without a decision.
+    pub(crate) fn sighted(&self) -> Result<Vec<Sighted>> {
+        let (noted, member) = (self.noted()?, self.member()?);
+        Ok(Sighted::all(&self.loaded.tally, &noted, member.as_ref()))
     }
 
     fn write_down(&self, seen: Seen, signer: Option<&MemberName>) -> Result<()> {

@@ -4,7 +4,7 @@ use crate::audit::account::CommitStatus;
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::client::evidence::accounts::{AccountView, CommitRow};
 use crate::client::evidence::examination::Conclusions;
-use crate::client::evidence::words::{OPEN, day};
+use crate::client::evidence::words::{OPEN, day, inherited};
 use crate::wording::{counted, with_commas};
 
 /// Returns `None` for an account without counts or without commits.
@@ -109,12 +109,7 @@ fn row(commit: &CommitRow) -> Row {
 
 /// Says what qualifies the status of a commit.
 pub fn remarks(commit: &CommitRow) -> Vec<String> {
-    let mut lines = Vec::from_iter(
-        commit
-            .inherited_from
-            .iter()
-            .map(|it| format!("inherited from {}", it.short())),
-    );
+    let mut lines = Vec::from_iter(commit.inherited_from.iter().map(inherited));
 
     if commit.is_by_date {
         lines.push("by date only".to_owned());

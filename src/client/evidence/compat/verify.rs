@@ -158,12 +158,9 @@ impl VerifiedWithRecords {
 }
 
 fn commits_of(branch: &BranchView) -> impl Iterator<Item = Oid> {
-    let gaps = branch
-        .open_gaps
-        .shown
-        .iter()
-        .chain(&branch.acknowledged_gaps.shown);
-    gaps.map(|it| it.commit)
+    branch
+        .gaps()
+        .map(|it| it.commit)
         .chain(branch.merges.shown.iter().map(|it| it.commit))
 }
 

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use super::model::Source;
 use super::trace::Tracer;
 use crate::audit::account::Way;
-use crate::audit::account::sightings::Sighted;
 use crate::client::Result;
 use crate::client::changes::request_versions::rejections_of_version;
 use crate::client::evidence::accounts::Acceptance;
 use crate::client::evidence::records::history::rejected_changes;
+use crate::client::evidence::words;
 use crate::client::excerpt::{REASON, start_of};
 use crate::id::{EntryId, Oid};
 use crate::repo::Ancestry;
@@ -20,11 +20,7 @@ const SLOTS_SEARCHED: usize = 32;
 
 pub(super) fn add_remarks(tracer: &Tracer<'_>, sources: &mut [Source]) -> Result<()> {
     let session = tracer.session;
-    let mut sightings = Sighted::all(
-        &session.loaded.tally,
-        &session.noted()?,
-        session.member()?.as_ref(),
-    );
+    let mut sightings = session.sighted()?;
     sightings.retain(|it| it.is_established && it.name == *tracer.name);
     let sightings = Vec::from_iter(sightings.iter().map(|it| {
         (
@@ -54,12 +50,7 @@ pub(super) fn add_remarks(tracer: &Tracer<'_>, sources: &mut [Source]) -> Result
             }
             _ => {}
         }
-        remarks.extend(
-            cause
-                .inherited_from
-                .iter()
-                .map(|it| format!("inherited from {}", it.short())),
-        );
+        remarks.extend(cause.inherited_from.iter().map(words::inherited));
         if let Some(id) = cause.accepted_in()
             && let Some(ledger) = tracer.ledger_with(id)
         {

@@ -8,9 +8,9 @@ use crate::audit::cherry_picks::cherry_picks;
 use crate::audit::{Arrival, RefHistory, arrivals, decisions_about};
 use crate::charter::RefName;
 use crate::client::Result;
+use crate::client::evidence::accounts::status_of_gap;
 use crate::client::evidence::books::open_books;
 use crate::client::evidence::earlier::Predecessor;
-use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
 use crate::client::session::Session;
 use crate::consensus::{Subject, Tally};
@@ -99,8 +99,7 @@ impl<'a> Tracer<'a> {
     fn add_merge(&mut self, origin: ForgeOrigin) -> Cause {
         let status = match &origin.gap {
             None => CommitStatus::Approved,
-            Some(gap) if gap.cause == GapCause::MissingObjects => CommitStatus::Unknown,
-            Some(_) => CommitStatus::Bypass,
+            Some(gap) => status_of_gap(gap),
         };
         let way = Way::Forge(origin.carrier().unwrap_or(origin.commit));
         let clearance = origin

@@ -95,6 +95,11 @@ fn add_uncompared(
 ) {
     let loaded = &selection.session.loaded;
     let violating = BTreeSet::from_iter(found.violations.iter().flat_map(|it| &it.decisions));
+    // After a rewrite, thousands of decisions can lack their commits.
+    let mut places = HashMap::new();
+    for (place, finding) in findings.iter().enumerate() {
+        places.entry(finding.proposal).or_insert(place);
+    }
     for decision in &verification.decisions {
         let id = decision.proposal;
         if let (_, Some(why)) = problem_of(&loaded.tally, loaded.objects(), decision)
@@ -104,7 +109,8 @@ fn add_uncompared(
             && own.name.as_ref().is_none_or(|it| selection.has_ref(it))
         {
             let detail = format!("not compared with its commits: {why}");
-            match findings.iter_mut().find(|it| it.proposal == Some(id)) {
+            let place = *places.entry(Some(id)).or_insert(findings.len());
+            match findings.get_mut(place) {
                 Some(same) => same.details.push(detail),
                 None => findings.push(own.with_details([detail])),
             }

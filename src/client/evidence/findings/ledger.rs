@@ -71,8 +71,7 @@ pub(crate) fn of_fault(fault: &Fault) -> AuditFinding {
     AuditFinding::new(FindingKind::Fault, FaultView::new(fault).text).with_details([proof])
 }
 
-/// Returns the faults, the handovers, and what owners have accepted for a whole branch.
-pub(crate) fn of_members(found: &Examination, selection: &Selection<'_>) -> Vec<AuditFinding> {
+pub(crate) fn of_faults(found: &Examination, selection: &Selection<'_>) -> Vec<AuditFinding> {
     let mut findings = Vec::new();
     for fault in &found.faults {
         // A faulty member can claim any date, so only its removal settles a fault.
@@ -89,6 +88,12 @@ pub(crate) fn of_members(found: &Examination, selection: &Selection<'_>) -> Vec<
             ..of_fault(fault)
         });
     }
+    findings
+}
+
+/// Returns the earlier ledgers that do not pass.
+pub(crate) fn of_handovers(found: &Examination, selection: &Selection<'_>) -> Vec<AuditFinding> {
+    let mut findings = Vec::new();
     for ledger in found.earlier.iter().filter(|it| !it.passes()) {
         let mut finding = AuditFinding::new(FindingKind::Handover, words::earlier_ledger(ledger));
         finding.is_old = !selection.has_entry(ledger.ledger);
@@ -106,6 +111,15 @@ pub(crate) fn of_members(found: &Examination, selection: &Selection<'_>) -> Vec<
             ),
         );
     }
+    findings
+}
+
+/// Returns what owners have accepted for a whole branch.
+pub(crate) fn of_acknowledgements(
+    found: &Examination,
+    selection: &Selection<'_>,
+) -> Vec<AuditFinding> {
+    let mut findings = Vec::new();
     for branch in &found.branches {
         let about = |kind, it: &AcknowledgementView| {
             let text = format!("on {}, {}", branch.name.short(), words::acknowledgement(it));

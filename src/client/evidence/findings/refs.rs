@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::audit::account::sightings::Sighted;
 use crate::audit::account::{Account, Books, Cause, CommitStatus, Way};
 use crate::charter::RefName;
 use crate::client::evidence::accounts::{Acceptance, head_of};
@@ -15,7 +14,7 @@ use crate::client::evidence::words;
 use crate::client::session::Session;
 use crate::client::{Bounded, Result};
 use crate::consensus::{Slot, Subject};
-use crate::id::Oid;
+use crate::id::{EntryId, Oid};
 use crate::wording::{counted, with_and};
 
 pub(crate) struct RefFinder<'a> {
@@ -82,10 +81,7 @@ impl RefFinder<'_> {
         }
         if let Some(cause) = &account.creation
             && self.selection.has_move(None, cause.decision)
-            && !self
-                .findings
-                .iter()
-                .any(|it| it.name.as_ref() == Some(name) && it.proposal == cause.decision)
+            && !self.is_listed(name, cause.decision)
         {
             let (kind, doubt) = match cause.way {
                 Way::ByDate => (FindingKind::BypassByDate, ", by date only"),
@@ -98,6 +94,13 @@ impl RefFinder<'_> {
                 ..AuditFinding::on(kind, name, text)
             });
         }
+    }
+
+    /// Returns whether the move of a ref before the `next` decision has a finding already.
+    fn is_listed(&self, name: &RefName, next: Option<EntryId>) -> bool {
+        self.findings
+            .iter()
+            .any(|it| it.name.as_ref() == Some(name) && it.proposal == next)
     }
 
     fn of_commits(&self, name: &RefName, cause: &Cause, commits: Vec<Oid>) -> AuditFinding {
@@ -125,12 +128,7 @@ impl RefFinder<'_> {
             ),
         };
         let mut details = self.commit_lines(&commits);
-        details.extend(
-            cause
-                .inherited_from
-                .iter()
-                .map(|it| format!("inherited from {}", it.short())),
-        );
+        details.extend(cause.inherited_from.iter().map(words::inherited));
         details.extend(Acceptance::of(self.books, cause).map(|it| it.words()));
         let is_open = cause.status == CommitStatus::Bypass && cause.way == Way::Undecided;
         if is_open {
@@ -184,6 +182,11 @@ impl RefFinder<'_> {
                 }
             }
         }
+        self.add_unmatched_digests();
+    }
+
+    /// Adds the patterns whose old refs no longer match the digests of their start.
+    fn add_unmatched_digests(&mut self) {
         let protected = self
             .selection
             .session
@@ -227,13 +230,9 @@ impl RefFinder<'_> {
         let is_unpushed = first.is_none()
             && slot.base == self.found.ledger
             && name.as_str().starts_with("refs/heads/");
-        let is_listed = self
-            .findings
-            .iter()
-            .any(|it| it.name.as_ref() == Some(name) && it.proposal == proposal);
         if first == start.value
             || is_unpushed
-            || is_listed
+            || self.is_listed(name, proposal)
             || !self.selection.has_move(None, proposal)
         {
             return None;
@@ -254,11 +253,7 @@ impl RefFinder<'_> {
 
     /// Adds what the members of one ledger saw, and what this clone saw.
     pub fn add_sightings(&mut self, ledger: &Session) -> Result<()> {
-        for sighted in Sighted::all(
-            &ledger.loaded.tally,
-            &ledger.noted()?,
-            ledger.member()?.as_ref(),
-        ) {
+        for sighted in ledger.sighted()? {
             let name = &sighted.name;
             let is_in_period = sighted
                 .signed

@@ -140,6 +140,14 @@ pub(crate) fn standing_rules<'a>(
 }
 
 impl BranchView {
+    /// Returns the listed gaps, the open ones first.
+    pub(crate) fn gaps(&self) -> impl Iterator<Item = &GapView> {
+        self.open_gaps
+            .shown
+            .iter()
+            .chain(&self.acknowledged_gaps.shown)
+    }
+
     /// Describes the present period. Each list has at most `limit` items.
     pub fn of(
         session: &Session,

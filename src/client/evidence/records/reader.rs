@@ -72,12 +72,7 @@ fn facts_of(session: &Session, view: &BranchView) -> BranchFacts {
     for merge in &view.merges.shown {
         commits.push((merge.position, ForgeCommit::Merge(Box::new(merge.clone()))));
     }
-    for gap in view
-        .open_gaps
-        .shown
-        .iter()
-        .chain(&view.acknowledged_gaps.shown)
-    {
+    for gap in view.gaps() {
         commits.push((gap.position, ForgeCommit::Gap(Box::new(gap.clone()))));
     }
     commits.sort_by_key(|(position, _)| *position);

@@ -16,7 +16,6 @@ use super::examine::{Material, examine};
 use super::finding::{AuditFinding, FindingKind};
 use super::merges::report::ForgeReport;
 use super::selection::Selection;
-use super::unexplained::unexplained_moves;
 use super::values::audited_values;
 use super::violation::{note_on_published_copy, verify_with_progress};
 use crate::analysis::flow::Flow;
@@ -224,8 +223,7 @@ fn report_on(
     let mut examination = examine(selection, material)?;
 
     let all = decided(tally, &selection.moments, &verified.decisions);
-    let unexplained = unexplained_moves(session)?;
-    let maker = RowMaker::new(session, &verified, &unexplained, request.certificates);
+    let maker = RowMaker::new(session, &verified, &examination.moves, request.certificates);
     let is_asked = |subject: &Subject| name.is_none() || subject.ref_name() == name.as_ref();
     let mut rows = Vec::new();
     let (mut other_refs, mut outside_period) = (0, 0);
