@@ -49,9 +49,9 @@ pub struct TeamWatchArgs {
     /// The key file of this clone's only member [default: the one that it has made or joined with].
     #[arg(long, value_name = "FILE", env = "GIT_QUORUM_KEY")]
     key: Option<PathBuf>,
-    /// Land what is decided even if quorum.landingAccount leaves that to another account.
-    #[arg(long)]
-    land: bool,
+    /// Has no effect, because a team always lands what is decided.
+    #[arg(long = "land")]
+    _land: bool,
     /// Has no effect, because a team always runs its checks.
     #[arg(long = "checks")]
     _checks: bool,
@@ -129,7 +129,6 @@ pub fn run(mut args: TeamWatchArgs) -> CommandResult {
                 .exposure(&repo)?,
         );
     }
-    args.land |= session.may_land();
     drop(session);
     let members = Vec::from_iter(directories.iter().map(|it| it.member.clone()));
     if !args.each.once && !shell::is_json() {
@@ -202,7 +201,7 @@ fn watch_for(
     let tree = directory.open(repo)?;
     let options = args.write_options(Some(&directory.member));
     let checker = Some(args.each.checker(&tree, args.key.as_deref())?);
-    let request = args.each.request(args.land);
+    let request = args.each.request(true);
     let context = shell::context();
     watch_with_requests(
         &tree,
