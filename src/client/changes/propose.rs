@@ -149,7 +149,9 @@ pub fn propose_with(
         && writer.session().repo.resolve(revision)?.is_none()
     {
         let message = format!("{revision:?} is no commit here, so there is nothing to propose.");
-        return Err(Error::new(Code::NotFound, message));
+        let next = NextStep::Do("name a branch or a commit; to list branches: git branch".into());
+        // Released scripts know this as the code of an empty title.
+        return Err(Error::new(Code::BadInput, message).next(next));
     }
     check_title(&title)?;
     if let Some(replaced) = &replaced
