@@ -100,8 +100,11 @@ impl Repo {
 
     /// Returns whether a cherry-pick or a revert has stopped here.
     pub(crate) fn is_picking(&self) -> bool {
-        // With reftable, these are no files. A failed look-up only spoils a hint.
-        let exists = |name: &str| matches!(self.resolve(name), Ok(Some(_)));
+        // Every landing asks several times, so only refs in tables are worth a process.
+        let exists = |name: &str| match self.refs_are_files() {
+            Ok(true) => self.own_dir.join(name).exists(),
+            _ => matches!(self.resolve(name), Ok(Some(_))),
+        };
         self.own_dir.join("sequencer").exists()
             || exists("CHERRY_PICK_HEAD")
             || exists("REVERT_HEAD")
