@@ -104,13 +104,14 @@ pub fn run(args: StatusArgs) -> CommandResult {
             .notes
             .retain(|note| !matches!(note, Note::Charter(_)));
     }
-    let mut lines = if has_service(&session.repo) && !has_trouble(&answer.view) {
+    let is_shared = has_service(&session.repo);
+    let mut lines = if is_shared && !has_trouble(&answer.view) {
         texts::plain_status::lines(&session, &answer.view, panel.as_ref())?
     } else if args.mine {
-        with_pending(proposals_text(&answer.view), &owed, args.all)
+        with_pending(proposals_text(&answer.view, is_shared), &owed, args.all)
     } else {
         with_pending(
-            overview_text(&answer.view, &branches, args.all),
+            overview_text(&answer.view, &branches, args.all, is_shared),
             &owed,
             args.all,
         )
@@ -204,7 +205,7 @@ fn proposal_status_text(status: &ProposalStatus) -> Text {
 }
 
 /// Open proposals, and the reader's rejected, stale and superseded ones.
-fn proposals_text(view: &Overview) -> Text {
+fn proposals_text(view: &Overview, is_shared: bool) -> Text {
     let mut lines = Vec::new();
     if view.proposals.shown.is_empty() {
         lines.push(Text::from("no open proposal"));
@@ -212,11 +213,16 @@ fn proposals_text(view: &Overview) -> Text {
     lines.extend(texts::proposal::open(&view.proposals));
     lines.extend(texts::proposal::open(&view.waiting_for_authors));
     lines.extend(view.stacked.iter().map(texts::proposal::lines));
-    lines.extend(texts::proposal::lost(&view.lost, false));
+    lines.extend(texts::proposal::lost(&view.lost, is_shared));
     Text::lines(lines)
 }
 
-fn overview_text(view: &Overview, branches: &[ForgeBranchView], all: bool) -> Text {
+fn overview_text(
+    view: &Overview,
+    branches: &[ForgeBranchView],
+    all: bool,
+    is_shared: bool,
+) -> Text {
     let pinned = if view.pinned { "" } else { "  UNPINNED" };
     let mut lines = vec![Text::from(format!("ledger {}", view.ledger)).with(Role::Bad, pinned)];
     if all {
@@ -232,7 +238,7 @@ fn overview_text(view: &Overview, branches: &[ForgeBranchView], all: bool) -> Te
         view.subjects.more,
         "more refs: git quorum status --all",
     ));
-    lines.push(proposals_text(view));
+    lines.push(proposals_text(view, is_shared));
     lines.extend(texts::question::unanswered(view.questions).map(Text::from));
     lines.extend(texts::fault::lines(&view.faults));
     for fork in &view.forks {
