@@ -32,8 +32,8 @@ use crate::wording::{counted, with_and};
 /// on this machine gets a worktree. New keys go to the directory of the sign state, and have no
 /// passphrase.
 ///
-/// Then run `git quorum install --server` on the server, and keep `git quorum team watch` running.
-/// A team in worktrees also works without a server.
+/// Then run `git --git-dir=. quorum install --server` in the bare repository on the server, and keep
+/// `git quorum team watch` running. A team in worktrees also works without a server.
 ///
 /// After a failure, run the same command again: it keeps what exists. To restore a deleted
 /// worktree, name only its member.
