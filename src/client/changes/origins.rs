@@ -30,12 +30,15 @@ impl Origins {
         // A change that was taken over has two records, and the last one here counts.
         records.sort_by_cached_key(|it| {
             (
-                it.worktree.as_ref().is_some_and(|path| path.exists()),
+                it.worktree
+                    .as_ref()
+                    .is_some_and(|path| repo.has_working_tree(path)),
                 RefName::shorten(&it.name).starts_with(TAKEN_OVER),
             )
         });
         for record in records {
-            let is_other = record.worktree != here && record.worktree.is_some_and(|it| it.exists());
+            let is_other = record.worktree != here
+                && record.worktree.is_some_and(|it| repo.has_working_tree(&it));
             let origin = Origin {
                 branch: RefName::shorten(&record.name).to_owned(),
                 is_elsewhere: is_other && head != Some(record.name),

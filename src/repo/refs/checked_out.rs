@@ -39,6 +39,12 @@ impl Repo {
         Ok(found)
     }
 
+    /// Returns whether the working tree with this git directory still exists, as `git worktree prune`
+    /// sees it. A locked one may be on a disk that is not mounted.
+    pub(crate) fn has_working_tree(&self, git_dir: &Path) -> bool {
+        git_dir.join("locked").exists() || self.top_of(git_dir).try_exists().unwrap_or(true)
+    }
+
     /// Whether there is no main working tree.
     fn is_main_bare(&self) -> Result<bool, RepoError> {
         if !self.is_linked_worktree() {

@@ -202,7 +202,14 @@ fn a_change_without_a_worktree_is_taken_over_without_the_draft_of_the_reader() {
     assert_has(&run(&solo, "first", "propose --wait"), "status 0");
     let merge = await_turn(&solo, "holder");
     solo.wait(|| run(&solo, "gone", "propose --wait --timeout 0").contains("waits in line for"));
-    solo.works("git worktree remove ../gone");
+    solo.works("git worktree lock ../gone && rm -r ../gone");
+    assert!(!run(&solo, "other", "next").contains("git switch"));
+    solo.works("git worktree unlock gone");
+    assert_has(
+        &run(&solo, "other", "next"),
+        "--ignore-other-worktrees gone",
+    );
+    solo.works("git worktree prune");
     assert_has(&run(&solo, "other", "next"), "git switch gone");
     solo.works("git branch -D gone");
     assert_has(&run(&solo, "other", "status"), "git quorum withdraw");
