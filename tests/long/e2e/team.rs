@@ -124,6 +124,41 @@ fn a_clone_stands_alone_and_outlasts_its_member() {
 }
 
 #[test]
+fn the_creator_signs_the_start_however_the_team_is_set_up() {
+    for way in ["worktrees", "clones", "elsewhere", "no remote"] {
+        let app = app();
+        let start = app.git(&["rev-parse", "HEAD"]);
+        let mut new = NEW.to_vec();
+        match way {
+            "clones" => new.push("--clones"),
+            "elsewhere" => {
+                let server = app.git(&["remote", "get-url", "origin"]);
+                let request =
+                    app.world
+                        .seat("bob", &server)
+                        .run(&["join", "--as", "bob", "--request"]);
+                fs::write(app.world.path("request"), request.out).unwrap();
+                new[3] = "bob=../request";
+            }
+            "no remote" => {
+                app.git(&["remote", "remove", "origin"]);
+            }
+            _ => {}
+        }
+        let team = app.ok(&new);
+        let alice = app.at(team["members"][0]["folder"].as_str().unwrap().into());
+        alice.commit("a", "a");
+        let proposal = id(&alice.ok(&["propose", "-m", "a"]));
+        // A proposal stands alone in its entry, so the start goes into the next one.
+        alice.ok(&["comment", &proposal, "-m", "Please read this."]);
+        let entries = alice.git(&["log", "--all", "--format=%B", "--grep=refs stood at: "]);
+        assert_eq!(entries.matches("refs stood at: ").count(), 1, "{way}");
+        let value = format!(r#"\"refs/heads/main\":\"{start}\""#);
+        assert!(entries.contains(&value), "{way}: {entries}");
+    }
+}
+
+#[test]
 fn only_clones_need_a_remote_and_either_team_has_hooks() {
     for options in [&[][..], &["--clones"]] {
         let app = app();
