@@ -88,7 +88,8 @@ pub fn write(stage: &Stage, repo: &Path, releases: &Releases, most: usize) -> Re
     let mut stream = Stream {
         text: String::new(),
         commits: 0,
-        seconds: START,
+        // Each commit first advances the time. A root that is newer than the ledger looks like a bypass.
+        seconds: START - PACE / 3,
     };
     let files: Edits = first
         .items

@@ -37,6 +37,15 @@ impl Site {
         self.team.seats[0].at(to)
     }
 
+    /// Checks that `verify` finds what it found before, and adds that `git log` differs from that.
+    fn assert_sound_with_caveat(&self, seat: &Seat) {
+        let mut found = seat.verify();
+        let caveat = found["findings"].as_array_mut().unwrap().remove(0);
+        let text = caveat["text"].as_str().unwrap();
+        assert!(text.contains("replaces or grafts commits"), "{caveat}");
+        assert_eq!(found, self.sound);
+    }
+
     /// Returns the commits of all entries except the genesis, and the decided commit.
     fn entries(&self) -> Vec<String> {
         let loaded = self.team.world.load(&self.team.server);
@@ -112,7 +121,7 @@ fn replacements_show_no_other_ledger() {
         seat.git(&["cat-file", "commit", "origin/main"]),
         site.team.seats[0].git(&["cat-file", "commit", &main])
     );
-    assert_eq!(seat.verify(), site.sound);
+    site.assert_sound_with_caveat(&seat);
 }
 
 /// A graft that removes every parent, and a commit-graph that does the same.
@@ -133,7 +142,7 @@ fn grafts_and_commit_graphs_show_no_other_history() {
     std::fs::create_dir_all(seat.dir.join(".git/info")).unwrap();
     std::fs::write(seat.dir.join(".git/info/grafts"), grafts).unwrap();
     assert_eq!(count(&seat), "1", "Git believes it");
-    assert_eq!(seat.verify(), site.sound);
+    site.assert_sound_with_caveat(&seat);
 
     let seat = site.copy("graphed");
     seat.git(&["commit-graph", "write", "--reachable"]);
