@@ -10,7 +10,9 @@ pub(crate) mod health;
 pub(crate) mod own_machine;
 pub(crate) mod panel;
 pub(crate) mod restore;
-#[cfg(all(test, feature = "ci"))]
+// Clippy recognizes test code only by a plain `cfg(test)`.
+#[cfg(test)]
+#[cfg(feature = "ci")]
 mod simulator;
 pub(crate) mod state;
 pub(crate) mod takeover;

@@ -22,7 +22,7 @@ pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
 pub(crate) use confined::{describe_exposure, refuse_runner};
 pub(crate) use credentials::mask_credentials;
 pub(crate) use due::CheckId;
-#[cfg(test)]
+#[cfg(all(test, feature = "ci"))]
 pub(crate) use due::has_reported;
 pub(crate) use extra_files::ExtraFiles;
 pub(crate) use job::{Alarm, Job};

@@ -111,7 +111,7 @@ impl RequestTracker {
         &self.plan.open
     }
 
-    #[cfg(test)]
+    #[cfg(all(test, feature = "ci"))]
     pub fn plan(&self) -> &Plan {
         &self.plan
     }

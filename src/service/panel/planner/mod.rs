@@ -34,7 +34,7 @@ use main_checks::MainChecks;
 pub(crate) use main_checks::checks_with_commands;
 pub(crate) use order::order_changes;
 use plan::Planning;
-#[cfg(test)]
+#[cfg(all(test, feature = "ci"))]
 pub(crate) use plan::ReviewId;
 pub(crate) use plan::{JobId, JobResult, NewJob, Plan, ReviewKind, Work, is_due, pause_after_step};
 pub(crate) use situation::{
