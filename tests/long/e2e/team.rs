@@ -147,6 +147,7 @@ fn the_creator_signs_the_start_however_the_team_is_set_up() {
         }
         let team = app.ok(&new);
         let alice = app.at(team["members"][0]["folder"].as_str().unwrap().into());
+        alice.git(&["switch", "-qc", "topic"]);
         alice.commit("a", "a");
         let proposal = id(&alice.ok(&["propose", "-m", "a"]));
         // A proposal stands alone in its entry, so the start goes into the next one.
