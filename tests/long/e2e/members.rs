@@ -95,15 +95,13 @@ fn each_step_of_the_set_up_can_be_repeated_and_a_lost_key_is_replaced() {
     );
 
     let second = bob.at(clone_for(&alice, "second").dir);
-    second.ok(&[
-        "team",
-        "watch",
-        "--once",
-        "--genesis",
-        &ledger,
-        "--as",
-        "robert",
-    ]);
+    // Whether this also runs the tests depends on the proposal's id.
+    prints(
+        &second,
+        &format!("git quorum team watch --once --genesis {ledger} --as robert"),
+        &["You have joined as robert"],
+    );
+    assert_eq!(second.ok(&["status"])["member"], "robert");
 }
 
 #[test]
