@@ -18,6 +18,7 @@ mod fuzz_corpus;
 mod hostile_entries;
 mod last_word;
 mod ledger_vectors;
+#[cfg(feature = "ci")]
 mod modules;
 mod parsed_again;
 mod scenes;

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use proc_macro2::{Delimiter, TokenStream, TokenTree};
+use testutils::proc_macro2::{Delimiter, TokenStream, TokenTree};
 
 /// The page with the rules, and the headings of its tables.
 const PAGE: &str = "docs/internals/layers.md";

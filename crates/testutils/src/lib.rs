@@ -57,3 +57,6 @@ pub fn project_root() -> &'static Path {
     let this_crate = Path::new(env!("CARGO_MANIFEST_DIR"));
     this_crate.ancestors().nth(2).unwrap()
 }
+
+#[cfg(feature = "tokens")]
+pub use proc_macro2;
