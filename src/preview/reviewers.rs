@@ -1,4 +1,8 @@
 //! The reviewers of a preview, which run with the user's own login and variables.
+//!
+//! One export serves all presets and all commits, and only differences are written. An unconfined
+//! program could write to it, so it is reused only if the status times of its files are unchanged.
+//! A user's own command gets a separate export, because it may write while another reviewer reads.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

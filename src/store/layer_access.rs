@@ -3,6 +3,9 @@
 //! A lazy reader can meet damage at any moment, and must then unwind the stack. Only the program's
 //! own commands, hooks and panels are prepared for that. So every other caller gets layers that
 //! were checked whole, and that no longer depend on their files.
+//!
+//! Code that holds the ledger must be safe to stop at any moment. That is no further burden,
+//! because every command can be killed.
 
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};

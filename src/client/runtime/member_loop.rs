@@ -1,4 +1,7 @@
 //! The one loop of a member: ticks in a clone, and sleeps between them.
+//!
+//! A sleeping loop reads the times of a few directories ten times a second. So it notices a local
+//! remote, or another command in its clone, without a request.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;

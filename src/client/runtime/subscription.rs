@@ -2,6 +2,10 @@
 //!
 //! The service has a *stamp* for the ledger and one for each change. It holds a request while the stamp
 //! is the one that the client has seen. A new stamp only says that a fetch is worthwhile.
+//!
+//! A waiter also fetches once a minute, and when its time is over. So a wrong stamp costs only a
+//! fetch, or a minute. A service of 0.5.0 sends no stamp. The waiter then polls, and takes the key
+//! only while a change of the clone could be renewed.
 
 use std::task::Poll;
 use std::time::{Duration, Instant};

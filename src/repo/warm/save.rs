@@ -1,5 +1,7 @@
 //! Makes the ignored files and the cache that a job has left the warm state, or the part of them
 //! that `kept` lists.
+//!
+//! A state that was saved with everything is dropped before the first job that follows the list.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};

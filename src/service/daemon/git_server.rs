@@ -1,5 +1,8 @@
 //! Serves the repositories of panels by Git's smart HTTP. Git speaks the protocol.
 //! This file decides who may ask, and which refs a clone may push.
+//!
+//! We run `git upload-pack` and `git receive-pack` directly, because `git http-backend` would add
+//! two processes to each request.
 
 use std::fs::File;
 use std::io::{BufReader, Read as _, Seek as _};

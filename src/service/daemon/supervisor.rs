@@ -2,6 +2,8 @@
 //!
 //! `start` and the service talk through two files of a panel. `start` writes a new `request`. The
 //! service then opens the panel again, completes its proof, and writes `report.json`.
+//!
+//! The service looks for new requests once a second. Its panels share only the limit of jobs.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;

@@ -1,5 +1,8 @@
 //! The commands that wait for a panel's news (ADR 0035). The server's threads hold their requests,
 //! and the panel's thread says when each has a reason to fetch.
+//!
+//! The server holds a request for 55 seconds at most. It holds up to 128 requests, half of its
+//! connections, and answers further ones at once.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};

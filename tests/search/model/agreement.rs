@@ -2,6 +2,11 @@
 //! evidence names.
 //!
 //! With all rules there is no violation. With any one rule switched off there is one.
+//!
+//! Safety needs only that the prevotes which release a lock are above the lock's round. After a
+//! decision, the first honest precommitter to prevote a rival would need q such prevotes, and one
+//! of them would be an earlier one of that kind. The rule asks for one round so that a pair of
+//! votes is enough as evidence.
 
 use git_quorum::charter::Threshold;
 use git_quorum::mutation::Mutation;

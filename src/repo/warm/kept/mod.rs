@@ -1,4 +1,6 @@
 //! Applies `list.toml`, the list of what a job keeps for the next one.
+//!
+//! We expire Go's test results with a file, because a Makefile can replace `GOFLAGS`.
 
 mod cargo;
 #[cfg(test)]
