@@ -1,5 +1,10 @@
 //! Measures what each member did as a reviewer. Times are claims of the members, and no measure
 //! ever votes.
+//!
+//! The measures have blind spots. Faults that nobody found are missing, and a rejected duplicate
+//! counts as faulty. An agent among people looks hasty, and the holder of a requirement seems to
+//! favour those who need it. A revert is found only if it is exact, or names the change's last
+//! commit.
 
 mod favourites;
 mod measure;

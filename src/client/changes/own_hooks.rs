@@ -1,5 +1,9 @@
 //! Shows a proposal to the author's own hooks, in a clone of `start` (`ledger-spec/duties.md`,
 //! "Refused commits").
+//!
+//! Unlike in a real push, `pre-push` gets a temporary directory as the remote's address. We also
+//! wait for a job that a hook leaves in the background, unless that job redirects its output. These
+//! hooks run neither for the commit that `start` makes nor for the ledger's entries.
 
 use super::draft::Wanted;
 use crate::charter::RefName;
