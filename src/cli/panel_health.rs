@@ -71,7 +71,7 @@ pub fn catch_up(session: &mut Session, panel: Option<&PanelHealth>) -> Result<()
     match Participant::observe(polling, &WriteOptions::default()) {
         Ok(observer) => {
             *session = observer.into_session();
-            session.refresh_line()?;
+            session.refresh_queue()?;
         }
         Err(error) => note_if_possible(format!("This may be out of date. {error}")),
     }

@@ -1,5 +1,5 @@
 //! Whether two changes edit the same lines of a branch, even if they conflict with that branch
-//! (`ledger-spec/steps.md`, "The line"). Stores nothing.
+//! (`ledger-spec/steps.md`, "The conflict queue"). Stores nothing.
 
 use super::changed_paths::{ChangedPaths, folded};
 use crate::id::Oid;

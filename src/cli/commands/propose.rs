@@ -197,7 +197,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         keep_commits: args.keep_commits,
         overrides: args.overrides && owner.is_none(),
         asks_owner: args.ask_owner || owner.is_some(),
-        joins_line: args.wait && !args.overrides,
+        joins_queue: args.wait && !args.overrides,
     };
     if args.wait {
         let repo = shell::open_repo()?;

@@ -1,4 +1,4 @@
-//! `git quorum queue`: the changes in line for each protected ref.
+//! `git quorum queue`: the queued changes for each protected ref.
 
 use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
@@ -21,8 +21,8 @@ const PARTS_SHOWN: usize = 8;
 /// batch, and nobody reviews them again. If two changes touch the same file, the author of the
 /// later one proposes it again. Reads only this clone; `git quorum sync` fetches first.
 ///
-/// In a clone of `git quorum start`, the command fetches from the panel first. It also shows the line
-/// in which changes of the same lines take turns.
+/// In a clone of `git quorum start`, the command fetches from the panel first. It also shows the
+/// conflict queue, in which changes of the same lines take turns.
 #[derive(Debug, clap::Args)]
 pub struct QueueArgs {
     /// List all changes, not only fifty.
@@ -49,19 +49,22 @@ pub fn run(args: QueueArgs) -> CommandResult {
 
 fn text(queue: &Queue) -> Text {
     let mut lines = Vec::new();
-    let has_line = queue
+    let has_conflict_queue = queue
         .waiting_for_authors
         .shown
         .iter()
         .any(|it| it.status.line.is_some());
-    if queue.refs.is_empty() && !has_line {
+    if queue.refs.is_empty() && !has_conflict_queue {
         lines.push(Text::from("the queue is empty"));
     }
-    for line in &queue.refs {
-        lines.push(Text::from(line.name.to_string()));
-        lines.extend(line.changes.iter().map(change_text));
-        if !line.batch.is_empty() {
-            let text = format!("the next batch takes {}", texts::question::ids(&line.batch));
+    for of_ref in &queue.refs {
+        lines.push(Text::from(of_ref.name.to_string()));
+        lines.extend(of_ref.changes.iter().map(change_text));
+        if !of_ref.batch.is_empty() {
+            let text = format!(
+                "the next batch takes {}",
+                texts::question::ids(&of_ref.batch)
+            );
             lines.push(Text::from(text));
         }
     }

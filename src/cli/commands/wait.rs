@@ -73,7 +73,7 @@ fn waiting_line(waited: &Waited) -> String {
         return format!("Waiting for {}: it {words}", request.link());
     }
     if let Some(words) =
-        texts::request::waits_for(proposal).or_else(|| texts::line::place(proposal))
+        texts::request::waits_for(proposal).or_else(|| texts::conflict_queue::place(proposal))
     {
         return format!("Waiting for {}: it {words}", proposal.change_id.short());
     }
@@ -113,8 +113,11 @@ fn not_decided(waited: &Waited) -> String {
             ),
         };
     }
-    if proposal.status.waits_in_line() {
-        return format!("Proposal {id} is in line: {}.", texts::line::DO_NOT_MERGE);
+    if proposal.status.waits_for_turn() {
+        return format!(
+            "Proposal {id} is in the conflict queue: {}.",
+            texts::conflict_queue::DO_NOT_MERGE
+        );
     }
     if let Some(lost) = &waited.lost
         && let Some(obstacle) = lost.obstacle()

@@ -2,6 +2,7 @@
 
 pub mod bypass;
 pub mod claims;
+pub mod conflict_queue;
 pub mod decision_record;
 pub mod defects;
 pub mod design;
@@ -10,7 +11,6 @@ pub mod event;
 pub mod fault;
 pub mod flow;
 pub mod health;
-pub mod line;
 pub mod machines;
 pub mod merges;
 pub mod needs;

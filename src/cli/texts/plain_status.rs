@@ -97,7 +97,8 @@ fn state(progress: &Progress) -> String {
     let who = with_and(Vec::from_iter(who));
     let view = &progress.proposal;
     if matches!(progress.stage, Stage::Pending | Stage::Outdated)
-        && let Some(words) = super::request::pending(view).or_else(|| super::line::place(view))
+        && let Some(words) =
+            super::request::pending(view).or_else(|| super::conflict_queue::place(view))
     {
         return format!("it {words}");
     }

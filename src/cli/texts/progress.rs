@@ -112,9 +112,11 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
     }
     match progress.stage {
         Stage::Landed => {}
-        Stage::Pending if view.status.waits_in_line() => {
-            lines.extend(super::line::place(view).map(|it| format!("{id} is pending: it {it}")));
-            lines.push(super::line::DO_NOT_MERGE.to_owned());
+        Stage::Pending if view.status.waits_for_turn() => {
+            lines.extend(
+                super::conflict_queue::place(view).map(|it| format!("{id} is pending: it {it}")),
+            );
+            lines.push(super::conflict_queue::DO_NOT_MERGE.to_owned());
         }
         Stage::Outdated if view.status.line.is_some() => {
             let conflict = progress.conflict.as_deref().unwrap_or("conflicts");

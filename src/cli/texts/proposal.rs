@@ -172,7 +172,7 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
         return Some(format!("needs the owner ({})", quote::line(why)));
     }
     if let Some(words) =
-        super::request::waits_for(proposal).or_else(|| super::line::place(proposal))
+        super::request::waits_for(proposal).or_else(|| super::conflict_queue::place(proposal))
     {
         return Some(words);
     }
@@ -296,9 +296,9 @@ pub fn lost(lost: &Bounded<LostProposal>, is_shared: bool) -> Vec<Text> {
 
 fn lost_line(lost: &LostProposal, is_shared: bool) -> Text {
     let id = lost.change_id.short();
-    if lost.waits_in_line() {
-        let advice = super::line::DO_NOT_MERGE;
-        let text = format!(" \"{}\" is in line: {advice}", lost.title);
+    if lost.waits_for_turn() {
+        let advice = super::conflict_queue::DO_NOT_MERGE;
+        let text = format!(" \"{}\" is in the conflict queue: {advice}", lost.title);
         return Text::of(Role::Pending, format!("your proposal {id}")).with(Role::Plain, text);
     }
     let against = with_commas(&lost.rejections);

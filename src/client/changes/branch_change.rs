@@ -5,7 +5,7 @@
 
 use super::branch::Branch;
 use super::forge::clearance::merge_of;
-use super::known_line::ask_for_line;
+use super::known_queue::ask_for_queue;
 use super::origins::Origins;
 use super::progress::is_outdated;
 use super::proposal::{ProposalState, ProposalView};
@@ -275,7 +275,7 @@ impl<'a> Search<'a> {
         if let Some(view) = &found
             && view.status.needs_turn()
         {
-            ask_for_line(&self.session.repo, Some(view.change_id))?;
+            ask_for_queue(&self.session.repo, Some(view.change_id))?;
             return self.session.change_view(view.change_id).map(Some);
         }
         Ok(found)

@@ -113,7 +113,7 @@ impl LostProposal {
     }
 
     /// Returns whether it conflicts, and waits for its turn.
-    pub(crate) fn waits_in_line(&self) -> bool {
+    pub(crate) fn waits_for_turn(&self) -> bool {
         self.repeat.is_none() && self.subject.ref_name().is_some()
     }
 
@@ -121,7 +121,7 @@ impl LostProposal {
     pub fn next(&self) -> NextStep {
         match &self.repeat {
             Some(repeat) => NextStep::Repeat(*repeat),
-            None if self.waits_in_line() => NextStep::ProposeAndWait,
+            None if self.waits_for_turn() => NextStep::ProposeAndWait,
             None => NextStep::Withdraw(self.change_id),
         }
     }
@@ -206,7 +206,7 @@ impl Session {
             lacks_answer_for: self.lacks_answer_for(view.id).cloned(),
             rejections: view.rejections.clone(),
         };
-        if view.status.waits_in_line() {
+        if view.status.waits_for_turn() {
             lost.repeat = None;
         }
         if !self.builds_on_last_decision(&lost) {

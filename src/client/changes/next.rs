@@ -348,7 +348,9 @@ impl Session {
         let step = self.for_own_branch(lost.next(), proposal, Some(&proposal.proposer));
         let needs_revision = proposal.status.due_from(&Duty::Revise).next().is_some();
         let reason = match &lost.winner {
-            _ if lost.waits_in_line() => "it waits in line, so do not merge yet".to_owned(),
+            _ if lost.waits_for_turn() => {
+                "it waits in the conflict queue, so do not merge yet".to_owned()
+            }
             _ if !lost.reason.is_empty() && !needs_revision => lost.reason.clone(),
             // An objection comes before a conflict: members would object to the same commit again.
             _ if !lost.reason.is_empty() => return self.revise_task(proposal, step),

@@ -1,5 +1,5 @@
 //! Finds the decision on which a conflicting branch can be proposed, so that it gets a place in the
-//! line (`ledger-spec/steps.md`, "The line").
+//! conflict queue (`ledger-spec/steps.md`, "The conflict queue").
 
 use super::branch::Branch;
 use super::renewable::NextMove;

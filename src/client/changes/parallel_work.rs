@@ -162,7 +162,7 @@ impl<'a> Checkout<'a> {
         };
         let branch = Branch::read(self.session, &self.target, (commit, self.head), true)?;
         for open in &branch.open {
-            if self.session.change_view(open.id)?.status.waits_in_line() {
+            if self.session.change_view(open.id)?.status.waits_for_turn() {
                 // The author would resolve a conflict before her turn.
                 return Ok(None);
             }

@@ -245,7 +245,7 @@ impl Progress {
 pub(super) fn is_outdated(view: &ProposalView) -> bool {
     let is_due = |duty| view.status.due_from(duty).next().is_some();
     match view.state {
-        _ if view.status.waits_in_line() => false,
+        _ if view.status.waits_for_turn() => false,
         _ if view.status.is_for_forge => {
             matches!(
                 view.status.blocker,

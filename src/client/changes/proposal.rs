@@ -110,7 +110,7 @@ impl ProposalView {
     /// until its turn comes.
     pub(crate) fn is_under_way(&self) -> bool {
         self.state.is_open()
-            || self.status.waits_in_line()
+            || self.status.waits_for_turn()
             || (self.status.is_for_forge && self.state == ProposalState::Decided)
     }
 

@@ -186,7 +186,7 @@ pub fn propose_with(
         keep_commits: options.keep_commits
             || replaced.as_ref().is_some_and(|it| it.kept_commits(session)),
         replaces: old.as_slice(),
-        joins_line: options.joins_line,
+        joins_queue: options.joins_queue,
         seconds: context.clock.entry_time(),
     };
     let prepared = order

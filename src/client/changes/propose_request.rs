@@ -53,6 +53,6 @@ pub struct ProposeOptions {
     /// Whether to propose a link that leaves the repository, or a submodule that other clones cannot
     /// fetch. A panel then leaves the change to the owner. Only a clone of `start` refuses these.
     pub asks_owner: bool,
-    /// Whether a commit that conflicts with the ref joins the service's line, instead of failing.
-    pub(crate) joins_line: bool,
+    /// Whether a commit that conflicts with the ref joins the conflict queue, instead of failing.
+    pub(crate) joins_queue: bool,
 }

@@ -5,7 +5,7 @@ use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_va
 use super::file_sizes::check_file_sizes;
 use super::forge::clearance::forge_state;
 use super::forge::local_change::{cannot_stack, check_options, starting_commit};
-use super::known_line::ask_for_line;
+use super::known_queue::ask_for_queue;
 use super::old_base::old_bases;
 use super::own_hooks;
 use super::own_merge::Merger;
@@ -35,8 +35,9 @@ pub(super) struct Order<'a> {
     pub keep_commits: bool,
     /// The changes that it does not wait for, because it replaces them.
     pub replaces: &'a [EntryId],
-    /// Whether a conflict with the ref leads to a place in the line, if the service has one.
-    pub joins_line: bool,
+    /// Whether a conflict with the ref leads to a place in the conflict queue, if the service has
+    /// one.
+    pub joins_queue: bool,
     /// The time of a merge, in seconds since 1970.
     pub seconds: u64,
 }
@@ -69,8 +70,8 @@ impl Order<'_> {
         let (base, from) = expected_value(writer, &self.intent.name)?;
         let latest = NextMove { base, from };
         match self.prepare_on(writer, latest) {
-            Err(conflict) if conflict.code == Code::MergeConflict && self.joins_line => {
-                let ready = self.prepare_for_line(writer, latest)?;
+            Err(conflict) if conflict.code == Code::MergeConflict && self.joins_queue => {
+                let ready = self.prepare_for_queue(writer, latest)?;
                 ready.map(Prepared::Ready).ok_or(conflict)
             }
             prepared => prepared,
@@ -78,8 +79,8 @@ impl Order<'_> {
     }
 
     /// Makes the commit on an earlier decision, where the panel finds it and gives it a place in
-    /// its line. Returns `None` if the author should hear of the conflict at once.
-    fn prepare_for_line(&self, writer: &Writer, latest: NextMove) -> Result<Option<Box<Ready>>> {
+    /// its conflict queue. Returns `None` if the author should hear of the conflict at once.
+    fn prepare_for_queue(&self, writer: &Writer, latest: NextMove) -> Result<Option<Box<Ready>>> {
         let session = writer.session();
         let tally = &session.loaded.tally;
         let name = &self.intent.name;
@@ -87,8 +88,11 @@ impl Order<'_> {
         if !outlives_slot || tally.period(name).is_some() {
             return Ok(None);
         }
-        if let Some(line) = ask_for_line(&session.repo, self.replaces.first().copied())?
-            && !self.replaces.iter().any(|old| line.holders().contains(old))
+        if let Some(queue) = ask_for_queue(&session.repo, self.replaces.first().copied())?
+            && !self
+                .replaces
+                .iter()
+                .any(|old| queue.holders().contains(old))
             && let Some(tip) = self.commit(session, latest.from)?
         {
             for slot in old_bases(session, name, latest, tip)? {
@@ -214,7 +218,8 @@ impl Order<'_> {
             base: ready.wanted.base,
         };
         if session.loaded.tally.has_decision(&slot) {
-            // This proposal only holds a place in the line, so it may repeat what has landed since.
+            // This proposal only holds a place in the conflict queue, so it may repeat what has
+            // landed since.
             branch.repeated.clear();
         }
         let parent = match (&period, self.target) {

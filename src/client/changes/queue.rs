@@ -1,11 +1,11 @@
-//! The changes in line for each protected ref, and which of them touch the same files.
+//! The queued changes for each protected ref, and which of them touch the same files.
 
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::known_line::known_line;
+use super::known_queue::known_queue;
 use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::Blocker;
@@ -25,10 +25,10 @@ const PATHS_SHOWN: usize = 8;
 /// How many conflicts a change names. All changes of one file conflict with each other.
 const CONFLICTS_SHOWN: usize = 8;
 
-/// The changes in line for all protected refs.
+/// The queued changes for all protected refs.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Queue {
-    /// The refs for which a change is in line, in the order of their names.
+    /// The refs for which a change is queued, in the order of their names.
     pub refs: Vec<RefQueue>,
     /// How many changes were left out.
     pub more: usize,
@@ -36,7 +36,7 @@ pub struct Queue {
     pub waiting_for_authors: Bounded<ProposalView>,
 }
 
-/// The changes in line for one ref.
+/// The queued changes for one ref.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct RefQueue {
     /// The ref.
@@ -50,7 +50,7 @@ pub struct RefQueue {
     pub batch: Vec<EntryId>,
 }
 
-/// A change in line.
+/// A queued change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct QueuedChange {
     /// The proposal.
@@ -73,7 +73,7 @@ pub struct Conflict {
     pub paths: Bounded<String>,
 }
 
-/// Lists what is in line for each protected ref. `limit` bounds the number of changes.
+/// Lists what is queued for each protected ref. `limit` bounds the number of changes.
 pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
     let Bounded { shown, more } = session.open_proposals(limit)?;
     let origins = Origins::of(session)?;
@@ -90,14 +90,14 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
     for (name, proposals) in by_ref {
         refs.push(RefQueue {
             batch: next_batch(session, &name, &proposals)?,
-            changes: in_line(session, proposals)?,
+            changes: queued_changes(session, proposals)?,
             name,
         });
     }
     let mut lost = session.lost_changes(limit, |it| it.slot.subject.ref_name().is_some())?;
-    if let Some(line) = known_line(&session.repo) {
+    if let Some(conflicts) = known_queue(&session.repo) {
         lost.shown
-            .sort_by_key(|it| line.position(it.change_id).unwrap_or(usize::MAX));
+            .sort_by_key(|it| conflicts.position(it.change_id).unwrap_or(usize::MAX));
     }
     let view = Queue {
         refs,
@@ -108,12 +108,12 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
 }
 
 /// What the next batch for a ref would carry. Changes whose commits are not here are left out.
-fn next_batch(session: &Session, name: &RefName, line: &[ProposalView]) -> Result<Vec<EntryId>> {
+fn next_batch(session: &Session, name: &RefName, changes: &[ProposalView]) -> Result<Vec<EntryId>> {
     let tally = &session.loaded.tally;
     let Some(slot) = tally.next_slot(&Subject::Ref(name.clone())) else {
         return Ok(Vec::new());
     };
-    let queued = line
+    let queued = changes
         .iter()
         .filter(|it| it.status.blocker == Some(Blocker::Queue));
     let mut waiting: Vec<_> = queued.map(|proposal| proposal.change_id).collect();
@@ -129,7 +129,10 @@ fn next_batch(session: &Session, name: &RefName, line: &[ProposalView]) -> Resul
 }
 
 /// Sorts the changes of one ref, and looks for conflicts with those before.
-fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<QueuedChange>> {
+fn queued_changes(
+    session: &Session,
+    mut proposals: Vec<ProposalView>,
+) -> Result<Vec<QueuedChange>> {
     let tally = &session.loaded.tally;
     proposals.sort_by_cached_key(|proposal| (turn(proposal), tally.age(proposal.id)));
     let mut before: Vec<(EntryId, ChangedPaths)> = Vec::new();
@@ -140,7 +143,7 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
     for proposal in proposals {
         let paths = ChangedPaths::between(session.loaded.objects(), proposal.from, proposal.to);
         let conflicts = match paths {
-            // A batch has the files of its parts, which are in line themselves.
+            // A batch has the files of its parts, which are queued themselves.
             Ok(_) if !proposal.parts.is_empty() => Some(Bounded::default()),
             // The forge merges by lines, so a common file is no conflict.
             Ok(_) if proposal.status.is_for_forge => Some(Bounded::default()),

@@ -116,7 +116,7 @@ impl Session {
         for _ in 0..DEPTH {
             let (state, with) = if self.loaded.tally.proposal(id).is_some() {
                 let view = self.view(self.latest_version(id))?;
-                if view.status.waits_in_line() {
+                if view.status.waits_for_turn() {
                     return Ok(Below::Open(id));
                 }
                 let waiting = files.waiting()?;

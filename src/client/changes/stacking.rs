@@ -239,7 +239,7 @@ fn sign(writer: &mut Writer, record: &mut Stacked) -> Result<Option<EntryId>> {
         ratify: false,
         keep_commits: false,
         replaces: &[],
-        joins_line: !record.intent.overrides,
+        joins_queue: !record.intent.overrides,
         seconds: writer.entry_time(),
     };
     match order.prepare(writer)? {

@@ -8,11 +8,11 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::conflict_queue::{Ahead, ConflictQueue, QueuePlace};
 use super::forge::clearance::forge_state;
 use super::forge::relayed::Relayed;
 use super::forge::request::RequestView;
-use super::known_line::known_line;
-use super::line::{Ahead, ConflictLine, LinePlace};
+use super::known_queue::known_queue;
 use super::no_result::could_not_check;
 use super::notices::{could_not_review, needs_person};
 use super::objection::ObjectionView;
@@ -140,10 +140,10 @@ pub struct Status {
     /// What a stacked change waits for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stack: Option<StackStatus>,
-    /// Where it stands in a panel's line for conflicts. Absent if it is not in line.
+    /// Where it stands in a panel's conflict queue. Absent if it is not in that queue.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) line: Option<LinePlace>,
-    /// `None` unless it waits in line for a change that this clone knows.
+    pub(crate) line: Option<QueuePlace>,
+    /// `None` unless it waits in the conflict queue for a change that this clone knows.
     #[serde(skip)]
     pub(crate) ahead: Option<Ahead>,
     /// Its pull request. Absent unless a forge merges the ref, and until a local change has one.
@@ -276,7 +276,7 @@ impl Status {
     }
 
     /// Returns whether a panel may hold the change back for another one.
-    pub(super) fn can_be_in_line(&self) -> bool {
+    pub(super) fn can_be_in_conflict_queue(&self) -> bool {
         use Blocker::{Checks, Conflict, Reviews};
         matches!(self.blocker, Some(Checks | Conflict | Reviews))
             && !self.is_for_forge
@@ -284,30 +284,31 @@ impl Status {
     }
 
     /// Returns whether the change has a conflict that its author resolves only in her turn, if the
-    /// panel has a line.
+    /// panel has a conflict queue.
     pub(crate) fn needs_turn(&self) -> bool {
-        self.blocker == Some(Blocker::Conflict) && self.can_be_in_line()
+        self.blocker == Some(Blocker::Conflict) && self.can_be_in_conflict_queue()
     }
 
-    /// Sets the change's place in a line. A conflict that the panel has not seen yet waits too.
-    pub(crate) fn set_place(&mut self, tally: &Tally, line: &ConflictLine, change: EntryId) {
-        self.line = match line.place_of(change) {
-            place if self.needs_turn() => place.or(Some(LinePlace::Ready)),
-            place @ Some(LinePlace::Behind(_)) if self.can_be_in_line() => place,
+    /// Sets the change's place in a conflict queue. A conflict that the panel has not seen yet
+    /// waits too.
+    pub(crate) fn set_place(&mut self, tally: &Tally, queue: &ConflictQueue, change: EntryId) {
+        self.line = match queue.place_of(change) {
+            place if self.needs_turn() => place.or(Some(QueuePlace::Ready)),
+            place @ Some(QueuePlace::Behind(_)) if self.can_be_in_conflict_queue() => place,
             _ => None,
         };
         self.ahead = match self.line {
-            Some(LinePlace::Behind(other)) => tally.content_of(other).map(|content| Ahead {
+            Some(QueuePlace::Behind(other)) => tally.content_of(other).map(|content| Ahead {
                 title: content.title().to_owned(),
-                count: line.count_ahead(change),
+                count: queue.count_ahead(change),
             }),
             _ => None,
         };
     }
 
     /// Returns whether the change waits for its turn, so that its author should not merge.
-    pub(crate) fn waits_in_line(&self) -> bool {
-        matches!(self.line, Some(LinePlace::Ready | LinePlace::Behind(_)))
+    pub(crate) fn waits_for_turn(&self) -> bool {
+        matches!(self.line, Some(QueuePlace::Ready | QueuePlace::Behind(_)))
     }
 
     /// Returns the members from whom the next step is missing.
@@ -473,11 +474,11 @@ impl Session {
                 }
             }
         }
-        if status.can_be_in_line()
+        if status.can_be_in_conflict_queue()
             && has_service(&self.repo)
-            && let Some(line) = known_line(&self.repo)
+            && let Some(queue) = known_queue(&self.repo)
         {
-            status.set_place(tally, &line, tally.first_version(id));
+            status.set_place(tally, &queue, tally.first_version(id));
         }
         status
     }

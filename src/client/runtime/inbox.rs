@@ -108,7 +108,7 @@ fn new_tasks(
     request: &AwaitTasks,
 ) -> Result<(Answer<Inbox>, Requests)> {
     let session = &step.member.session;
-    session.refresh_line()?;
+    session.refresh_queue()?;
     let open = session.open_proposals(usize::MAX)?.shown;
     record_owed(session, &*context.clock, &open);
     let all = session.agenda(member, &open, usize::MAX)?;

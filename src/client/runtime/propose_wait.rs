@@ -261,7 +261,7 @@ fn follow(
         let progress = match known.take() {
             Some(known) if step.tick.is_skipped && step.member.is_subscribed() => known,
             _ => {
-                session.refresh_line_for(repo, id, step.is_last)?;
+                session.refresh_queue_for(repo, id, step.is_last)?;
                 Progress::of(session, session.change_view(id)?)?
             }
         };

@@ -86,7 +86,7 @@ pub(crate) fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced
     participant.fetch_landings()?;
     let session = participant.session();
     if participant.has_remote() {
-        session.refresh_line()?;
+        session.refresh_queue()?;
     }
     let renewed = renewed.into_iter().map(|id| session.view(id));
     let proposals = session.open_proposals(SHOWN)?;

@@ -84,7 +84,7 @@ pub fn wait(
             None => session.current_proposal(&request.proposal).ok(),
         };
         if let Some(id) = awaited {
-            session.refresh_line_for(repo, id, step.is_last)?;
+            session.refresh_queue_for(repo, id, step.is_last)?;
         }
         if let Some(stacked) = session.stacked(&request.proposal)? {
             let view = Waited {

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use flate2::read::GzDecoder;
 
-use crate::client::changes::line::LINE_HEADER;
+use crate::client::changes::conflict_queue::QUEUE_HEADER;
 use crate::client::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADER};
 use crate::gate::clone::POLL_HEADER;
 use crate::gate::pkt_line;
@@ -68,8 +68,8 @@ pub(super) fn respond(
             format!("{STAMP_PREFIX}{stamp}"),
         )]);
     }
-    if let Some(header) = request.header(LINE_HEADER) {
-        return announce_line(&panel, wakers, header);
+    if let Some(header) = request.header(QUEUE_HEADER) {
+        return announce_queue(&panel, wakers, header);
     }
     let mut call = HttpCall {
         service,
@@ -128,8 +128,9 @@ fn await_news(panel: &Waker, header: &str, request: &Request) -> Result<String, 
     }))
 }
 
-/// Answers with the panel's line, and records that the author of the named change is present.
-fn announce_line(panel: &PanelHome, wakers: &Wakers, change: &str) -> Result<Response, Response> {
+/// Answers with the panel's conflict queue, and records that the author of the named change is
+/// present.
+fn announce_queue(panel: &PanelHome, wakers: &Wakers, change: &str) -> Result<Response, Response> {
     let asker = change
         .parse::<EntryId>()
         .ok()
@@ -139,11 +140,11 @@ fn announce_line(panel: &PanelHome, wakers: &Wakers, change: &str) -> Result<Res
         waker.record_wait(*change);
     }
     let recorded: Option<Recorded> = StateFile::HEALTH.read(&panel.0).map_err(failed)?;
-    let line = recorded.unwrap_or_default().health.line;
+    let queue = recorded.unwrap_or_default().health.line;
     if let Some((change, waker)) = &asker {
-        waker.record_answer(*change, &line);
+        waker.record_answer(*change, &queue);
     }
-    let names = line.to_names();
+    let names = queue.to_names();
     let unused = ObjectFormat::Sha1.empty_tree();
     listing(&Vec::from_iter(
         names.into_iter().map(|name| (unused, name)),

@@ -34,7 +34,7 @@ pub(crate) struct Board {
     /// The protected refs that exist.
     pub refs: Bounded<(String, Oid)>,
     /// The changes that are open, or that wait for their authors. The newest comes first, and those
-    /// in the line for conflicts come last, in its order.
+    /// in the conflict queue come last, in its order.
     pub changes: Bounded<Progress>,
     /// What needs the owner, the most urgent first.
     pub needs: Vec<Need>,

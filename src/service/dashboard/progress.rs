@@ -6,9 +6,9 @@ use super::Reader;
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::branch_claim::claimed_branch;
+use crate::client::changes::conflict_queue::QueuePlace;
 use crate::client::changes::findings::SignedFinding;
 use crate::client::changes::forge::relayed::RelayedAct;
-use crate::client::changes::line::LinePlace;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::test_result::{TestResult, TestedAs, test_results};
 use crate::consensus::{ConditionKind, ConditionReport};
@@ -63,7 +63,7 @@ impl Reader {
     pub(super) fn progress(&self, mut view: ProposalView) -> Result<Progress> {
         // A change with nobody ahead of it and no turn just waits for its author.
         if let Some(health) = &self.health
-            && let Some(LinePlace::Turn | LinePlace::Behind(_)) =
+            && let Some(QueuePlace::Turn | QueuePlace::Behind(_)) =
                 health.work.line.place_of(view.change_id)
         {
             view.status.set_place(

@@ -178,8 +178,8 @@ impl<'a> Panel<'a> {
         Ok(panel)
     }
 
-    /// Runs until the queue says stop, or until a sync fails for good. Calls `ready` after the first
-    /// round: until then, the recorded health is that of an earlier run.
+    /// Runs until the queue says stop, or until a sync fails for good. Calls `ready` after the
+    /// first round: until then, the recorded health is that of an earlier run.
     pub fn run(mut self, link: &Link, polling: Polling, ready: Ready<'_>) -> Result<LoopEnd> {
         let result = self.run_loop(link, polling, ready);
         if let Err(error) = &result {
@@ -474,7 +474,7 @@ impl<'a> Panel<'a> {
             jobs: self.jobs.descriptions(),
             main: self.planner.results_on_main().cloned().collect(),
             waiting: std::mem::take(&mut plan.waiting),
-            line: std::mem::take(&mut plan.line),
+            line: std::mem::take(&mut plan.conflict_queue),
             week: self.memory.usage_of_week(date(clock)),
             limits: Some(Limits {
                 parallel_reviews: self.settings.parallel_reviews,
@@ -490,7 +490,7 @@ impl<'a> Panel<'a> {
         let mut unsigned = health.clone();
         unsigned.jobs.extend(ended);
         errors.extend(self.directory.record(unsigned).err());
-        // A waiter that wakes gets the line from the recorded health.
+        // A waiter that wakes gets the conflict queue from the recorded health.
         let holders = health.line.holders();
         for change in holders.difference(&self.holders) {
             link.queue.waker.waiters.announce(*change);

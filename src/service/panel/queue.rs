@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use super::waiters::Waiters;
-use crate::client::changes::line::ConflictLine;
+use crate::client::changes::conflict_queue::ConflictQueue;
 use crate::client::runtime::jobs::Alarm;
 use crate::id::EntryId;
 
@@ -79,9 +79,10 @@ impl Waker {
         }
     }
 
-    /// Records that the author of a change has got this line. The time of her turn begins with that.
-    pub fn record_answer(&self, change: EntryId, line: &ConflictLine) {
-        if line.holders().contains(&change) {
+    /// Records that the author of a change has got this conflict queue. The time of her turn begins
+    /// with that.
+    pub fn record_answer(&self, change: EntryId, conflicts: &ConflictQueue) {
+        if conflicts.holders().contains(&change) {
             self.waiters.saw(change);
             self.send(Wake::Awaited);
         }
@@ -107,17 +108,17 @@ impl Waker {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::changes::line::{InLine, LinePlace};
+    use crate::client::changes::conflict_queue::{QueueItem, QueuePlace};
 
     #[test]
     fn a_poll_wakes_the_panel_only_if_its_author_is_new_or_hears_of_her_turn() {
         let queue = Queue::new();
         let change_id = EntryId::new([1; 32]);
-        let behind = LinePlace::Behind(EntryId::new([2; 32]));
-        let wakes = [behind, behind, LinePlace::Turn].map(|place| {
-            let line = ConflictLine(vec![InLine { change_id, place }]);
+        let behind = QueuePlace::Behind(EntryId::new([2; 32]));
+        let wakes = [behind, behind, QueuePlace::Turn].map(|place| {
+            let conflicts = ConflictQueue(vec![QueueItem { change_id, place }]);
             queue.waker.record_wait(change_id);
-            queue.waker.record_answer(change_id, &line);
+            queue.waker.record_answer(change_id, &conflicts);
             queue.wait(Duration::ZERO)
         });
         assert_eq!(wakes, [Some(Wake::Awaited), None, Some(Wake::Awaited)]);

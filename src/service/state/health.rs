@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use super::request::OpenRequest;
 use crate::charter::MemberName;
-use crate::client::changes::line::ConflictLine;
+use crate::client::changes::conflict_queue::ConflictQueue;
 use crate::id::{EntryId, Oid};
 use crate::quote;
 
@@ -32,8 +32,8 @@ pub(crate) struct Health {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub waiting: BTreeMap<EntryId, EntryId>,
     /// The changes that wait for a turn or resolve a conflict, in their order. Absent if there are none.
-    #[serde(default, skip_serializing_if = "ConflictLine::is_empty")]
-    pub line: ConflictLine,
+    #[serde(default, skip_serializing_if = "ConflictQueue::is_empty")]
+    pub line: ConflictQueue,
     /// What reviewers have used for the changes that they read in the last seven days.
     #[serde(default)]
     pub week: Usage,

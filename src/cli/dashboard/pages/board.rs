@@ -163,7 +163,7 @@ fn row(change: &Progress, board: &Board, place: &Place<'_>) -> Markup {
                     @if let Some(time) = change.proposed { (ago(time, place.now)) }
                     @if let Some(open) = on_forge {
                         span { (line(&open.sentence())) }
-                    } @else if let Some(words) = texts::line::place(view) {
+                    } @else if let Some(words) = texts::conflict_queue::place(view) {
                         span { (line(&words)) }
                     } @else if view.status.waits_for_author() && view.status.needs_person.is_none() {
                         span { "waits for its author" }

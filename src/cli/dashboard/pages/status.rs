@@ -15,7 +15,7 @@ pub const STEPS: usize = 6;
 /// Returns the status in a word or two.
 pub fn label(view: &ProposalView) -> (Tone, &'static str) {
     match view.status.blocker {
-        _ if view.status.waits_in_line() => (Tone::Waiting, "In line"),
+        _ if view.status.waits_for_turn() => (Tone::Waiting, "In the conflict queue"),
         _ if view.status.line.is_some() => (Tone::Busy, "Resolving"),
         Some(Blocker::Reviews) => (Tone::Waiting, "Awaits reviews"),
         Some(Blocker::Checks) => (Tone::Waiting, "Awaits checks"),

@@ -15,8 +15,8 @@ use crate::consensus::{Slot, Tally};
 use crate::id::EntryId;
 use crate::store::holds_first_versions;
 
-/// How many changes on their way to one branch make a queue. Two changes cannot share a run, because
-/// the first one lands alone.
+/// How many changes on their way to one branch make a queue. Two changes cannot share a run,
+/// because the first one lands alone.
 const QUEUE: usize = 3;
 
 /// How many changes a batch carries at most. A larger one nearly always fails if one change in
@@ -52,7 +52,7 @@ impl ChangeQueue {
         if !situation.charter.workflow().review_after.is_empty() {
             return;
         }
-        let mut coming = planning.plan.line.holders();
+        let mut coming = planning.plan.conflict_queue.holders();
         let under_way = situation
             .changes
             .iter()

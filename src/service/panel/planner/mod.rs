@@ -7,6 +7,7 @@
 mod attempts;
 mod change_queue;
 mod checks;
+mod contender;
 mod design;
 mod disputes;
 mod history;
@@ -21,7 +22,6 @@ mod remembered;
 mod review_text;
 mod reviews;
 mod situation;
-mod ticket;
 mod turns;
 
 use attempts::Attempts;

@@ -11,7 +11,7 @@ use super::review_text::Remarks;
 use super::situation::{MainBranch, Roster, Situation};
 use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
-use crate::client::changes::line::ConflictLine;
+use crate::client::changes::conflict_queue::ConflictQueue;
 use crate::client::changes::notice_format::Notice;
 use crate::client::changes::notices::{call_for_person, needs_person};
 use crate::client::changes::request_versions::standing_verdict;
@@ -47,7 +47,7 @@ pub(crate) struct Plan {
     /// The changes that wait for another one, each with that change.
     pub waiting: BTreeMap<EntryId, EntryId>,
     /// What authors are told about their turns.
-    pub line: ConflictLine,
+    pub conflict_queue: ConflictQueue,
     /// What the members need to know when they make batches and renewals.
     pub queue: TestQueue,
     /// When to plan again, even if nothing happens. `None` if nothing waits for a time.
@@ -159,7 +159,8 @@ pub(super) struct Planning<'a> {
     pub retries: Vec<(ReviewId, Work)>,
     /// The changes that get no review and no approval, because another one goes first.
     pub held: BTreeSet<EntryId>,
-    /// The changes whose reviews do not wait for their tests, because the line may wait for both.
+    /// The changes whose reviews do not wait for their tests, because the conflict queue may wait
+    /// for both.
     pub resolutions: BTreeSet<EntryId>,
     pub plan: Plan,
     design_digest: OnceCell<Option<Digest>>,

@@ -1,14 +1,14 @@
-//! The line in which overlapping changes take turns, so that each author resolves one conflict
-//! (`ledger-spec/steps.md`, "The line").
+//! The conflict queue in which overlapping changes take turns, so that each author resolves one
+//! conflict (`ledger-spec/steps.md`, "The conflict queue").
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::contender::{Contender, Phase, TurnState};
 use super::history::rejecters;
 use super::plan::Planning;
 use super::situation::{Guard, OpenChange, Roster, Situation};
-use super::ticket::{Phase, Ticket, TurnState};
-use crate::client::changes::line::{InLine, LinePlace};
+use crate::client::changes::conflict_queue::{QueueItem, QueuePlace};
 use crate::client::changes::status::Blocker;
 use crate::client::changes::successor::replaced_changes;
 use crate::consensus::Tally;
@@ -17,7 +17,7 @@ use crate::id::EntryId;
 /// All changes for branches in direct mode, in the order of their turns.
 #[derive(Default)]
 pub(super) struct Turns {
-    tickets: Vec<Ticket>,
+    contenders: Vec<Contender>,
 }
 
 impl Turns {
@@ -33,27 +33,27 @@ impl Turns {
         let now = situation.uptime;
         let phases = phases(situation, roster, unchecked);
         self.admit(tally, &phases);
-        for ticket in &mut self.tickets {
-            let phase = phases.get(&ticket.change).copied();
-            ticket.enter(phase.unwrap_or_else(|| stopped_phase(tally, ticket.change)));
-            if let Some(ago) = situation.last_seen.get(&ticket.change) {
-                ticket.last_seen = ticket.last_seen.max(now.checked_sub(*ago));
+        for contender in &mut self.contenders {
+            let phase = phases.get(&contender.change).copied();
+            contender.enter(phase.unwrap_or_else(|| stopped_phase(tally, contender.change)));
+            if let Some(ago) = situation.last_seen.get(&contender.change) {
+                contender.last_seen = contender.last_seen.max(now.checked_sub(*ago));
             }
-            ticket.follow_offer(now, roster.wait_for_reviewer);
+            contender.follow_offer(now, roster.wait_for_reviewer);
         }
         self.expire(now);
-        self.tickets.sort_by_key(|it| it.loses_place);
+        self.contenders.sort_by_key(|it| it.loses_place);
         self.grant(now, overlap);
-        for ticket in &mut self.tickets {
-            ticket.loses_place = false;
+        for contender in &mut self.contenders {
+            contender.loses_place = false;
             // An author who is waiting hears of her turn at once.
-            ticket.follow_offer(now, roster.wait_for_reviewer);
+            contender.follow_offer(now, roster.wait_for_reviewer);
         }
     }
 
-    /// Gives each new change the ticket of the one that it replaces, or a new ticket.
+    /// Gives each new change the place of the one that it replaces, or the last place.
     fn admit(&mut self, tally: &Tally, phases: &BTreeMap<EntryId, Phase>) {
-        let known = BTreeSet::from_iter(self.tickets.iter().map(|it| it.change));
+        let known = BTreeSet::from_iter(self.contenders.iter().map(|it| it.change));
         let mut new = Vec::from_iter(phases.keys().copied().filter(|id| !known.contains(id)));
         // After a restart, this finds the order of arrival again.
         new.sort_by_cached_key(|id| {
@@ -62,18 +62,18 @@ impl Turns {
         });
         for id in new {
             let mut replaced = Vec::from_iter(replaced_changes(tally, id));
-            // A replaced change can still be under vote. Then it needs its ticket.
+            // A replaced change can still be under vote. Then it needs its place.
             replaced.retain(|old| !phases.contains_key(old));
             match self
-                .tickets
+                .contenders
                 .iter_mut()
                 .find(|it| replaced.contains(&it.change))
             {
-                Some(ticket) => ticket.pass_to(id),
-                None => self.tickets.push(Ticket::new(id)),
+                Some(contender) => contender.pass_to(id),
+                None => self.contenders.push(Contender::new(id)),
             }
         }
-        self.tickets.retain(|Ticket { change, .. }| {
+        self.contenders.retain(|Contender { change, .. }| {
             phases.contains_key(change)
                 || !(tally.is_withdrawn(*change)
                     || tally.is_decided(tally.current_version(*change)))
@@ -84,19 +84,23 @@ impl Turns {
     /// directly or behind others.
     fn expire(&mut self, now: Duration) {
         let mut delaying = Vec::new();
-        for ticket in self.tickets.iter_mut().filter(|it| it.is_out_of_time(now)) {
-            ticket.expire();
-            delaying.push(ticket.change);
+        for contender in self
+            .contenders
+            .iter_mut()
+            .filter(|it| it.is_out_of_time(now))
+        {
+            contender.expire();
+            delaying.push(contender.change);
         }
         while let Some(change) = delaying.pop() {
-            for ticket in self
-                .tickets
+            for contender in self
+                .contenders
                 .iter_mut()
                 .filter(|it| it.behind == Some(change))
             {
-                ticket.behind = None;
-                ticket.is_overdue = ticket.phase == Phase::Clean;
-                delaying.push(ticket.change);
+                contender.behind = None;
+                contender.is_overdue = contender.phase == Phase::Clean;
+                delaying.push(contender.change);
             }
         }
     }
@@ -105,23 +109,23 @@ impl Turns {
         // The holders, and then the waiters who could take a turn.
         let mut ahead = Vec::new();
         let mut waiters = Vec::new();
-        for ticket in &mut self.tickets {
-            ticket.behind = None;
-            match ticket.turn {
-                TurnState::Waiting | TurnState::Resolved => waiters.push(ticket),
-                _ => ahead.push((ticket.change, ticket.phase)),
+        for contender in &mut self.contenders {
+            contender.behind = None;
+            match contender.turn {
+                TurnState::Waiting | TurnState::Resolved => waiters.push(contender),
+                _ => ahead.push((contender.change, contender.phase)),
             }
         }
         waiters.sort_by_key(|it| (it.turn != TurnState::Resolved, !it.is_overdue));
-        for ticket in waiters {
-            ticket.behind = ahead
+        for contender in waiters {
+            contender.behind = ahead
                 .iter()
-                .filter(|(_, phase)| !(ticket.is_overdue && *phase == Phase::Conflicting))
+                .filter(|(_, phase)| !(contender.is_overdue && *phase == Phase::Conflicting))
                 .map(|(other, _)| *other)
-                .find(|other| overlap(*other, ticket.change));
-            if ticket.can_take_turn(now) {
-                ahead.push((ticket.change, ticket.phase));
-                ticket.turn = match (ticket.behind, ticket.phase) {
+                .find(|other| overlap(*other, contender.change));
+            if contender.can_take_turn(now) {
+                ahead.push((contender.change, contender.phase));
+                contender.turn = match (contender.behind, contender.phase) {
                     (Some(_), _) => TurnState::Waiting,
                     (None, Phase::Conflicting) => TurnState::Offered { since: now },
                     (None, _) => TurnState::Landing,
@@ -130,30 +134,35 @@ impl Turns {
         }
     }
 
-    /// Puts the line into a plan, with the changes that get no review and no approval for now.
+    /// Puts the conflict queue into a plan, with the changes that get no review and no approval for
+    /// now.
     pub fn announce(&self, planning: &mut Planning<'_>) {
-        for ticket in &self.tickets {
-            let change_id = ticket.change;
-            if let Some(deadline) = ticket.deadline() {
+        for contender in &self.contenders {
+            let change_id = contender.change;
+            if let Some(deadline) = contender.deadline() {
                 planning.waits_for(deadline.saturating_sub(planning.situation.uptime));
             }
-            if ticket.is_resolution {
+            if contender.is_resolution {
                 planning.resolutions.insert(change_id);
             }
             // A stopped change can go on at any time, and must not overtake a holder then.
-            if ticket.behind.is_some() {
+            if contender.behind.is_some() {
                 planning.held.insert(change_id);
             }
-            let place = match (ticket.phase, ticket.behind) {
+            let place = match (contender.phase, contender.behind) {
                 (Phase::Clean | Phase::Conflicting, Some(other)) => {
                     planning.plan.waiting.insert(change_id, other);
-                    LinePlace::Behind(other)
+                    QueuePlace::Behind(other)
                 }
-                (Phase::Conflicting, None) if ticket.awaits_author() => LinePlace::Turn,
-                (Phase::Conflicting, None) => LinePlace::Ready,
+                (Phase::Conflicting, None) if contender.awaits_author() => QueuePlace::Turn,
+                (Phase::Conflicting, None) => QueuePlace::Ready,
                 _ => continue,
             };
-            planning.plan.line.0.push(InLine { change_id, place });
+            planning
+                .plan
+                .conflict_queue
+                .0
+                .push(QueueItem { change_id, place });
         }
     }
 }

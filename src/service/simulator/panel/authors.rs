@@ -97,11 +97,11 @@ impl Author {
 }
 
 impl World {
-    /// Asks for the line as the author of a change. Returns whether she has her turn.
+    /// Asks for the conflict queue as the author of a change. Returns whether she has her turn.
     pub fn poll(&mut self, change: EntryId) -> bool {
         self.process.see_author(change, self.machine.now);
         self.run_for(Duration::ZERO);
-        self.process.line.holders().contains(&change)
+        self.process.conflict_queue.holders().contains(&change)
     }
 
     /// Lets each author act once, and a beat pass.
@@ -120,10 +120,10 @@ impl World {
     ) -> i64 {
         let start = self.machine.now;
         while !is_done(self, authors) {
-            let line = &self.process.line;
+            let queue = &self.process.conflict_queue;
             assert!(
                 self.machine.now - start < 21_600_000,
-                "the line is stuck: {line:?}"
+                "the queue is stuck: {queue:?}"
             );
             self.beat(authors);
         }

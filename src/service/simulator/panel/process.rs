@@ -8,10 +8,10 @@ use super::edits::{conflicts, overlap};
 use super::ledger::{Desk, Ledger, NoRemote, Power, SimWriter, commit};
 use super::programs::Programs;
 use crate::charter::MemberName;
+use crate::client::changes::conflict_queue::ConflictQueue;
 use crate::client::changes::finding_state::TrackedFinding;
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::guards::HazardKind;
-use crate::client::changes::line::ConflictLine;
 use crate::client::changes::pause::paused_reviewers;
 use crate::client::changes::status::{Blocker, ProposalState, Status};
 use crate::client::changes::stopped::kind_for_person_in;
@@ -128,7 +128,7 @@ pub struct Process {
     timer: Option<i64>,
     /// When the author of each change last asked for it.
     last_seen: BTreeMap<EntryId, i64>,
-    pub line: ConflictLine,
+    pub conflict_queue: ConflictQueue,
     pub health: BTreeMap<MemberName, ReviewerHealth>,
 }
 
@@ -149,7 +149,7 @@ impl Process {
             started: now,
             timer: Some(now),
             last_seen: BTreeMap::new(),
-            line: ConflictLine::default(),
+            conflict_queue: ConflictQueue::default(),
             health: BTreeMap::new(),
         }
     }
@@ -194,7 +194,9 @@ impl Process {
     /// Records a request of an author. It wakes the panel if she was away, or hears of her turn.
     pub fn see_author(&mut self, change: EntryId, now: i64) {
         let before = self.last_seen.insert(change, now);
-        if before.is_none_or(|it| now - it >= 60_000) || self.line.holders().contains(&change) {
+        if before.is_none_or(|it| now - it >= 60_000)
+            || self.conflict_queue.holders().contains(&change)
+        {
             self.wake_at(now);
         }
     }
@@ -226,8 +228,8 @@ impl Process {
             overlap(situation.tally, one, other)
         });
         let plan = self.planner.plan(&situation, self.load, results);
-        super::promises::check_line(situation.tally, &plan);
-        self.line = plan.line.clone();
+        super::promises::check_conflict_queue(situation.tally, &plan);
+        self.conflict_queue = plan.conflict_queue.clone();
         for name in &self.roster.reviewers {
             let health = self.planner.reviewer_health(&situation, name);
             self.health.insert(name.clone(), health);

@@ -85,14 +85,14 @@ pub fn check_statements(
 }
 
 /// A change waits only for one that it overlaps, and no two authors resolve at the same place.
-pub fn check_line(tally: &Tally, plan: &Plan) {
+pub fn check_conflict_queue(tally: &Tally, plan: &Plan) {
     for (change, other) in &plan.waiting {
         assert!(
             change != other && overlap(tally, *change, *other),
             "{change} waits in vain"
         );
     }
-    let holders = plan.line.holders();
+    let holders = plan.conflict_queue.holders();
     for one in &holders {
         for other in holders.range(..*one) {
             assert!(!overlap(tally, *one, *other), "two turns overlap");

@@ -626,7 +626,7 @@ fn changes_of_one_second_wait_for_the_first_and_status_names_it() {
         app.commit("code", name);
         id(&app.ok(&["propose", "-m", name]))
     });
-    let words = format!("waits in line for {}", &ids[0][..12]);
+    let words = format!("waits in the conflict queue for {}", &ids[0][..12]);
     solo.wait(|| solo.works("git quorum status").matches(&words).count() == 3);
 }
 

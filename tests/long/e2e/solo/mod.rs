@@ -3,6 +3,7 @@
 mod agent;
 mod ci;
 pub mod colleagues;
+mod conflict_queue;
 mod design;
 mod findings;
 mod fleet;
@@ -12,7 +13,6 @@ mod health;
 mod job_environment;
 mod lazy_agent;
 mod life_cycle;
-mod line;
 pub mod moves;
 mod prompts;
 mod published;

@@ -1,12 +1,12 @@
 //! One story for each rule of the planner.
 
 mod checks;
+mod conflict_queue;
 mod design;
 mod directories;
 mod disputes;
 mod findings;
 mod guards;
-mod line;
 mod main_branch;
 mod queues;
 mod recovery;

@@ -1,4 +1,4 @@
-//! The line in which overlapping changes take turns.
+//! The conflict queue in which overlapping changes take turns.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +7,12 @@ use super::super::edits::SHARED;
 use super::super::programs::{Dice, files_of};
 use super::super::schedules::{schedule_count, variable};
 use super::*;
-use crate::client::changes::line::LinePlace;
+use crate::client::changes::conflict_queue::QueuePlace;
 
 const FOR_GOOD: Duration = Duration::from_secs(1_000_000);
 
 /// Returns a panel whose authors renew nothing.
-fn panel_with_line(has_check: bool) -> World {
+fn panel_with_queue(has_check: bool) -> World {
     let mut world = panel(Setup {
         reviewers: 1,
         has_check,
@@ -51,8 +51,8 @@ fn until_turn(world: &mut World, authors: &mut [Author], index: usize) -> i64 {
     world.work_until(authors, |_, all| all[index].resolutions > before)
 }
 
-fn place(world: &World, author: &Author) -> Option<LinePlace> {
-    world.process.line.place_of(author.change)
+fn place(world: &World, author: &Author) -> Option<QueuePlace> {
+    world.process.conflict_queue.place_of(author.change)
 }
 
 #[test]
@@ -73,7 +73,7 @@ fn changes_of_one_second_keep_the_order_in_which_they_arrived() {
 
 #[test]
 fn twenty_authors_of_one_place_need_nineteen_resolutions_and_twenty_reviews() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     let mut authors = authors_of(&mut world, &["a"; 20]);
     assert_eq!(finish(&mut world, &mut authors), Vec::from_iter(0..20));
     assert_eq!(resolutions(&authors).iter().sum::<usize>(), 19);
@@ -82,13 +82,13 @@ fn twenty_authors_of_one_place_need_nineteen_resolutions_and_twenty_reviews() {
 
 #[test]
 fn turns_at_different_places_run_at_once_and_nobody_overtakes_a_waiter() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     let mut authors = authors_of(&mut world, &["abc", "a", "b", "bc", "c"]);
     until_turn(&mut world, &mut authors, 1);
     assert_eq!(resolutions(&authors), [0, 1, 1, 0, 0]);
     assert_eq!(
         place(&world, &authors[4]),
-        Some(LinePlace::Behind(authors[3].change))
+        Some(QueuePlace::Behind(authors[3].change))
     );
     finish(&mut world, &mut authors);
     assert_eq!(resolutions(&authors), [0, 1, 1, 1, 1]);
@@ -96,7 +96,7 @@ fn turns_at_different_places_run_at_once_and_nobody_overtakes_a_waiter() {
 
 #[test]
 fn a_stale_branch_queues_behind_changes_that_arrived_before_it() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     let stale = world.draft("stale", &format!("{SHARED}a"), Quality::Good);
     let mut authors = authors_of(&mut world, &["a"]);
     finish(&mut world, &mut authors);
@@ -107,7 +107,7 @@ fn a_stale_branch_queues_behind_changes_that_arrived_before_it() {
 
 #[test]
 fn an_author_who_merges_early_keeps_her_place_and_costs_the_others_nothing() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     let mut authors = authors_of(&mut world, &["a"; 4]);
     authors[2].is_impatient = true;
     authors[2].needs = MOMENT;
@@ -117,7 +117,7 @@ fn an_author_who_merges_early_keeps_her_place_and_costs_the_others_nothing() {
 
 #[test]
 fn a_silent_holder_keeps_her_turn_and_slow_reviews_do_not_count() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     world.set_habit("r1", Habit::Slow);
     let mut authors = authors_of(&mut world, &["a"; 3]);
     authors[1].needs = minutes(4);
@@ -127,7 +127,7 @@ fn a_silent_holder_keeps_her_turn_and_slow_reviews_do_not_count() {
 
 #[test]
 fn two_changes_form_a_queue_with_a_holder_so_that_no_test_delays_their_reviews() {
-    let mut world = panel_with_line(true);
+    let mut world = panel_with_queue(true);
     let mut authors = authors_of(&mut world, &["a"; 2]);
     authors[1].needs = minutes(4);
     until_turn(&mut world, &mut authors, 1);
@@ -142,7 +142,7 @@ fn two_changes_form_a_queue_with_a_holder_so_that_no_test_delays_their_reviews()
 
 #[test]
 fn only_a_resolution_is_reviewed_while_its_tests_run() {
-    let mut world = panel_with_line(true);
+    let mut world = panel_with_queue(true);
     let mut authors = authors_of(&mut world, &["a"; 2]);
     finish(&mut world, &mut authors);
     let began_together = [0, 1].map(|index| {
@@ -154,7 +154,7 @@ fn only_a_resolution_is_reviewed_while_its_tests_run() {
 
 #[test]
 fn an_expiry_loses_the_place_and_doubles_the_time() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     let mut authors = authors_of(&mut world, &["a"; 4]);
     authors[1].needs = minutes(8);
     authors[2].needs = minutes(4);
@@ -168,7 +168,7 @@ fn an_expiry_loses_the_place_and_doubles_the_time() {
 
 #[test]
 fn the_time_of_a_turn_begins_when_the_author_hears_of_it() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     let mut authors = authors_of(&mut world, &["a"; 3]);
     authors[1].gap = 110 * MOMENT;
     authors[1].needs = 290 * MOMENT;
@@ -177,7 +177,7 @@ fn the_time_of_a_turn_begins_when_the_author_hears_of_it() {
 
 #[test]
 fn an_author_who_has_left_holds_nobody_after_two_minutes_and_keeps_her_place() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     let mut authors = authors_of(&mut world, &["a"; 4]);
     world.beat(&mut authors);
     authors[1].crash(&world, 140 * MOMENT);
@@ -189,7 +189,7 @@ fn an_author_who_has_left_holds_nobody_after_two_minutes_and_keeps_her_place() {
 fn a_change_that_merges_cleanly_waits_through_one_expiry_at_most() {
     // The second change waits for the holder only through a waiter.
     for clean in ["a", "b"] {
-        let mut world = panel_with_line(false);
+        let mut world = panel_with_queue(false);
         let mut authors = authors_of(&mut world, &["a", "a", "ab", "ab"]);
         for author in &mut authors {
             author.needs = FOR_GOOD;
@@ -205,7 +205,7 @@ fn a_change_that_merges_cleanly_waits_through_one_expiry_at_most() {
 fn a_refusal_ends_the_turn_and_the_second_one_loses_the_place() {
     for quality in [Quality::Buggy, Quality::FailsTests] {
         for (fixes, order) in [(1, [1, 0, 2, 3]), (2, [1, 2, 3, 0])] {
-            let mut world = panel_with_line(true);
+            let mut world = panel_with_queue(true);
             let mut authors = vec![Author::new(&mut world, "a", quality)];
             authors[0].fixes_needed = fixes;
             authors[0].needs = MOMENT;
@@ -218,13 +218,13 @@ fn a_refusal_ends_the_turn_and_the_second_one_loses_the_place() {
 #[test]
 fn a_change_that_needs_a_person_or_has_no_test_result_is_skipped() {
     for quality in [Quality::ForOwner, Quality::Huge, Quality::BreaksSetup] {
-        let mut world = panel_with_line(true);
+        let mut world = panel_with_queue(true);
         let first = Author::new(&mut world, "a", quality);
         let second = Author::new(&mut world, "a", Quality::Good);
         world.run_for(MOMENT);
         assert_eq!(
             place(&world, &second),
-            Some(LinePlace::Behind(first.change))
+            Some(QueuePlace::Behind(first.change))
         );
         assert_eq!(world.settle(second.change), Fate::Landed, "{quality:?}");
     }
@@ -232,7 +232,7 @@ fn a_change_that_needs_a_person_or_has_no_test_result_is_skipped() {
 
 #[test]
 fn an_author_who_revises_before_each_verdict_loses_her_place() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     let mut authors = authors_of(&mut world, &["a"; 2]);
     for _ in 0..2 {
         world.run_for(MOMENT);
@@ -245,7 +245,7 @@ fn an_author_who_revises_before_each_verdict_loses_her_place() {
 #[test]
 fn overrides_and_the_mirror_never_wait() {
     for proposer in ["ann", "bob"] {
-        let mut world = panel_with_line(false);
+        let mut world = panel_with_queue(false);
         world.setup.mirror = Some("bob");
         world.restart();
         let mut authors = authors_of(&mut world, &["a"; 2]);
@@ -264,7 +264,7 @@ fn overrides_and_the_mirror_never_wait() {
 
 #[test]
 fn a_reading_goes_on_when_its_change_conflicts() {
-    let mut world = panel_with_line(false);
+    let mut world = panel_with_queue(false);
     let authors = authors_of(&mut world, &["a"; 2]);
     world.run_for(MOMENT);
     world.approve_with_override(authors[1].change);
@@ -279,7 +279,7 @@ fn every_good_change_of_a_persistent_author_lands_whatever_the_others_do() {
     for seed in first..first + schedule_count(2, 12) {
         eprintln!("seed {seed}");
         let mut dice = Dice::new(seed);
-        let mut world = panel_with_line(true);
+        let mut world = panel_with_queue(true);
         let mut authors = Vec::new();
         let mut persistent = Vec::new();
         for index in 0..7 {

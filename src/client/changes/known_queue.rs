@@ -1,10 +1,10 @@
-//! Asks the service for its line, and remembers the answer for the status of changes.
+//! Asks the service for its conflict queue, and remembers the answer for the status of changes.
 //!
 //! Each working tree has its own copy, so that one agent's old answer cannot hide another's turn.
 
 use std::path::PathBuf;
 
-use super::line::{ConflictLine, LINE_HEADER};
+use super::conflict_queue::{ConflictQueue, QUEUE_HEADER};
 use super::stack_files::StackFiles;
 use crate::client::session::service::{has_service, with_limits_for};
 use crate::client::session::{REMOTE_KEY, Session};
@@ -16,23 +16,25 @@ fn path_in(repo: &Repo) -> PathBuf {
     repo.worktree_git_dir().join("quorum").join("line")
 }
 
-/// Returns the line as this working tree of a service last heard it. `None` if the service has none.
+/// Returns the queue as this working tree of a service last heard it. `None` if the service has
+/// none.
 ///
-/// Until the first answer the line counts as empty, so that no command advises a merge out of turn.
-pub(super) fn known_line(repo: &Repo) -> Option<ConflictLine> {
+/// Until the first answer the queue counts as empty, so that no command advises a merge out of
+/// turn.
+pub(super) fn known_queue(repo: &Repo) -> Option<ConflictQueue> {
     match std::fs::read_to_string(path_in(repo)) {
-        Ok(text) => ConflictLine::from_names(text.lines()),
-        Err(_) => Some(ConflictLine::default()),
+        Ok(text) => ConflictQueue::from_names(text.lines()),
+        Err(_) => Some(ConflictQueue::default()),
     }
 }
 
-/// Asks for the line, and tells the service that the author of `change` is present.
+/// Asks for the queue, and tells the service that the author of `change` is present.
 ///
 /// Returns `None` unless a service announces turns.
 ///
 /// # Errors
 /// If the answer cannot be saved, because the author would then never hear of her turn.
-pub(super) fn ask_for_line(repo: &Repo, change: Option<EntryId>) -> Result<Option<ConflictLine>> {
+pub(super) fn ask_for_queue(repo: &Repo, change: Option<EntryId>) -> Result<Option<ConflictQueue>> {
     let Some(remote) = repo.config(REMOTE_KEY)? else {
         return Ok(None);
     };
@@ -40,24 +42,26 @@ pub(super) fn ask_for_line(repo: &Repo, change: Option<EntryId>) -> Result<Optio
         return Ok(None);
     }
     let value = change.map_or("none".to_owned(), |id| id.to_string());
-    let header = format!("{LINE_HEADER}: {value}");
+    let header = format!("{QUEUE_HEADER}: {value}");
     let Ok(refs) = with_limits_for(repo, &remote).ask_service(&remote, &header) else {
         // The old answer stays. Callers also sync, which reports a service that is away.
         return Ok(None);
     };
-    let line = ConflictLine::from_names(refs.keys().map(String::as_str));
-    let names = line.as_ref().map_or_else(Vec::new, ConflictLine::to_names);
+    let queue = ConflictQueue::from_names(refs.keys().map(String::as_str));
+    let names = queue
+        .as_ref()
+        .map_or_else(Vec::new, ConflictQueue::to_names);
     let path = path_in(repo);
     repo.sharing()?
         .write(&path, names.join("\n").as_bytes())
         .map_err(|error| Error::file(&path, error))?;
-    Ok(line)
+    Ok(queue)
 }
 
 impl Session {
-    /// Updates the line for a command that lists changes. That counts as a poll for the change of
+    /// Updates the queue for a command that lists changes. That counts as a poll for the change of
     /// the branch that is checked out.
-    pub(crate) fn refresh_line(&self) -> Result<()> {
+    pub(crate) fn refresh_queue(&self) -> Result<()> {
         if !has_service(&self.repo) || self.loaded.tally.unsettled().all(|it| it.is_for_forge()) {
             return Ok(());
         }
@@ -69,23 +73,23 @@ impl Session {
             Some(record) => self.changes_below(record.change)?.pop(),
             None => None,
         };
-        if let Err(error) = ask_for_line(&self.repo, lowest) {
+        if let Err(error) = ask_for_queue(&self.repo, lowest) {
             // A list must also work in a clone that cannot be written.
-            tracing::info!(%error, "the line is not known");
+            tracing::info!(%error, "the queue is not known");
         }
         Ok(())
     }
 
-    /// Updates the line for a command that waits for a change, if the result depends on it: the
+    /// Updates the queue for a command that waits for a change, if the result depends on it: the
     /// change conflicts, or the wait `is_over` and must say why. `repo` must have no deadline.
-    pub(crate) fn refresh_line_for(&self, repo: &Repo, id: EntryId, is_over: bool) -> Result<()> {
+    pub(crate) fn refresh_queue_for(&self, repo: &Repo, id: EntryId, is_over: bool) -> Result<()> {
         if !has_service(repo) {
             return Ok(());
         }
         let lowest = self.changes_below(id)?.pop().unwrap_or(id);
         let view = self.change_view(lowest)?;
-        if view.status.needs_turn() || (is_over && view.status.can_be_in_line()) {
-            ask_for_line(repo, Some(view.change_id))?;
+        if view.status.needs_turn() || (is_over && view.status.can_be_in_conflict_queue()) {
+            ask_for_queue(repo, Some(view.change_id))?;
         }
         Ok(())
     }

@@ -42,14 +42,18 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
     let merges = ["top", "end"].map(|author| await_turn(&solo, author));
 
     let poll = "propose --wait --timeout 0";
-    solo.wait(|| run(&solo, "late", poll).contains("waits in line for"));
+    solo.wait(|| run(&solo, "late", poll).contains("waits in the conflict queue for"));
     assert_has(&run(&solo, "late", poll), "status 8");
     let queue = solo.app.ok(&["queue"]);
-    let line = queue["waiting_for_authors"]["shown"].as_array().unwrap();
-    let states = Vec::from_iter(line.iter().map(|it| it["line"]["state"].as_str().unwrap()));
+    let conflicts = queue["waiting_for_authors"]["shown"].as_array().unwrap();
+    let states = Vec::from_iter(
+        conflicts
+            .iter()
+            .map(|it| it["line"]["state"].as_str().unwrap()),
+    );
     assert_eq!(states, ["turn", "turn", "behind"]);
-    assert_eq!(line[2]["line"]["waits_for"], line[0]["change_id"]);
-    let late = line[2]["change_id"].as_str().unwrap();
+    assert_eq!(conflicts[2]["line"]["waits_for"], conflicts[0]["change_id"]);
+    let late = conflicts[2]["change_id"].as_str().unwrap();
     let show = format!("show {late}");
     let wait = format!("wait {late} --timeout 0");
     for command in [
@@ -62,7 +66,7 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
         wait.as_str(),
     ] {
         let shown = run(&solo, "late", command);
-        assert_has(&shown, "in line");
+        assert_has(&shown, "in the conflict queue");
         assert!(!shown.contains("git merge"), "{command}: {shown}");
     }
 
@@ -72,7 +76,7 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
     let rows = ["branch top", "branch end", "branch late"].map(|it| board.find(it).expect(&board));
     assert!(rows.is_sorted(), "{board}");
 
-    // This worktree has never asked for the line.
+    // This worktree has never asked for the conflict queue.
     assert!(!run(&solo, "both", &show).contains("git merge"));
 
     // A change that merges cleanly waits too, and a landing costs it no renewal.
@@ -83,7 +87,7 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
     resolve_and_land(&solo, "end", &merges[1]);
     let synced = solo.app.ok(&["sync"]);
     let clean = &synced["proposals"]["shown"][0];
-    assert_eq!(clean["line"]["waits_for"], line[0]["change_id"]);
+    assert_eq!(clean["line"]["waits_for"], conflicts[0]["change_id"]);
     assert_eq!(clean["id"], clean["change_id"]);
 
     resolve_and_land(&solo, "top", &merges[0]);
@@ -95,7 +99,7 @@ fn two_turns_run_in_one_file_while_a_third_author_is_told_to_wait() {
 }
 
 #[test]
-fn the_upper_change_of_a_stack_joins_the_line_when_the_lower_one_has_landed() {
+fn the_upper_change_of_a_stack_joins_the_queue_when_the_lower_one_has_landed() {
     let solo = started_after("true");
     for author in ["first", "holder", "stack"] {
         solo.works(&format!("git worktree add -qb {author} ../{author}"));
@@ -125,7 +129,7 @@ fn the_upper_change_of_a_stack_joins_the_line_when_the_lower_one_has_landed() {
         told.contains("\"holder\", which changes the same lines (1 change ahead)")
     });
 
-    // An author whose copy of the line cannot be written would never hear of her turn.
+    // An author whose copy of the conflict queue cannot be written would never hear of her turn.
     let copy = ".git/worktrees/stack/quorum/line";
     solo.works(&format!("rm {copy} && mkdir {copy}"));
     assert_has(&poll(), "quorum/line");
@@ -168,7 +172,7 @@ fn the_advice_of_next_does_not_bring_back_a_file_of_a_squashed_change() {
 }
 
 #[test]
-fn a_branch_with_a_commit_that_a_rewrite_has_removed_joins_no_line() {
+fn a_branch_with_a_commit_that_a_rewrite_has_removed_joins_no_queue() {
     let solo = started_after("echo secret >readme && git commit -qam Secret && git push -q");
     solo.works(
         "git switch -qc mine && echo more >>readme && git commit -qam More && \
@@ -201,7 +205,9 @@ fn a_change_without_a_worktree_is_taken_over_without_the_draft_of_the_reader() {
     }
     assert_has(&run(&solo, "first", "propose --wait"), "status 0");
     let merge = await_turn(&solo, "holder");
-    solo.wait(|| run(&solo, "gone", "propose --wait --timeout 0").contains("waits in line for"));
+    solo.wait(|| {
+        run(&solo, "gone", "propose --wait --timeout 0").contains("waits in the conflict queue for")
+    });
     solo.works("git worktree lock ../gone && rm -r ../gone");
     assert!(!run(&solo, "other", "next").contains("git switch"));
     solo.works("git worktree unlock gone");

@@ -1,5 +1,5 @@
-//! One piece of work in the line, through all its revisions: when its turn ends, and when it loses
-//! its place (`ledger-spec/steps.md`, "The line").
+//! One piece of work in the conflict queue, through all its revisions: when its turn ends, and when
+//! it loses its place (`ledger-spec/steps.md`, "The conflict queue").
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -44,7 +44,7 @@ pub(super) enum TurnState {
     Landing,
 }
 
-pub(super) struct Ticket {
+pub(super) struct Contender {
     /// The change id of the latest revision.
     pub change: EntryId,
     pub phase: Phase,
@@ -55,7 +55,7 @@ pub(super) struct Ticket {
     pub is_overdue: bool,
     /// Whether the latest revision arrived during a turn to resolve a conflict.
     pub is_resolution: bool,
-    /// Whether it goes to the end of the line now.
+    /// Whether it goes to the end of the queue now.
     pub loses_place: bool,
     /// When its author last waited or polled.
     pub last_seen: Option<Duration>,
@@ -64,7 +64,7 @@ pub(super) struct Ticket {
     setbacks: BTreeSet<EntryId>,
 }
 
-impl Ticket {
+impl Contender {
     pub fn new(change: EntryId) -> Self {
         Self {
             change,
