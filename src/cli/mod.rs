@@ -5,6 +5,7 @@ mod clean;
 #[cfg(test)]
 mod command_lines;
 mod commands;
+mod compat;
 mod confining;
 mod dashboard;
 mod design_news;
@@ -44,8 +45,8 @@ pub use crate::client::Exit;
 use crate::store::despite_damage;
 use crate::{confine, interrupt};
 pub use clean::clean;
-pub use commands::html_page;
 use commands::{Cli, Command, Global, HookArgs, command_line};
+pub use compat::html_page;
 pub use output::{CommandResult, Failure, Reply};
 use table::Commands as _;
 

@@ -538,6 +538,22 @@ fn directories_of_the_large_modules_import_each_other_in_no_circle() {
     assert!(lines.is_empty(), "\n{}\n", lines.join("\n"));
 }
 
+#[test]
+fn only_the_edges_of_commands_use_the_released_views_of_evidence() {
+    let program = Crate::ours();
+    let is_compat = |module: &ModulePath| module.iter().any(|part| part == "compat");
+    let mut users = Vec::new();
+    for (module, file) in &program.files {
+        let mut targets = file.paths.iter().filter_map(|path| program.file_of(path));
+        if !is_compat(module) && targets.any(is_compat) {
+            users.push(module.join("/"));
+        }
+    }
+    users.retain(|it| !it.starts_with("cli/commands/"));
+    // The released signatures of these two contain such a view.
+    assert_eq!(users, ["client/evidence/compare", "client/evidence/export"]);
+}
+
 /// In these modules an error that vanishes can give a wrong verdict.
 const JUDGING: [&str; 7] = [
     "audit",

@@ -10,9 +10,8 @@ use crate::cli::report::{csv, html, markdown, parts, terminal};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::evidence::compat::audit::bare::without_records;
 use crate::client::evidence::compat::audit::json::ReportWithMerges;
-use crate::client::evidence::compat::audit::report::Report;
+use crate::client::evidence::compat::audit::report::DecisionRow;
 use crate::client::evidence::examination::AuditVerdict;
 use crate::client::evidence::export::{CharterRecord, Document};
 use crate::client::evidence::register::{Audit, Audited, Scope, audit_with_merges};
@@ -184,21 +183,11 @@ pub fn run(args: AuditArgs) -> CommandResult {
 
 /// Returns the report for text and Markdown. `all` lifts the limit, and adds the details.
 fn contents(view: &Audited, limit: usize, all: bool) -> document::Document {
-    if !all {
-        return parts::audit(view, limit);
+    if all {
+        parts::detailed(view)
+    } else {
+        parts::audit(view, limit)
     }
-    let mut contents = parts::audit(view, usize::MAX);
-    contents.sections.extend(parts::details::tables(view));
-    contents
-        .sections
-        .extend(parts::details::approvals_and_decisions(view));
-    contents
-}
-
-/// Returns a report as one HTML page. A [`Report`] has no records of changes, so the page lists the
-/// decisions in their place.
-pub fn html_page(report: &Report) -> String {
-    html::page(&without_records(report.clone()), true)
 }
 
 /// The report as files for people who do not have git-quorum.
@@ -207,7 +196,7 @@ pub fn documents(view: &Audited, charters: &[CharterRecord]) -> Result<Vec<Docum
         register, forge, ..
     } = view;
     let mut documents = vec![
-        named("report.html", html::page(view, false)),
+        named("report.html", html::page(&parts::detailed(view), false)),
         named("decisions.csv", csv::table(view)),
         named("charters.json", json_text(&charters)?),
     ];
@@ -215,8 +204,8 @@ pub fn documents(view: &Audited, charters: &[CharterRecord]) -> Result<Vec<Docum
         documents.push(named("merges.json", json_text(forge)?));
     }
     for row in &register.decisions {
-        let name = format!("decisions/{}.json", row.dossier.proposal);
-        documents.push(named(&name, json_text(row)?));
+        let name = format!("decisions/{}.json", row.facts.proposal);
+        documents.push(named(&name, json_text(&DecisionRow::of(row.clone()))?));
     }
     Ok(documents)
 }
@@ -239,7 +228,7 @@ fn file(format: Format, view: &Audited, all: bool) -> Option<String> {
             (None, None) => csv::table(view),
         },
         Format::Md => markdown::page(&contents(view, usize::MAX, all)),
-        Format::Html => html::page(view, all),
+        Format::Html => html::page(&parts::detailed(view), all),
     })
 }
 

@@ -70,7 +70,6 @@ use clap::{CommandFactory as _, Parser};
 
 use super::table::{Commands as _, command_table};
 use super::{help, style};
-pub use audit::html_page;
 pub use hook::HookArgs;
 
 // The help lists the commands of a group in this order.

@@ -192,7 +192,11 @@ fn verified_text(checked: &Checked, least: Severity, all: bool) -> Text {
     }
     verdict.details.extend(verdict::not_checked(found));
 
-    let mut sections = Vec::from_iter(attention::section(found, least, limit));
+    let mut sections = Vec::from_iter(attention::section(
+        &found.conclusions.findings,
+        least,
+        limit,
+    ));
     if all {
         sections.extend(changes::on_each_ref(found, &[], limit));
         let values = Block::Lines(details::values(found));

@@ -11,13 +11,13 @@ use crate::cli::texts::decision_record::{
 use crate::cli::texts::{self, defects, records};
 use crate::client::SHOWN;
 use crate::client::evidence::accounts::CommitRow;
-use crate::client::evidence::decision_record::Signer;
 use crate::client::evidence::examination::Conclusions;
+use crate::client::evidence::facts::Signer;
 use crate::client::evidence::merges::commits::{GapView, RequestFact};
 use crate::client::evidence::records::record::{ChangeRecord, ForgeCommit};
 use crate::client::evidence::records::{ChangeException, KnownDefect};
 use crate::client::evidence::register::Audited;
-use crate::client::evidence::register::model::{DecisionRow, Question};
+use crate::client::evidence::register::model::{ListedDecision, Question};
 use crate::client::evidence::words;
 use crate::id::Oid;
 use crate::ledger::Verdict;
@@ -110,7 +110,7 @@ pub fn table(view: &Audited) -> String {
     let merges = forge.merges_by_clearance();
     let by_proposal = examination.changes.by_proposal();
     for row in &register.decisions {
-        let id = row.dossier.proposal;
+        let id = row.facts.proposal;
         let mut all = Vec::from(cells(row));
         if has_forge {
             let request = clearances.get(&id).and_then(|it| it.request.as_ref());
@@ -343,15 +343,15 @@ fn written(cell: &Cell) -> String {
     format!("\"{guard}{}\"", text.replace('"', "\"\""))
 }
 
-fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
-    let dossier = &row.dossier;
-    let decision = dossier.decision.as_ref();
-    let Signer { name, kind, domain } = &dossier.proposer;
-    let rejecting = dossier
+fn cells(row: &ListedDecision) -> [Cell; COLUMNS.len()] {
+    let facts = &row.facts;
+    let decision = facts.decision.as_ref();
+    let Signer { name, kind, domain } = &facts.proposer;
+    let rejecting = facts
         .reviews
         .iter()
         .filter(|review| review.verdict == Verdict::Reject);
-    let passed = dossier
+    let passed = facts
         .checks
         .iter()
         .filter(|check| check.passed)
@@ -366,17 +366,17 @@ fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
     let exceptions = row.exceptions.iter().map(|q| Question::code(*q));
     [
         number(row.number),
-        text(&dossier.proposal),
-        text(&dossier.subject),
-        text(&dossier.title),
+        text(&facts.proposal),
+        text(&facts.subject),
+        text(&facts.title),
         text(name),
         optional(kind.map(kind_name)),
         optional(domain.as_ref()),
-        text(&dossier.proposed),
+        text(&facts.proposed),
         optional(decision.map(|d| &d.time)),
         Cell::Number(decision.map_or(0, |d| i128::from(d.seconds))),
-        optional(dossier.from),
-        optional(dossier.to),
+        optional(facts.from),
+        optional(facts.to),
         number(row.commits),
         optional(row.landed),
         optional(decision.map(|d| d.charter)),
@@ -392,11 +392,11 @@ fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
         Cell::Text(row.problem.clone().unwrap_or_default()),
         Cell::Text(with_commas(exceptions)),
         optional(row.batch()),
-        Cell::Text(signers(dossier.taken_back_by())),
-        optional(dossier.renewed_by.as_ref()),
-        joined(dossier.overrides.iter().map(override_words)),
-        joined(dossier.overrulings.iter().map(overruling_words)),
-        joined(dossier.objections.iter().map(objection_words)),
+        Cell::Text(signers(facts.taken_back_by())),
+        optional(facts.renewed_by.as_ref()),
+        joined(facts.overrides.iter().map(override_words)),
+        joined(facts.overrulings.iter().map(overruling_words)),
+        joined(facts.objections.iter().map(objection_words)),
     ]
 }
 

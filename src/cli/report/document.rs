@@ -1,16 +1,29 @@
 //! A report before it has a format. Any string here can contain untrusted text, so each renderer
 //! escapes them all. Each line begins with words of this program, so that nobody can forge one.
 
+use std::iter::once;
+
 use crate::cli::style::{Role, Text};
 pub use crate::client::evidence::finding::Severity;
+use crate::consensus::Subject;
 use crate::id::EntryId;
+use crate::quote;
 
 pub struct Document {
     pub title: String,
     /// Names the period and the ledger.
     pub scope: String,
+    pub ledger: EntryId,
     pub verdict: Verdict,
     pub sections: Vec<Section>,
+    /// The sections that readers get on request. They come last, and HTML folds them.
+    pub details: Vec<Section>,
+}
+
+impl Document {
+    pub fn all_sections(&self) -> impl Iterator<Item = &Section> {
+        self.sections.iter().chain(&self.details)
+    }
 }
 
 /// The answer, as in "Verified: a quorum approved all 14 changes on main."
@@ -42,6 +55,8 @@ pub enum Block {
     Table(Table),
     /// Lines that keep their layout. Untrusted text in them is quoted already.
     Verbatim(Text),
+    /// A document has at most one such list, and each [`Link::Decision`] leads into it.
+    Decisions(Decisions),
 }
 
 impl Block {
@@ -57,6 +72,7 @@ impl Block {
             Self::Items(items) => items.is_empty(),
             Self::Table(table) => table.rows.is_empty(),
             Self::Verbatim(text) => text.is_empty(),
+            Self::Decisions(decisions) => decisions.list.is_empty(),
         }
     }
 }
@@ -75,6 +91,90 @@ impl Item {
             Severity::Breach => Role::Bad,
             Severity::Unknown | Severity::Exception | Severity::Note => Role::Pending,
         }
+    }
+}
+
+pub struct Decisions {
+    pub list: Vec<Decision>,
+    /// When the charter changed, in RFC 3339.
+    pub charter_changes: Vec<String>,
+}
+
+impl Decisions {
+    pub fn text(&self) -> Text {
+        Text::lines(self.list.iter().map(Decision::text))
+    }
+}
+
+/// A decision with its reviews and votes. The fields before `events` let a format index it.
+pub struct Decision {
+    pub id: EntryId,
+    pub number: usize,
+    pub subject: Subject,
+    pub title: String,
+    pub author: String,
+    /// In RFC 3339.
+    pub time: String,
+    /// The codes of the questions that find it.
+    pub tags: Vec<(&'static str, Emphasis)>,
+    pub events: Vec<Event>,
+    /// For a format that can attach a file.
+    pub certificate: Option<String>,
+}
+
+impl Decision {
+    pub fn emphasis(&self) -> Emphasis {
+        let of_tags = self.tags.iter().map(|(_, emphasis)| *emphasis);
+        of_tags.max().unwrap_or(Emphasis::Plain)
+    }
+
+    pub fn text(&self) -> Text {
+        let about = format!("  {:#}  {}", self.subject, self.title);
+        let head = Text::of(Role::Id, self.id.short())
+            .with(Role::Good, "  decided")
+            .with(Role::Plain, quote::line(&about));
+        Text::lines(once(head).chain(self.events.iter().map(Event::text)))
+    }
+}
+
+/// How much a decision stands out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Emphasis {
+    Plain,
+    /// With an exception that most decisions do not have.
+    Unusual,
+    /// After a move of the ref that nobody decided.
+    Alarm,
+}
+
+/// One line about a proposal.
+pub struct Event {
+    pub words: Cell,
+    pub is_bad: bool,
+    /// What a member wrote, in any number of lines.
+    pub quote: String,
+}
+
+impl Event {
+    pub fn new(words: impl Into<Cell>) -> Self {
+        Self {
+            words: words.into(),
+            is_bad: false,
+            quote: String::new(),
+        }
+    }
+
+    pub fn bad(words: String) -> Self {
+        Self {
+            is_bad: true,
+            ..Self::new(words)
+        }
+    }
+
+    pub fn text(&self) -> Text {
+        let role = if self.is_bad { Role::Bad } else { Role::Plain };
+        Text::of(role, format!("    {}", quote::line(&self.words.text)))
+            .with(Role::Plain, quote::indented(&self.quote))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::document::{Block, Cell, Document, Item, Link, Table};
 use crate::cli::clean::clean;
+use crate::cli::style::Text;
 
 /// The characters that have a meaning in Markdown or HTML.
 const SPECIAL: [char; 15] = [
@@ -16,7 +17,7 @@ pub fn page(document: &Document) -> String {
         format!("**{}:** {}\n", verdict.word, escaped(&verdict.sentence)),
         list(&verdict.details, ""),
     ];
-    for section in &document.sections {
+    for section in document.all_sections() {
         parts.push(format!("## {}\n", escaped(&section.heading)));
         parts.extend(section.blocks.iter().map(block));
     }
@@ -28,14 +29,17 @@ fn block(block: &Block) -> String {
         Block::Lines(lines) => list(lines, ""),
         Block::Items(items) => items.iter().map(item).collect(),
         Block::Table(rows) => table(rows),
-        Block::Verbatim(text) => {
-            let code = clean(&text.plain());
-            // Only a run of at least as many backticks could end the block.
-            let longest = code.split(|c| c != '`').map(str::len).max().unwrap_or(0);
-            let fence = "`".repeat(longest + 3);
-            format!("{fence}text\n{code}\n{fence}\n")
-        }
+        Block::Verbatim(text) => fenced(text),
+        Block::Decisions(decisions) => fenced(&decisions.text()),
     }
+}
+
+fn fenced(text: &Text) -> String {
+    let code = clean(&text.plain());
+    // Only a run of at least as many backticks could end the block.
+    let longest = code.split(|c| c != '`').map(str::len).max().unwrap_or(0);
+    let fence = "`".repeat(longest + 3);
+    format!("{fence}text\n{code}\n{fence}\n")
 }
 
 fn list(lines: &[String], indent: &str) -> String {

@@ -13,10 +13,7 @@ pub fn page(document: &Document) -> Text {
         verdict(&document.verdict),
         Text::of(Role::Faint, quote::line(&scope)),
     ];
-    Text::lines(
-        head.into_iter()
-            .chain(document.sections.iter().map(section)),
-    )
+    Text::lines(head.into_iter().chain(document.all_sections().map(section)))
 }
 
 pub fn verdict(verdict: &Verdict) -> Text {
@@ -33,10 +30,8 @@ pub fn section(section: &Section) -> Text {
             Block::Lines(lines) => text.push_str(&indented(lines, "  ")),
             Block::Items(items) => items.iter().for_each(|it| text.append(item(it))),
             Block::Table(rows) => text.append(table(rows)),
-            Block::Verbatim(lines) => {
-                text.push_str("\n");
-                text.append(lines.clone());
-            }
+            Block::Verbatim(lines) => text = Text::lines([text, lines.clone()]),
+            Block::Decisions(decisions) => text = Text::lines([text, decisions.text()]),
         }
     }
     text

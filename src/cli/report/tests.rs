@@ -3,6 +3,7 @@
 use super::document::{Block, Document, Item, Row, Section, Severity, Table, Verdict};
 use super::{html, markdown, terminal};
 use crate::cli::style::{Role, Text};
+use crate::id::EntryId;
 
 /// How many strings [`document`] has.
 const STRINGS: usize = 10;
@@ -25,6 +26,8 @@ fn document(text: &str) -> Document {
     Document {
         title: string(0),
         scope: string(1),
+        ledger: EntryId::new([0; 32]),
+        details: Vec::new(),
         verdict: Verdict {
             role: Role::Bad,
             word: "FAILED",
@@ -36,10 +39,12 @@ fn document(text: &str) -> Document {
 }
 
 fn formats(document: &Document) -> [String; 3] {
+    let html = html::page(document, false);
+    let (_, body) = html.split_once("<main>").unwrap();
     [
         terminal::page(document).plain(),
         markdown::page(document),
-        html::body::document(document, &html::parts::Index::default()).into_string(),
+        body.to_owned(),
     ]
 }
 

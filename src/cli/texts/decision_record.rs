@@ -1,62 +1,82 @@
 //! Who judged and decided a proposal, for people.
 
+use std::iter::once;
+
 use crate::audit::evidence_line::{MaintainerAct, NoCi};
+use crate::cli::report::document::{Cell, Event, Link};
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::client::Bounded;
 use crate::client::changes::forge::repeated::Repeated;
 use crate::client::changes::merged::MergeFact;
 use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
-use crate::client::evidence::decision_record::{
-    CheckFact, DecisionFact, Dossier, ReviewFact, Signer,
-};
+use crate::client::evidence::facts::{CheckFact, DecisionFact, ProposalFacts, ReviewFact, Signer};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::Verdict;
 use crate::quote::{self, indented};
 use crate::wording::{approved_by, kind_name, override_clause, with_commas};
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.
-pub fn lines(dossier: &Dossier) -> Text {
-    let (role, state) = if dossier.decision.is_some() {
+pub fn lines(facts: &ProposalFacts) -> Text {
+    let (role, state) = if facts.decision.is_some() {
         (Role::Good, "decided")
     } else {
         (Role::Pending, "not decided")
     };
-    let mut text = Text::of(Role::Id, dossier.proposal.short())
+    let mut text = Text::of(Role::Id, facts.proposal.short())
         .with(Role::Plain, "  ")
         .with(role, state);
-    text.push_str(&format!("  {:#}  {}", dossier.subject, dossier.title));
-    text.push_str(&indented(&dossier.text));
-    let by = signer(&dossier.proposer);
-    text.push_str(&format!("\n    proposed by {by}, {}", dossier.proposed));
-    if let Some(member) = &dossier.renewed_by {
-        text.push_str(&format!("\n    renewed by {member}"));
-    }
-    if let Some(words) = cherry_pick_words(dossier) {
-        text.push_str(&format!("\n    {words}"));
-    }
-    if dossier.rewrite {
-        text.push_str("\n    REWRITES HISTORY");
-    }
-    for repeated in dossier.distinct_reviews() {
-        text.push_str(&review(&repeated, dossier.is_taken_back(repeated.first)));
-    }
-    for words in exception_words(dossier) {
-        text = text.with(Role::Bad, format!("\n    {}", quote::line(&words)));
-    }
-    text.push_str(&merge_lines(&dossier.merges));
-    for repeated in Repeated::all_in(&dossier.checks) {
-        text.push_str(&check_line(&repeated));
-    }
-    for condition in &dossier.conditions {
-        if condition.kind != ConditionKind::Quorum {
-            text.push_str(&condition_line(dossier, condition));
+    text.push_str(&format!("  {:#}  {}", facts.subject, facts.title));
+    text.push_str(&indented(&facts.text));
+    Text::lines(once(text).chain(events(facts, Times::Hidden).iter().map(Event::text)))
+}
+
+/// Whether each review and report names its time.
+#[derive(Clone, Copy)]
+pub enum Times {
+    Hidden,
+    Shown,
+}
+
+impl Times {
+    fn clause(self, time: &str) -> String {
+        match self {
+            Self::Hidden => String::new(),
+            Self::Shown => format!(", {time}"),
         }
     }
-    if let Some(decision) = &dossier.decision {
-        text.push_str(&agreement(decision));
+}
+
+/// What members did with a proposal, from its first version to the votes.
+pub fn events(facts: &ProposalFacts, times: Times) -> Vec<Event> {
+    let by = signer(&facts.proposer);
+    let mut events = vec![Event::new(format!("proposed by {by}, {}", facts.proposed))];
+    if let Some(member) = &facts.renewed_by {
+        events.push(Event::new(format!("renewed by {member}")));
     }
-    text
+    events.extend(cherry_pick_words(facts).map(Event::new));
+    if facts.rewrite {
+        events.push(Event::bad("REWRITES HISTORY".to_owned()));
+    }
+    for repeated in facts.distinct_reviews() {
+        events.push(review(
+            &repeated,
+            facts.is_taken_back(repeated.first),
+            times,
+        ));
+    }
+    events.extend(exception_words(facts).into_iter().map(Event::bad));
+    events.extend(facts.merges.iter().map(merge_words).map(Event::new));
+    for repeated in Repeated::all_in(&facts.checks) {
+        events.push(check(&repeated, times));
+    }
+    for condition in &facts.conditions {
+        if condition.kind != ConditionKind::Quorum {
+            events.push(Event::new(condition_words(facts, condition)));
+        }
+    }
+    events.extend(facts.decision.iter().flat_map(agreement));
+    events
 }
 
 /// What a tool merged, in one further line for each change.
@@ -105,8 +125,8 @@ fn files(files: &Bounded<String>) -> String {
 }
 
 /// The cherry-pick of a change. `None` if it has none.
-pub fn cherry_pick_words(dossier: &Dossier) -> Option<String> {
-    let commit = dossier.cherry_pick?.short();
+pub fn cherry_pick_words(facts: &ProposalFacts) -> Option<String> {
+    let commit = facts.cherry_pick?.short();
     Some(format!(
         "cherry-picked as {commit}, whose Git author is only a claim"
     ))
@@ -114,10 +134,10 @@ pub fn cherry_pick_words(dossier: &Dossier) -> Option<String> {
 
 /// The overrides, overrulings and standing objections of a change. The caller quotes them, because
 /// they end with the words of members.
-pub fn exception_words(dossier: &Dossier) -> Vec<String> {
-    let overrides = dossier.overrides.iter().map(override_words);
-    let overrulings = dossier.overrulings.iter().map(overruling_words);
-    let objections = dossier.objections.iter().map(objection_words);
+pub fn exception_words(facts: &ProposalFacts) -> Vec<String> {
+    let overrides = facts.overrides.iter().map(override_words);
+    let overrulings = facts.overrulings.iter().map(overruling_words);
+    let objections = facts.objections.iter().map(objection_words);
     overrides.chain(overrulings).chain(objections).collect()
 }
 
@@ -185,7 +205,7 @@ pub fn signers<'a>(signers: impl IntoIterator<Item = &'a Signer>) -> String {
     with_commas(signers.into_iter().map(|signer| &signer.name))
 }
 
-fn review(repeated: &Repeated<'_, ReviewFact>, is_taken_back: bool) -> String {
+fn review(repeated: &Repeated<'_, ReviewFact>, is_taken_back: bool, times: Times) -> Event {
     let fact = repeated.first;
     let verb = match fact.verdict {
         Verdict::Approve => "approved",
@@ -206,26 +226,26 @@ fn review(repeated: &Repeated<'_, ReviewFact>, is_taken_back: bool) -> String {
         Some(relayed) => relayed.to_string(),
         None => format!("{verb} by {}", signer(&fact.member)),
     };
-    let evidence = evidence(&fact.evidence);
-    format!(
-        "\n    {verdict}{}{silent}{taken_back}{}{evidence}",
-        repeated.also(),
-        indented(&fact.text)
-    )
+    let time = times.clause(&fact.time);
+    Event {
+        words: format!("{verdict}{}{silent}{taken_back}{time}", repeated.also()).into(),
+        is_bad: is_taken_back || fact.verdict == Verdict::Reject,
+        quote: with_evidence(&fact.text, &fact.evidence),
+    }
 }
 
 /// A requirement or check. Says so if the pass of an author counted.
-fn condition_line(dossier: &Dossier, condition: &ConditionReport) -> String {
-    let mut own = dossier.counted_passes();
+fn condition_words(facts: &ProposalFacts, condition: &ConditionReport) -> String {
+    let mut own = facts.counted_passes();
     own.retain(|pass| pass.by_author && condition.name.as_ref() == Some(&pass.name));
     match own.first() {
         Some(pass) if condition.satisfied && condition.kind == ConditionKind::Check => format!(
-            "\n    check {}: satisfied on the batch by {}; AN AUTHOR COUNTED: {}",
+            "check {}: satisfied on the batch by {}; AN AUTHOR COUNTED: {}",
             pass.name,
             with_commas(&condition.by),
             signers(own.iter().map(|pass| &pass.member))
         ),
-        _ => texts::proposal::conditions(std::slice::from_ref(condition)),
+        _ => texts::proposal::condition_words(condition),
     }
 }
 
@@ -251,7 +271,7 @@ pub fn check_marks(fact: &CheckFact) -> &'static str {
     }
 }
 
-fn check_line(repeated: &Repeated<'_, CheckFact>) -> String {
+fn check(repeated: &Repeated<'_, CheckFact>, times: Times) -> Event {
     let fact = repeated.first;
     let result = if fact.passed {
         pass_verb(fact)
@@ -259,32 +279,36 @@ fn check_line(repeated: &Repeated<'_, CheckFact>) -> String {
         "FAILED"
     };
     let by = signer(&fact.member) + &repeated.also();
-    format!(
-        "\n    check {} {result}{}, says {by}{}{}",
-        fact.name,
-        check_marks(fact),
-        indented(&fact.text),
-        evidence(&fact.evidence)
-    )
+    let marks = check_marks(fact);
+    let time = times.clause(&fact.time);
+    Event {
+        words: format!("check {} {result}{marks}, says {by}{time}", fact.name).into(),
+        is_bad: !fact.passed,
+        quote: with_evidence(&fact.text, &fact.evidence),
+    }
 }
 
-fn evidence(items: &[String]) -> String {
-    let lines = items.iter().map(|item| format!("\n    | evidence: {item}"));
-    lines.collect()
+fn with_evidence(text: &str, evidence: &[String]) -> String {
+    let reasons = text.lines().map(|line| format!("{line}\n"));
+    let items = evidence.iter().map(|item| format!("evidence: {item}\n"));
+    reasons.chain(items).collect()
 }
 
-fn agreement(decision: &DecisionFact) -> String {
-    let votes = signers(decision.votes.iter().map(|vote| &vote.member));
-    let batch = decision.batch.map_or(String::new(), |batch| {
-        format!("\n    carried by the batch {}", batch.short())
+fn agreement(decision: &DecisionFact) -> impl Iterator<Item = Event> {
+    let batch = decision.batch.map(|batch| Cell {
+        text: format!("carried by the batch {}", batch.short()),
+        link: Some(Link::Decision(batch)),
     });
-    format!(
-        "{batch}\n    automatic votes of {votes} in round {}, {}; {} of {} were needed{}\n    charter in force: {}",
+    let votes = format!(
+        "automatic votes of {} in round {}, {}; {} of {} were needed{}",
+        signers(decision.votes.iter().map(|vote| &vote.member)),
         decision.round,
         decision.time,
         decision.quorum,
         decision.voters,
-        grounds_clause(decision),
-        decision.charter
-    )
+        grounds_clause(decision)
+    );
+    let charter = format!("charter in force: {}", decision.charter);
+    let lines = batch.into_iter().chain([votes, charter].map(Cell::from));
+    lines.map(Event::new)
 }

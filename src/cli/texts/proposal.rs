@@ -218,10 +218,11 @@ pub fn ref_value(oid: Option<Oid>) -> String {
 
 /// The requirements and checks that a change touches, one a line.
 pub fn conditions(conditions: &[ConditionReport]) -> String {
-    conditions.iter().map(condition_line).collect()
+    let lines = conditions.iter().map(condition_words);
+    lines.map(|line| format!("\n    {line}")).collect()
 }
 
-fn condition_line(condition: &ConditionReport) -> String {
+pub fn condition_words(condition: &ConditionReport) -> String {
     let kind = match condition.kind {
         ConditionKind::Quorum => "quorum",
         ConditionKind::Requirement => "requirement",
@@ -241,7 +242,7 @@ fn condition_line(condition: &ConditionReport) -> String {
     } else {
         format!("; retracted by {}", with_commas(&condition.taken_back))
     };
-    format!("\n    {kind}{name}: {state}{taken_back}")
+    format!("{kind}{name}: {state}{taken_back}")
 }
 
 /// The votes of a slot, round by round. Votes for a proposal other than `own` name that rival.

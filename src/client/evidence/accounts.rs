@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::decision_record::signed_dossier;
+use super::facts::signed_facts;
 use super::finding::AuditFinding;
 use super::freshness::Freshness;
 use super::merges::cause::GapCause;
@@ -78,13 +78,13 @@ pub(crate) struct Acceptance {
 impl Acceptance {
     /// Returns `None` unless this ledger has the decision.
     pub(super) fn in_decision(tally: &Tally, id: EntryId) -> Option<Self> {
-        let dossier = signed_dossier(tally, id)?;
-        let decision = dossier.decision?;
+        let facts = signed_facts(tally, id)?;
+        let decision = facts.decision?;
         let mut by = decision.overridden_by;
         by.extend(decision.approvals.into_iter().map(|it| it.name));
-        let reason = match dossier.text.split("\n\n").next().unwrap_or_default().trim() {
-            "" | MIRROR_MERGE => dossier.title,
-            text => format!("{}: {}", dossier.title, text.replace('\n', " ")),
+        let reason = match facts.text.split("\n\n").next().unwrap_or_default().trim() {
+            "" | MIRROR_MERGE => facts.title,
+            text => format!("{}: {}", facts.title, text.replace('\n', " ")),
         };
         Some(Self {
             by: Vec::from_iter(by),

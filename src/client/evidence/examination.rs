@@ -40,8 +40,6 @@ pub(crate) struct Examination {
 pub(crate) enum Extent {
     All,
     Period,
-    /// A caller of the library has passed only the decisions.
-    None,
 }
 
 /// What the JSON of both `verify` and `audit` has.
@@ -81,6 +79,18 @@ pub(crate) enum AuditVerdict {
 }
 
 impl AuditVerdict {
+    /// `findings` has the most serious one first.
+    pub fn of(findings: &[AuditFinding], is_pinned: bool, has_changes: bool) -> Self {
+        match findings.iter().find(|it| it.fails) {
+            Some(worst) if worst.severity == Severity::Breach => Self::Failed,
+            Some(_) => Self::NotVerified,
+            None if !is_pinned => Self::Unconfirmed,
+            None if !has_changes => Self::NothingVerified,
+            None if findings.iter().any(|it| it.severity != Severity::Note) => Self::WithExceptions,
+            None => Self::Verified,
+        }
+    }
+
     pub fn words(self) -> &'static str {
         match self {
             Self::Verified => "Verified",
@@ -111,18 +121,8 @@ impl Examination {
     /// Sets the findings, and the verdict that follows from them.
     pub(super) fn conclude(&mut self, mut findings: Vec<AuditFinding>) {
         findings.sort_by_key(|it| it.severity);
-        self.conclusions.verdict = match findings.iter().find(|it| it.fails) {
-            Some(worst) if worst.severity == Severity::Breach => AuditVerdict::Failed,
-            Some(_) => AuditVerdict::NotVerified,
-            None if !self.is_pinned => AuditVerdict::Unconfirmed,
-            None if self.extent != Extent::None && self.arrived().next().is_none() => {
-                AuditVerdict::NothingVerified
-            }
-            None if findings.iter().any(|it| it.severity != Severity::Note) => {
-                AuditVerdict::WithExceptions
-            }
-            None => AuditVerdict::Verified,
-        };
+        let has_changes = self.arrived().next().is_some();
+        self.conclusions.verdict = AuditVerdict::of(&findings, self.is_pinned, has_changes);
         self.conclusions.findings = findings;
     }
 
@@ -139,19 +139,7 @@ impl Examination {
     }
 
     pub fn kind_of(&self, violation: &ViolationView) -> FindingKind {
-        match violation.kind {
-            ViolationKind::NotBacked if violation.is_inside_decision() => FindingKind::InsideChange,
-            ViolationKind::NotBacked if self.freshness.may_explain(violation) => {
-                FindingKind::NotSynced
-            }
-            ViolationKind::NothingDecided
-            | ViolationKind::NothingLanded
-            | ViolationKind::DecisionUnreadable => FindingKind::Missing,
-            ViolationKind::NotBacked
-            | ViolationKind::SetBack
-            | ViolationKind::DecisionDiffers
-            | ViolationKind::AgreementBroken => FindingKind::Violation,
-        }
+        violation_kind(violation, &self.freshness)
     }
 
     /// Returns the forge branch that a violation is about.
@@ -163,5 +151,19 @@ impl Examination {
 
     pub fn failing_branch(&self) -> Option<&BranchView> {
         self.branches.iter().find(|it| !it.has_ended && !it.passes)
+    }
+}
+
+pub(super) fn violation_kind(violation: &ViolationView, freshness: &Freshness) -> FindingKind {
+    match violation.kind {
+        ViolationKind::NotBacked if violation.is_inside_decision() => FindingKind::InsideChange,
+        ViolationKind::NotBacked if freshness.may_explain(violation) => FindingKind::NotSynced,
+        ViolationKind::NothingDecided
+        | ViolationKind::NothingLanded
+        | ViolationKind::DecisionUnreadable => FindingKind::Missing,
+        ViolationKind::NotBacked
+        | ViolationKind::SetBack
+        | ViolationKind::DecisionDiffers
+        | ViolationKind::AgreementBroken => FindingKind::Violation,
     }
 }

@@ -12,12 +12,12 @@ pub mod checkpoint;
 pub mod compare;
 pub(crate) mod compat;
 pub(crate) mod consent;
-pub mod decision_record;
 pub(crate) mod earlier;
 pub(crate) mod examination;
 mod examine;
 pub(crate) mod explanation;
 pub mod export;
+pub(crate) mod facts;
 pub mod fault;
 pub mod faults;
 pub(crate) mod finding;
@@ -38,7 +38,7 @@ pub(crate) mod verify_wait;
 pub(crate) mod violation;
 pub(crate) mod words;
 
-pub use compat::{audit, verify, why};
+pub use compat::{audit, decision_record, verify, why};
 
 // A released path.
 #[doc(hidden)]

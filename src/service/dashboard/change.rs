@@ -16,7 +16,7 @@ use crate::client::changes::notices::standing_comments;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::charter_difference;
 use crate::client::changes::successor::replaced_changes;
-use crate::client::evidence::decision_record::{Dossier, dossier};
+use crate::client::evidence::facts::{ProposalFacts, proposal_facts};
 use crate::client::{Error, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::objects::patch::{NumberedFile, Pathspecs};
@@ -27,7 +27,7 @@ const PATCH_BYTES: usize = 300_000;
 
 pub(crate) struct Change {
     pub progress: Progress,
-    pub record: Dossier,
+    pub record: ProposalFacts,
     /// The commit that it has or will have on its ref. `None` while only the forge knows that.
     pub commit: Option<Oid>,
     /// What it needs from the owner.
@@ -68,7 +68,7 @@ impl Reader {
     pub fn change(&self, typed: &str) -> Result<Change> {
         let (session, tally) = (&self.session, &self.session.loaded.tally);
         let view = session.view(session.change(typed)?)?;
-        let record = dossier(tally, session.loaded.objects(), view.id)
+        let record = proposal_facts(tally, session.loaded.objects(), view.id)
             .ok_or_else(|| Error::internal(format!("Proposal {} has no record.", view.id)))?;
         let need = match owner_of(session.charter()?.1) {
             Some(owner) if view.status.blocker.is_some() => need_of_change(session, owner, &view)?,

@@ -13,7 +13,7 @@ use crate::client::changes::forge::clearance::last_merges;
 use crate::client::changes::forge::request::RequestView;
 use crate::client::changes::notices::is_disputed;
 use crate::client::changes::status::{ProposalState, Status};
-use crate::client::evidence::decision_record::{Dossier, dossier};
+use crate::client::evidence::facts::{ProposalFacts, proposal_facts};
 use crate::client::evidence::records::defects::{KnownDefect, may_have_defects};
 use crate::client::evidence::records::record::ChangeState;
 use crate::client::evidence::records::recorder::Recorder;
@@ -30,7 +30,7 @@ pub(crate) struct History {
 /// A change that its ref holds, or a decided charter.
 pub(crate) struct Landed {
     pub change_id: EntryId,
-    pub record: Dossier,
+    pub record: ProposalFacts,
     /// The branch that its author has named.
     pub branch: Option<String>,
     pub request: Option<RequestView>,
@@ -110,7 +110,7 @@ impl Reader {
         let tally = &self.session.loaded.tally;
         let objects = self.session.loaded.objects();
         let change_id = self.session.change_id(id);
-        let record = dossier(tally, objects, id)?;
+        let record = proposal_facts(tally, objects, id)?;
         // What it reverts may be older than the decisions that were read.
         let commit = tally.ref_change(change_id).and_then(|it| it.to);
         let claims_revert =

@@ -8,7 +8,7 @@ use super::Reader;
 use crate::charter::MemberName;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::test_result::test_results;
-use crate::client::evidence::decision_record::dossier;
+use crate::client::evidence::facts::proposal_facts;
 use crate::client::runtime::jobs::Logs;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::EntryId;
@@ -108,7 +108,7 @@ impl Reader {
             Some(directory) => Logs::at(directory),
             None => Logs::of(&session.repo),
         };
-        let record = dossier(&session.loaded.tally, session.loaded.objects(), view.id)?;
+        let record = proposal_facts(&session.loaded.tally, session.loaded.objects(), view.id)?;
         let report = record.checks.iter().rfind(|fact| fact.name == *check);
         let mut results = test_results(&session.loaded.tally, view.id).into_iter();
         let versions = [

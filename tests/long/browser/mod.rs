@@ -111,6 +111,14 @@ fn the_report_filters_decisions_and_shows_text_by_members_as_text() {
 }
 
 #[test]
+fn the_page_of_a_released_report_names_a_bypass_and_never_says_only_verified() {
+    let mut report = report(5, "");
+    assert!(html_page(&report).contains("MOVED WITHOUT A DECISION"));
+    report.population.unexplained.clear();
+    assert!(html_page(&report).contains("<strong>No violation:"));
+}
+
+#[test]
 fn the_report_requests_nothing() {
     let browser = Browser::new();
     let image = "http://evil.example/x".to_owned();

@@ -301,7 +301,7 @@ fn an_approval_that_was_taken_back_is_shown_as_such() {
     let csv = document(alice, "csv");
     assert_eq!(column(&csv, &proposal, "taken_back_by"), "dave");
     let html = document(alice, "html");
-    assert!(html.contains("retracted it"));
+    assert!(html.contains("approved by dave (agent), RETRACTED later"));
 }
 
 #[test]

@@ -117,6 +117,33 @@ fn a_pulled_merge_without_its_receipt_accuses_nobody_and_hides_no_gap() {
 }
 
 #[test]
+fn html_has_every_line_of_the_details_and_its_links_lead_somewhere() {
+    let mut scene = Scene::new();
+    scene.merge("one");
+    let auditor = scene.auditor();
+    let html = report(&auditor, "html");
+    let letters = |text: &str| {
+        text.replace("&quot;", "")
+            .replace(|c: char| !c.is_alphanumeric(), "")
+    };
+    let between_tags = html.split('<').filter_map(|it| Some(it.split_once('>')?.1));
+    let shown = letters(&String::from_iter(between_tags));
+    let text = auditor.run(&["audit", "--all"]).out;
+    let (_, details) = text.split_once("\nLedger\n").unwrap();
+    assert!(details.contains("automatic votes of"), "{text}");
+    // The heading of a decision has more columns in HTML.
+    for line in details.lines().filter(|it| !it.contains("  decided  ")) {
+        assert!(shown.contains(&letters(line)), "{line}: {html}");
+    }
+    let links = Vec::from_iter(html.split("href=\"#").skip(1));
+    assert!(links.len() >= 2, "the table and the timeline have one each");
+    for link in links {
+        let (anchor, _) = link.split_once('"').unwrap();
+        assert_eq!(html.matches(&format!("id=\"{anchor}\"")).count(), 1);
+    }
+}
+
+#[test]
 fn the_library_returns_the_records_that_the_commands_show() {
     let mut scene = Scene::new();
     let merges = ["one", "two"].map(|file| Some(scene.merge(file).after));

@@ -60,9 +60,9 @@ impl<'a> Story<'a> {
         );
         // A charter or a question has no record.
         if self.all || lines.is_empty() {
-            for mut dossier in decisions.iter().cloned() {
-                dossier.proposal = self.session.change_id(dossier.proposal);
-                lines.push(decision_record::lines(&dossier));
+            for mut facts in decisions.iter().cloned() {
+                facts.proposal = self.session.change_id(facts.proposal);
+                lines.push(decision_record::lines(&facts));
             }
         }
         let mut omitted = Vec::new();

@@ -13,7 +13,7 @@ use crate::cli::dashboard::parts::{
 };
 use crate::cli::hints;
 use crate::cli::texts::{self, decision_record};
-use crate::client::evidence::decision_record::DecisionFact;
+use crate::client::evidence::facts::DecisionFact;
 use crate::client::{NextStep, Result};
 use crate::id::EntryId;
 use crate::service::dashboard::Reader;

@@ -7,7 +7,7 @@ use crate::cli::dashboard::parts::{Tone, ago, author, line, request, seconds};
 use crate::cli::texts::decision_record::signers;
 use crate::client::Result;
 use crate::client::changes::forge::relayed::Relayed;
-use crate::client::evidence::decision_record::{DecisionFact, Dossier};
+use crate::client::evidence::facts::{DecisionFact, ProposalFacts};
 use crate::service::dashboard::Reader;
 use crate::service::dashboard::history::{History, Landed};
 use crate::wording::with_commas;
@@ -67,7 +67,7 @@ fn row(landed: &Landed, place: &Place<'_>) -> Markup {
 }
 
 /// Names who let a change in. The override of another part of its batch is not about this change.
-fn backing(record: &Dossier, decision: &DecisionFact) -> Markup {
+fn backing(record: &ProposalFacts, decision: &DecisionFact) -> Markup {
     let mut overriders = decision.overridden_by.clone();
     overriders.retain(|name| record.overrides.iter().any(|it| it.member == *name));
     html! {

@@ -11,7 +11,7 @@ use crate::cli::dashboard::parts::{Tone, ago, line, output, prose, seconds, sent
 use crate::cli::texts::decision_record::{check_marks, pass_verb};
 use crate::client::changes::findings::Finding;
 use crate::client::changes::forge::repeated::Repeated;
-use crate::client::evidence::decision_record::{CheckFact, ReviewFact};
+use crate::client::evidence::facts::{CheckFact, ReviewFact};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::service::dashboard::change::{Change, Comment};

@@ -2,15 +2,16 @@
 
 use maud::{Markup, html};
 
-use super::parts::{Index, said};
+use super::decisions::decisions;
+use super::inline::{Anchors, cell, said};
 use crate::cli::clean::clean;
-use crate::cli::report::document::{Block, Cell, Document, Item, Link, Section, Table};
+use crate::cli::report::document::{Block, Document, Item, Section, Table};
 use crate::cli::style::Role;
 
 /// Dates and ids are at most this long, and stay in one line.
 const UNBROKEN: usize = 12;
 
-pub fn document(document: &Document, index: &Index<'_>) -> Markup {
+pub fn document(document: &Document, anchors: &Anchors) -> Markup {
     let verdict = &document.verdict;
     html! {
         header {
@@ -21,20 +22,21 @@ pub fn document(document: &Document, index: &Index<'_>) -> Markup {
             p { strong { (verdict.word) ":" } " " (said(&verdict.sentence)) }
             (list(&verdict.details))
         }
-        @for part in &document.sections { (section(part, index)) }
+        @for part in &document.sections { (section(part, anchors)) }
     }
 }
 
-pub fn section(section: &Section, index: &Index<'_>) -> Markup {
+pub fn section(section: &Section, anchors: &Anchors) -> Markup {
     html! {
         section {
             h2 { (said(&section.heading)) }
             @for block in &section.blocks {
                 @match block {
                     Block::Lines(lines) => { (list(lines)) },
-                    Block::Items(items) => { @for it in items { (item(it, index)) } },
-                    Block::Table(rows) => { (table(rows, index)) },
+                    Block::Items(items) => { @for it in items { (item(it, anchors)) } },
+                    Block::Table(rows) => { (table(rows, anchors)) },
                     Block::Verbatim(text) => { pre { (clean(&text.plain())) } },
+                    Block::Decisions(all) => { (decisions(&all.list, anchors)) },
                 }
             }
         }
@@ -53,24 +55,24 @@ fn list(lines: &[String]) -> Markup {
     html! { @if !lines.is_empty() { ul { @for line in lines { li { (said(line)) } } } } }
 }
 
-fn item(item: &Item, index: &Index<'_>) -> Markup {
+fn item(item: &Item, anchors: &Anchors) -> Markup {
     html! {
         article class=(class(item.role())) {
             strong { (item.label) }
-            div { h3 { (cell(&item.subject, index)) } (list(&item.details)) }
+            div { h3 { (cell(&item.subject, anchors)) } (list(&item.details)) }
         }
     }
 }
 
 /// Each row is a group with its notes, so that no page break comes between them.
-fn table(table: &Table, index: &Index<'_>) -> Markup {
+fn table(table: &Table, anchors: &Anchors) -> Markup {
     html! {
         div class="wide" tabindex="0" { table class="rows" {
             thead { tr { @for name in &table.head { th scope="col" { (name) } } } }
             @for row in &table.rows {
                 tbody {
                     tr { @for it in &row.cells {
-                        td class=[(it.text.len() <= UNBROKEN).then_some("short")] { (cell(it, index)) }
+                        td class=[(it.text.len() <= UNBROKEN).then_some("short")] { (cell(it, anchors)) }
                     } }
                     @if !row.notes.is_empty() {
                         tr class="notes" { td {} td colspan=(table.head.len() - 1) { (list(&row.notes)) } }
@@ -78,17 +80,5 @@ fn table(table: &Table, index: &Index<'_>) -> Markup {
                 }
             }
         } }
-    }
-}
-
-fn cell(cell: &Cell, index: &Index<'_>) -> Markup {
-    let address = match &cell.link {
-        Some(Link::Web(url)) => Some(url.clone()),
-        Some(Link::Decision(id)) => index.row(*id).map(|row| format!("#d{}", row.number)),
-        None => None,
-    };
-    match address {
-        Some(address) => html! { a href=(address) { (said(&cell.text)) } },
-        None => said(&cell.text),
     }
 }

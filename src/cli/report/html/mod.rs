@@ -2,34 +2,28 @@
 //! Everything can be read without the script, which only filters. `maud` escapes every text by its
 //! type.
 
-mod approvals;
-pub(super) mod body;
+mod body;
 mod decisions;
-mod flow;
-mod members;
-pub(super) mod parts;
+mod inline;
 mod timeline;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, PreEscaped, html};
 
-use crate::cli::report::parts::{audit, details};
-use crate::client::evidence::register::Audited;
+use super::document::{Block, Decisions, Document};
 use crate::id::Digest;
 use crate::quote;
-use parts::Index;
-use timeline::Axis;
+use inline::Anchors;
 
 const STYLE: &str = include_str!("report.css");
 const SCRIPT: &str = include_str!("report.js");
 
 /// Returns the page. The protocol's details follow the report, and are folded unless `is_unfolded`.
-pub fn page(view: &Audited, is_unfolded: bool) -> String {
-    let register = &view.register;
-    let document = audit(view, usize::MAX);
-    let index = Index::new(view);
-    let axis = Axis::of(register);
+pub fn page(document: &Document, is_unfolded: bool) -> String {
+    let decisions = decisions_in(document);
+    let listed = decisions.iter().flat_map(|it| &it.list);
+    let anchors = Anchors::from_iter(listed.map(|it| (it.id, it.number)));
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -44,16 +38,12 @@ pub fn page(view: &Audited, is_unfolded: bool) -> String {
             }
             body {
                 main {
-                    (body::document(&document, &index))
-                    footer { "The whole id of the ledger is " code { (view.examination.ledger) } "." }
+                    (body::document(document, &anchors))
+                    footer { "The whole id of the ledger is " code { (document.ledger) } "." }
                     details id="details" open[is_unfolded] {
                         summary { "Details: the timeline, and every review and vote" }
-                        (timeline::timeline(view, &index, axis))
-                        (approvals::approvals(&view.table.approvals))
-                        (members::members(&register.charters, axis))
-                        (flow::flow(&register.flow))
-                        @for part in details::tables(view) { (body::section(&part, &index)) }
-                        (decisions::decisions(register, &index))
+                        @if let Some(decisions) = decisions { (timeline::timeline(decisions)) }
+                        @for part in &document.details { (body::section(part, &anchors)) }
                     }
                 }
                 script { (PreEscaped(SCRIPT)) }
@@ -61,6 +51,14 @@ pub fn page(view: &Audited, is_unfolded: bool) -> String {
         }
     };
     page.into_string() + "\n"
+}
+
+fn decisions_in(document: &Document) -> Option<&Decisions> {
+    let mut blocks = document.details.iter().flat_map(|it| &it.blocks);
+    blocks.find_map(|block| match block {
+        Block::Decisions(decisions) => Some(decisions),
+        _ => None,
+    })
 }
 
 /// Forbids everything but the style and the script in this file, which it names by their hashes.
@@ -130,11 +128,6 @@ mod tests {
                 }
             }
             assert!(contrast(colours["mark"], colours["paper"]) >= 3.0);
-            // The darkest cell of the matrix of approvals.
-            let look = colours["look"];
-            let paper = colours["paper"];
-            let cell = [0, 1, 2].map(|part| 0.38 * look[part] + 0.62 * paper[part]);
-            assert!(contrast(colours["ink"], cell) >= 4.5);
         }
     }
 }

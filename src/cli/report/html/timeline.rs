@@ -1,5 +1,4 @@
-//! The timeline: a drawing with a mark for each decision. Also the axis that it shares with the
-//! list of members.
+//! The timeline: a drawing with a mark for each decision.
 //!
 //! Places on the axis are percentages and heights are pixels, so text keeps its size on any screen.
 
@@ -8,9 +7,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
-use super::parts::{Index, section};
-use crate::client::evidence::register::Audited;
-use crate::client::evidence::register::model::{DecisionRow, Question, Register};
+use crate::cli::report::document::{Decision, Decisions, Emphasis};
 use crate::client::evidence::words::day;
 use crate::client::{parse_date, rfc3339};
 use crate::consensus::Subject;
@@ -27,25 +24,20 @@ const TRACKS: usize = 10;
 const TRACK_HEIGHT: f64 = 60.0;
 /// The largest height of a mark.
 const MARK_HEIGHT: f64 = 14.0;
-/// The smallest height of a mark that people can click. Thinner marks of the same shape become one
-/// bar, which also keeps the page small.
+/// The smallest height of a mark that people can click. Thinner marks of the same emphasis become
+/// one bar, which also keeps the page small.
 const LEAST_HEIGHT: f64 = 4.0;
 /// The height of a track's name.
 const NAME_HEIGHT: f64 = 20.0;
 
-/// The time that drawings show, in seconds since 1970.
+/// The time that the drawing shows, in seconds since 1970.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Axis {
+struct Axis {
     from: u64,
     to: u64,
 }
 
 impl Axis {
-    /// Chooses the axis for the decisions of a report. `None` if there are none.
-    pub fn of(register: &Register) -> Option<Self> {
-        Self::around(register.decisions.iter().filter_map(decided).collect())
-    }
-
     /// Chooses an axis that shows these times.
     ///
     /// Members claim times, and one false time must not squeeze all others together. So the axis
@@ -71,7 +63,7 @@ impl Axis {
     }
 
     /// The place of a time of the report.
-    pub fn place(self, time: &str) -> u64 {
+    fn place(self, time: &str) -> u64 {
         self.column(seconds(time).unwrap_or(self.from))
     }
 
@@ -99,57 +91,30 @@ fn seconds(time: &str) -> Option<u64> {
     parse_date(time).map(|(first, _)| first)
 }
 
-/// When a decision was made.
-fn decided(row: &DecisionRow) -> Option<u64> {
-    seconds(&row.dossier.decision.as_ref()?.time)
-}
-
 /// Decisions that are drawn in one row.
 struct Track<'a> {
     name: String,
-    rows: Vec<&'a DecisionRow>,
+    rows: Vec<&'a Decision>,
 }
 
 impl<'a> Track<'a> {
     /// The decisions by their place on the axis.
-    fn columns(&self, axis: Axis) -> BTreeMap<u64, Vec<&'a DecisionRow>> {
-        let mut columns: BTreeMap<u64, Vec<&DecisionRow>> = BTreeMap::new();
+    fn columns(&self, axis: Axis) -> BTreeMap<u64, Vec<&'a Decision>> {
+        let mut columns: BTreeMap<u64, Vec<&Decision>> = BTreeMap::new();
         for row in &self.rows {
-            let time = decided(row).unwrap_or(axis.from);
+            let time = seconds(&row.time).unwrap_or(axis.from);
             columns.entry(axis.column(time)).or_default().push(row);
         }
         columns
     }
 }
 
-/// What a mark looks like. Decisions that stand out are stacked on top.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Shape {
-    Plain,
-    /// With an exception that most decisions do not have.
-    Unusual,
-    /// After a move of the ref that nobody decided.
-    Alarm,
-}
-
-impl Shape {
-    fn of(row: &DecisionRow, index: &Index<'_>) -> Self {
-        if row.exceptions.contains(&Question::UnexplainedStart) {
-            Self::Alarm
-        } else if row.exceptions.iter().any(|found| index.is_rare(*found)) {
-            Self::Unusual
-        } else {
-            Self::Plain
-        }
-    }
-}
-
 /// Sorts the decisions by subject. All questions share a track, and the refs with the fewest
 /// decisions share the last one.
-fn tracks(rows: &[DecisionRow]) -> Vec<Track<'_>> {
-    let mut by_name: BTreeMap<String, Vec<&DecisionRow>> = BTreeMap::new();
+fn tracks(rows: &[Decision]) -> Vec<Track<'_>> {
+    let mut by_name: BTreeMap<String, Vec<&Decision>> = BTreeMap::new();
     for row in rows {
-        let name = match &row.dossier.subject {
+        let name = match &row.subject {
             Subject::Question(_) => "questions".to_owned(),
             subject => subject.to_string(),
         };
@@ -171,13 +136,15 @@ fn tracks(rows: &[DecisionRow]) -> Vec<Track<'_>> {
 }
 
 /// The section with the drawing. Empty if nothing was decided.
-pub fn timeline(view: &Audited, index: &Index<'_>, axis: Option<Axis>) -> Markup {
-    let Some(axis) = axis else {
+pub fn timeline(decisions: &Decisions) -> Markup {
+    let times = decisions.list.iter().filter_map(|it| seconds(&it.time));
+    let Some(axis) = Axis::around(times.collect()) else {
         return html! {};
     };
-    let later = view.register.charters.iter().skip(1);
-    let changes: Vec<_> = later
-        .filter_map(|period| seconds(&period.since))
+    let changes: Vec<_> = decisions
+        .charter_changes
+        .iter()
+        .filter_map(|time| seconds(time))
         .filter(|time| (axis.from..=axis.to).contains(time))
         .map(|time| axis.column(time))
         .collect();
@@ -185,8 +152,8 @@ pub fn timeline(view: &Audited, index: &Index<'_>, axis: Option<Axis>) -> Markup
         figure {
             // The list of decisions says the same to readers who do not see the drawing.
             div aria-hidden="true" {
-                @for track in tracks(&view.register.decisions) {
-                    (track_drawing(&track, index, axis, &changes))
+                @for track in tracks(&decisions.list) {
+                    (track_drawing(&track, axis, &changes))
                 }
                 svg height="20" {
                     @for day in axis.ticks() {
@@ -199,18 +166,18 @@ pub fn timeline(view: &Audited, index: &Index<'_>, axis: Option<Axis>) -> Markup
             figcaption {
                 "A mark leads to its decision, and a tall one to the first of several. "
                 span class="key" { "One with an exception" } " "
-                @if !view.examination.moves.is_empty() {
+                @if decisions.list.iter().any(|it| it.emphasis() == Emphasis::Alarm) {
                     span class="key alarm" { "After a move that nobody decided" } " "
                 }
                 @if !changes.is_empty() { span class="key line" { "A new charter" } }
             }
         }
     };
-    section("timeline", "Timeline", content)
+    html! { section { h2 id="timeline" { "Timeline" } (content) } }
 }
 
 /// Draws a track. Marks in the same column are stacked.
-fn track_drawing(track: &Track<'_>, index: &Index<'_>, axis: Axis, changes: &[u64]) -> Markup {
+fn track_drawing(track: &Track<'_>, axis: Axis, changes: &[u64]) -> Markup {
     let columns = track.columns(axis);
     let tallest = columns.values().map(Vec::len).max().unwrap_or(1) as f64;
     let step = (TRACK_HEIGHT / tallest).min(MARK_HEIGHT);
@@ -224,17 +191,17 @@ fn track_drawing(track: &Track<'_>, index: &Index<'_>, axis: Axis, changes: &[u6
             line x2="100%" y1=(bottom) y2=(bottom) {}
             text y="13" { (quote::line(&track.name)) }
             @for (column, rows) in columns {
-                @let shaped = rows.into_iter().map(|row| (Shape::of(row, index), row)).collect();
-                @for mark in pile(shaped, bottom, step) { (drawn(&mark, column, step)) }
+                @let stacked = rows.into_iter().map(|row| (row.emphasis(), row)).collect();
+                @for mark in pile(stacked, bottom, step) { (drawn(&mark, column, step)) }
             }
         }
     }
 }
 
-/// A mark: one decision, or several of the same shape and time.
+/// A mark: one decision, or several of the same emphasis and time.
 #[derive(Debug, PartialEq)]
 struct Mark<T> {
-    shape: Shape,
+    emphasis: Emphasis,
     first: T,
     count: usize,
     /// In pixels from the top of the track.
@@ -242,22 +209,22 @@ struct Mark<T> {
 }
 
 /// Stacks the decisions of one column, from the bottom up. Each takes `step` pixels.
-fn pile<T: Copy>(mut decisions: Vec<(Shape, T)>, bottom: f64, step: f64) -> Vec<Mark<T>> {
-    decisions.sort_by_key(|(shape, _)| *shape);
+fn pile<T: Copy>(mut decisions: Vec<(Emphasis, T)>, bottom: f64, step: f64) -> Vec<Mark<T>> {
+    decisions.sort_by_key(|(emphasis, _)| *emphasis);
     let mut top = bottom;
     // Marks that are too thin to see are joined, but each alarm keeps its own.
     let is_crowded = step < LEAST_HEIGHT;
     let runs = decisions
-        .chunk_by(|(one, _), (other, _)| is_crowded && one == other && *one != Shape::Alarm);
+        .chunk_by(|(one, _), (other, _)| is_crowded && one == other && *one != Emphasis::Alarm);
     let mut marks = Vec::new();
     for joined in runs {
-        let Some(&(shape, first)) = joined.first() else {
+        let Some(&(emphasis, first)) = joined.first() else {
             continue;
         };
         let count = joined.len();
         top -= step * count as f64;
         marks.push(Mark {
-            shape,
+            emphasis,
             first,
             count,
             top,
@@ -267,19 +234,19 @@ fn pile<T: Copy>(mut decisions: Vec<(Shape, T)>, bottom: f64, step: f64) -> Vec<
 }
 
 /// Draws a mark, which leads to its first decision.
-fn drawn(mark: &Mark<&DecisionRow>, column: u64, step: f64) -> Markup {
+fn drawn(mark: &Mark<&Decision>, column: u64, step: f64) -> Markup {
     let height = step * mark.count as f64;
     html! {
         a href={ "#d" (mark.first.number) } tabindex="-1" {
             title {
-                (mark.first.number) ". " (quote::line(&mark.first.dossier.title))
+                (mark.first.number) ". " (quote::line(&mark.first.title))
                 @if mark.count > 1 { ", and " (mark.count - 1) " more" }
             }
-            @if mark.shape == Shape::Alarm {
+            @if mark.emphasis == Emphasis::Alarm {
                 @let middle = format!("{:.1}", mark.top + height / 2.0);
                 circle class="alarm" cx={ (column) ".4%" } cy=(middle) r="6" {}
             } @else {
-                rect class=[(mark.shape == Shape::Unusual).then_some("look")]
+                rect class=[(mark.emphasis == Emphasis::Unusual).then_some("look")]
                     x={ (column) "%" } width=".8%" y=(format!("{:.1}", mark.top))
                     height=(format!("{:.1}", height - step * 0.15)) {}
             }
@@ -314,7 +281,7 @@ mod tests {
 
     #[test]
     fn low_marks_are_joined_except_for_alarms() {
-        use Shape::{Alarm, Plain, Unusual};
+        use Emphasis::{Alarm, Plain, Unusual};
         let decisions = vec![(Alarm, 1), (Plain, 2), (Unusual, 3), (Plain, 4), (Alarm, 5)];
         let drawn = |step| {
             let marks = pile(decisions.clone(), 100.0, step);

@@ -3,16 +3,11 @@
 use crate::cli::report::document::{Block, Cell, Item, Link, Section, Severity};
 use crate::cli::texts::{defects, records};
 use crate::client::Bounded;
-use crate::client::evidence::examination::Examination;
 use crate::client::evidence::finding::AuditFinding;
 
 /// Lists the first `limit` findings that are at least as serious as `least`.
-pub fn section(found: &Examination, least: Severity, limit: usize) -> Option<Section> {
-    let listed = found
-        .conclusions
-        .findings
-        .iter()
-        .filter(|it| it.severity <= least);
+pub fn section(findings: &[AuditFinding], least: Severity, limit: usize) -> Option<Section> {
+    let listed = findings.iter().filter(|it| it.severity <= least);
     let Bounded { shown, more } = Bounded::first(listed.collect(), limit).map(item);
     Section::of(
         "What needs attention",

@@ -6,29 +6,14 @@ use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::cli::texts::machines;
 use crate::client::evidence::records::MaintainerList;
 use crate::client::evidence::register::Audited;
-use crate::client::evidence::register::model::{CharterPeriod, DecisionRow};
+use crate::client::evidence::register::charters::Overriders;
+use crate::client::evidence::register::model::{CharterPeriod, ListedDecision, Register};
 use crate::client::evidence::register::panels::PanelCounts;
 use crate::client::evidence::words::{self, day};
 use crate::wording::{counted, kind_name, with_and, with_commas};
 
 pub fn section(view: &Audited) -> Option<Section> {
-    let Audited {
-        register, table, ..
-    } = view;
-    let decisions: HashMap<_, _> = register
-        .decisions
-        .iter()
-        .map(|it| (it.dossier.proposal, it))
-        .collect();
-    let rows = register
-        .charters
-        .iter()
-        .map(|it| charter(view, it, decisions.get(&it.charter).copied()));
-    let charters = Table::new(
-        &["Since", "Quorum", "Voters", "Can override", "Other members"],
-        rows.collect(),
-    );
-
+    let table = &view.table;
     let mut lines = Vec::from_iter(table.maintainers.iter().map(maintainers));
     if lines.is_empty() && !view.forge.forge_branches.is_empty() {
         lines.push("The ledger has no list of maintainers.".to_owned());
@@ -43,6 +28,28 @@ pub fn section(view: &Audited) -> Option<Section> {
             .filter(|it| it.passes())
             .map(words::earlier_ledger),
     );
+    of_charters(&view.register, &view.overriders, lines)
+}
+
+/// Returns the table of charters, with `lines` below it.
+pub fn of_charters(
+    register: &Register,
+    overriders: &Overriders,
+    lines: Vec<String>,
+) -> Option<Section> {
+    let decisions: HashMap<_, _> = register
+        .decisions
+        .iter()
+        .map(|it| (it.facts.proposal, it))
+        .collect();
+    let rows = register
+        .charters
+        .iter()
+        .map(|it| charter(overriders, it, decisions.get(&it.charter).copied()));
+    let charters = Table::new(
+        &["Since", "Quorum", "Voters", "Can override", "Other members"],
+        rows.collect(),
+    );
     Section::of(
         "Who had authority",
         vec![Block::Table(charters), Block::Lines(lines)],
@@ -50,7 +57,11 @@ pub fn section(view: &Audited) -> Option<Section> {
 }
 
 /// `decision` is `None` for the first charter, and for one outside the period.
-fn charter(view: &Audited, period: &CharterPeriod, decision: Option<&DecisionRow>) -> Row {
+fn charter(
+    overriders: &Overriders,
+    period: &CharterPeriod,
+    decision: Option<&ListedDecision>,
+) -> Row {
     let mut notes = Vec::new();
     if let Some(title) = &period.title {
         notes.push(format!(
@@ -63,14 +74,14 @@ fn charter(view: &Audited, period: &CharterPeriod, decision: Option<&DecisionRow
         day(&period.since).to_owned(),
         format!("{} of {}", period.quorum, period.voters),
         members(period, true),
-        with_commas(view.overriders.get(&period.charter).into_iter().flatten()),
+        with_commas(overriders.get(&period.charter).into_iter().flatten()),
         members(period, false),
     ];
     Row::new(cells).with_notes(notes)
 }
 
-fn adoption(row: &DecisionRow) -> String {
-    match &row.dossier.decision {
+fn adoption(row: &ListedDecision) -> String {
+    match &row.facts.decision {
         Some(decision) if !decision.overridden_by.is_empty() => {
             format!(", by an override of {}", with_and(&decision.overridden_by))
         }

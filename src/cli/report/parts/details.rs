@@ -1,35 +1,32 @@
-//! The protocol's details, which readers get on request: counts, lanes, reviews and votes.
+//! The protocol's details, which readers get on request: counts, lanes, steps and approvals.
 
-use std::collections::HashSet;
-
-use crate::audit::provenance::Provenance;
+use super::members;
+use crate::analysis::flow::FlowStep;
 use crate::audit::{Backing, RefAudit};
 use crate::cli::report::document::{Block, Row, Section, Table};
-use crate::cli::style::Text;
-use crate::cli::texts::{decision_record, merges};
-use crate::client::changes::finding_state::Mark;
+use crate::cli::texts::{flow, merges};
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::merges::report::ClearanceView;
-use crate::client::evidence::register::Audited;
-use crate::client::evidence::register::model::{
-    Counts, DecisionRow, Delays, Register, SubjectCount,
-};
+use crate::client::evidence::register::model::{Counts, Delays, Register, SubjectCount};
+use crate::client::evidence::register::table::MergeTable;
 use crate::client::evidence::words;
 use crate::consensus::Subject;
-use crate::quote;
 use crate::wording::{counted, with_commas};
 
-/// Returns the details that every format shows in the same way.
-pub fn tables(view: &Audited) -> Vec<Section> {
-    [ledger(view), exceptions(&view.register), undecided(view)]
-        .into_iter()
-        .flatten()
-        .collect()
+/// Returns the details before the list of decisions. They begin with `values`.
+pub fn tables(register: &Register, table: &MergeTable, values: Vec<String>) -> Vec<Section> {
+    let sections = [
+        ledger(register, values),
+        members::section(&register.charters),
+        flow(&register.flow),
+        exceptions(register),
+        undecided(register, table),
+        approvals(table),
+    ];
+    sections.into_iter().flatten().collect()
 }
 
-/// Returns the details that HTML has its own pictures and lists for.
-pub fn approvals_and_decisions(view: &Audited) -> Vec<Section> {
-    let rows = view.table.approvals.iter().map(|it| {
+fn approvals(table: &MergeTable) -> Option<Section> {
+    let rows = table.approvals.iter().map(|it| {
         Row::new([
             it.approved.to_string(),
             it.silent.to_string(),
@@ -37,46 +34,19 @@ pub fn approvals_and_decisions(view: &Audited) -> Vec<Section> {
             it.author.clone(),
         ])
     });
-    let approvals = Table::new(
-        &["Approvals", "Without a word", "Approver", "Author"],
-        rows.collect(),
-    );
-    let clearances = view.forge.clearances_by_proposal();
-    let decisions = view
-        .register
-        .decisions
-        .iter()
-        .map(|row| decision(row, clearances.get(&row.dossier.proposal).copied()));
-    let mut sections = Vec::from_iter(Section::of(
-        "Who approved whom",
-        vec![Block::Table(approvals)],
-    ));
-    sections.extend(Section::of(
-        "Decisions",
-        vec![Block::Verbatim(Text::lines(decisions))],
-    ));
-    sections
+    let head = ["Approvals", "Without a word", "Approver", "Author"];
+    let counts = Table::new(&head, rows.collect());
+    Section::of("Who approved whom", vec![Block::Table(counts)])
 }
 
-/// Returns `None` unless a sample was asked for.
-pub fn sample(register: &Register) -> Option<Section> {
-    let sample = register.sample.as_ref()?;
-    let drawn: HashSet<_> = sample.drawn.iter().collect();
-    let all = counted(sample.of, "decision");
-    let summary = format!(
-        "{} of {all}, sampled with the seed {}",
-        drawn.len(),
-        sample.seed
-    );
-    let rows = register
-        .decisions
-        .iter()
-        .filter(|row| drawn.contains(&row.dossier.proposal));
-    let decisions = Text::lines(rows.map(|row| decision(row, None)));
-    Section::of(
-        "Sample",
-        vec![Block::Lines(vec![summary]), Block::Verbatim(decisions)],
-    )
+fn flow(steps: &[FlowStep]) -> Option<Section> {
+    let rows = steps.iter().map(|step| {
+        Row::new([step.name.to_string(), flow::deed(step)]).with_notes(flow::details(step))
+    });
+    let table = Table::new(&["Step", "What it needs"], rows.collect());
+    let caveat = "The charter in force asks for these steps. Members can also act early.";
+    let lines = Block::Lines(vec![caveat.to_owned()]);
+    Section::of("Flow", vec![lines, Block::Table(table)])
 }
 
 /// Names the ledger, and each value of a protected ref with the decision behind it.
@@ -94,8 +64,7 @@ pub fn values(examined: &Examination) -> Vec<String> {
     lines
 }
 
-fn ledger(view: &Audited) -> Option<Section> {
-    let register = &view.register;
+fn ledger(register: &Register, mut lines: Vec<String>) -> Option<Section> {
     let Counts {
         decided,
         listed,
@@ -105,7 +74,6 @@ fn ledger(view: &Audited) -> Option<Section> {
         lanes,
         ..
     } = &register.counts;
-    let mut lines = values(&view.examination);
     lines.push(format!(
         "{} in the ledger = {listed} listed + {outside_period} outside of the period + \
          {other_refs} about other refs",
@@ -148,13 +116,13 @@ fn exceptions(register: &Register) -> Option<Section> {
     Section::of("Questions about each decision", vec![Block::Table(table)])
 }
 
-fn undecided(view: &Audited) -> Option<Section> {
-    let rows = view.register.undecided.iter().map(|it| {
+fn undecided(register: &Register, table: &MergeTable) -> Option<Section> {
+    let rows = register.undecided.iter().map(|it| {
         Row::new([
             words::day(&it.proposed).to_owned(),
             it.proposal.short(),
             it.title.clone(),
-            view.table.author_of(it).to_owned(),
+            table.author_of(it).to_owned(),
             format!("{:#}", it.subject),
             it.state.to_string(),
         ])
@@ -166,65 +134,7 @@ fn undecided(view: &Audited) -> Option<Section> {
     Section::of("Not decided", vec![Block::Table(table)])
 }
 
-fn decision(row: &DecisionRow, clearance: Option<&ClearanceView>) -> Text {
-    let mut lines = programs(row);
-    lines.extend(clearance.map(clearance_words));
-    if !row.exceptions.is_empty() {
-        let codes = with_commas(row.exceptions.iter().map(|it| it.code()));
-        lines.push(format!(
-            "questions that find {}: {codes}",
-            row.dossier.proposal.short()
-        ));
-    }
-    let mut text = decision_record::lines(&row.dossier);
-    for line in lines {
-        text.push_str(&format!("\n    {}", quote::line(&line)));
-    }
-    text
-}
-
-/// Says which program each reviewer ran, and which findings it retracted.
-fn programs(row: &DecisionRow) -> Vec<String> {
-    let mut lines = Vec::new();
-    for review in &row.dossier.reviews {
-        let Some(made_by) = Provenance::of(&review.evidence) else {
-            continue;
-        };
-        let member = &review.member.name;
-        let program = &made_by.program;
-        let run = match &made_by.model {
-            Some(model) => format!("{member} ran {program} with the model {model}"),
-            None => format!("{member} ran {program}"),
-        };
-        // A maintainer's acceptance repeats the evidence of the rejection, without a new run.
-        if review.relayed().is_none() || !lines.contains(&run) {
-            lines.push(run);
-            if made_by.stands_in_for.is_some() {
-                lines.push(format!("that was a stand-in for {member}"));
-            }
-        }
-        for (mark, id, why) in review.text.lines().filter_map(Mark::parse) {
-            if mark == Mark::Retracted {
-                lines.push(format!("{member} retracted the finding {id}: {why}"));
-            }
-        }
-    }
-    lines
-}
-
-/// Names the request of a clearance, and the commit that it backs.
-fn clearance_words(clearance: &ClearanceView) -> String {
-    let outcome = match clearance.merged_as {
-        Some(commit) => format!("merged as {}", commit.short()),
-        None => "backs no merge".to_owned(),
-    };
-    match &clearance.request {
-        Some(request) => format!("{}: {outcome}", merges::request_name(request)),
-        None => outcome,
-    }
-}
-
-fn ref_line(audit: &RefAudit) -> String {
+pub fn ref_line(audit: &RefAudit) -> String {
     let value = audit.value.map_or("absent".to_owned(), |oid| oid.short());
     let found = match audit.backing {
         Backing::Backed => {

@@ -2,19 +2,22 @@
 //! authority, and what it cannot prove.
 
 pub mod attention;
-mod authority;
+pub mod authority;
 pub mod changes;
 pub mod commits;
+pub mod decisions;
 pub mod details;
+mod members;
 mod reviewers;
 pub mod verdict;
 
 use super::document::{Block, Document, Section, Severity};
 use crate::client::SHOWN;
-use crate::client::evidence::examination::Examination;
+use crate::client::evidence::records::ChangeRecord;
 use crate::client::evidence::register::Audited;
 use crate::client::evidence::register::model::Register;
 use crate::client::evidence::words::day;
+use crate::id::EntryId;
 use crate::wording::counted;
 
 /// Returns the report. Long lists are cut after `limit` items.
@@ -25,7 +28,7 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
         ..
     } = view;
     let mut verdict = verdict::of(examined, limit);
-    let attention = attention::section(examined, Severity::Exception, limit);
+    let attention = attention::section(&examined.conclusions.findings, Severity::Exception, limit);
     if attention.is_none() && !examined.changes.records.is_empty() {
         verdict
             .details
@@ -54,11 +57,7 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
         &examined.changes.rejected,
         limit,
     ));
-    sections.extend(details::sample(register));
-    sections.extend(reviewers::section(register));
-    sections.extend(authority::section(view));
-    let limits = Block::Lines(register.not_shown.iter().map(ToString::to_string).collect());
-    sections.extend(Section::of("What this report cannot prove", vec![limits]));
+    sections.extend(closing(register, authority::section(view)));
     Document {
         title: match view
             .repository
@@ -69,16 +68,42 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
             Some(name) => format!("Audit report for the repository {name}"),
             None => "Audit report".to_owned(),
         },
-        scope: scope(register, examined),
+        scope: scope(register, &examined.changes.records, examined.ledger),
+        ledger: examined.ledger,
         verdict,
         sections,
+        details: Vec::new(),
     }
+}
+
+/// Returns the whole report, with its details.
+pub fn detailed(view: &Audited) -> Document {
+    let register = &view.register;
+    let examined = &view.examination;
+    let mut details = details::tables(register, &view.table, details::values(examined));
+    details.extend(decisions::section(register, &examined.changes, &view.forge));
+    Document {
+        details,
+        ..audit(view, usize::MAX)
+    }
+}
+
+/// Returns the sections that follow the changes.
+pub fn closing(register: &Register, authority: Option<Section>) -> impl Iterator<Item = Section> {
+    let limits = Block::Lines(register.not_shown.iter().map(ToString::to_string).collect());
+    let sections = [
+        decisions::sample(register),
+        reviewers::section(register),
+        authority,
+        Section::of("What this report cannot prove", vec![limits]),
+    ];
+    sections.into_iter().flatten()
 }
 
 /// Returns the measures of the reviewers, after the verdict and any breach of the rules.
 pub fn only_reviewers(view: &Audited) -> Document {
     let mut sections = Vec::from_iter(attention::section(
-        &view.examination,
+        &view.examination.conclusions.findings,
         Severity::Unknown,
         SHOWN,
     ));
@@ -90,15 +115,15 @@ pub fn only_reviewers(view: &Audited) -> Document {
 }
 
 /// Uses no clock, so that one ledger always gives the same report.
-fn scope(register: &Register, examined: &Examination) -> String {
+pub fn scope(register: &Register, records: &[ChangeRecord], ledger: EntryId) -> String {
     let charters = register.charters.iter().map(|it| it.since.as_str());
-    let changes = examined.changes.records.iter().map(|it| it.time.as_str());
+    let changes = records.iter().map(|it| it.time.as_str());
     let mut times = Vec::from_iter(charters.chain(changes));
     times.extend(
         register
             .decisions
             .iter()
-            .filter_map(|it| Some(it.dossier.decision.as_ref()?.time.as_str())),
+            .filter_map(|it| Some(it.facts.decision.as_ref()?.time.as_str())),
     );
     times.extend(register.undecided.iter().map(|it| it.proposed.as_str()));
     times.retain(|it| !it.is_empty());
@@ -117,7 +142,7 @@ fn scope(register: &Register, examined: &Examination) -> String {
         from.unwrap_or(to.filter(is_date).map_or(first, |to| to.min(first))),
         to.unwrap_or(from.filter(is_date).map_or(last, |from| from.max(last))),
         only.unwrap_or_default(),
-        examined.ledger.short(),
+        ledger.short(),
         env!("CARGO_PKG_VERSION")
     )
 }

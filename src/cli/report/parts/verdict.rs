@@ -95,7 +95,6 @@ fn approvals(examined: &Examination) -> String {
     let place = match examined.extent {
         Extent::All => refs(examined),
         Extent::Period => format!("{} in this period", refs(examined)),
-        Extent::None => return format!("the decisions about {} are listed below", refs(examined)),
     };
     let changes = Vec::from_iter(examined.arrived());
     let total = changes.len();

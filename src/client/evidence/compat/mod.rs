@@ -2,5 +2,6 @@
 //! examination or an explanation, and neither those nor the renderers import this module.
 
 pub mod audit;
+pub mod decision_record;
 pub mod verify;
 pub mod why;

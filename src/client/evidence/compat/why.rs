@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::decision_record::Dossier;
 use crate::audit::account::CommitStatus;
 use crate::charter::RefName;
-use crate::client::evidence::decision_record::Dossier;
 use crate::client::evidence::explanation::explain;
 use crate::client::evidence::explanation::model::{Explanation, Source};
 pub use crate::client::evidence::explanation::model::{LineRange, Why};
@@ -130,7 +130,7 @@ impl WhyWithRecords {
                 value: found.value,
                 path: found.path,
                 origins: sources.map(origin),
-                decisions,
+                decisions: decisions.map(Dossier::of),
             },
             forge: found.forge,
             records: found.records,

@@ -9,7 +9,7 @@ mod trace;
 use std::collections::BTreeSet;
 
 use super::books::open_books;
-use super::decision_record::dossier;
+use super::facts::proposal_facts;
 use super::freshness::Freshness;
 use super::merges::commits::RequestFact;
 use super::merges::origins::Periods;
@@ -202,7 +202,7 @@ fn with_records(tracer: &Tracer<'_>, mut sources: Vec<Source>) -> Result<Explana
         let Some(tally) = tracer.ledger_with(id).map(|it| &it.loaded.tally) else {
             continue;
         };
-        decisions.extend(dossier(tally, objects, id));
+        decisions.extend(proposal_facts(tally, objects, id));
         if !is_in_ref {
             records.extend(search.of_proposal(id)?);
         } else if !tally.is_for_forge(id) {
@@ -228,12 +228,12 @@ fn with_records(tracer: &Tracer<'_>, mut sources: Vec<Source>) -> Result<Explana
 /// Explains a proposal that was asked about by its id. A batch stands for its parts.
 fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<Explanation>> {
     let tally = &session.loaded.tally;
-    let Some(dossier) = dossier(tally, session.loaded.objects(), id) else {
+    let Some(facts) = proposal_facts(tally, session.loaded.objects(), id) else {
         return Err(Error::internal(format!("Proposal {id} is not known.")));
     };
-    let is_decided = dossier.decision.is_some();
+    let is_decided = facts.decision.is_some();
     let mut found = Explanation {
-        decisions: vec![dossier],
+        decisions: vec![facts],
         freshness: Freshness::of_gaps(session, None, &[])?,
         ..Explanation::default()
     };

@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::audit::account::{Cause, CommitStatus, Way};
 use crate::charter::RefName;
 use crate::client::Bounded;
-use crate::client::evidence::decision_record::Dossier;
+use crate::client::evidence::facts::ProposalFacts;
 use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::defects::KnownDefect;
@@ -49,7 +49,7 @@ pub(crate) struct Explanation {
     /// Whether a whole file was asked about, and the one that is checked out differs from the ref's.
     pub differs_here: bool,
     pub sources: Vec<Source>,
-    pub decisions: Vec<Dossier>,
+    pub decisions: Vec<ProposalFacts>,
     pub forge: Vec<ForgeOrigin>,
     pub records: Vec<ChangeRecord>,
     pub known_defects: Vec<KnownDefect>,

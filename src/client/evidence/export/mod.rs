@@ -130,7 +130,7 @@ pub(crate) fn export_with_merges(
         if row.batch().is_some() {
             continue;
         }
-        let id = row.dossier.proposal;
+        let id = row.facts.proposal;
         let certificate = certificate_text(&session.loaded.tally, id).ok_or_else(missing)?;
         folder.write(&format!("certificates/{id}.json"), certificate.as_bytes())?;
     }
@@ -182,9 +182,9 @@ fn refs_of(session: &Session, register: &Register) -> Result<BTreeMap<String, Oi
     for row in register
         .decisions
         .iter()
-        .filter(|row| row.dossier.cherry_pick.is_some())
+        .filter(|row| row.facts.cherry_pick.is_some())
     {
-        let first = loaded.tally.first_version(row.dossier.proposal);
+        let first = loaded.tally.first_version(row.facts.proposal);
         if let Some(commit) = loaded.tally.ref_change(first).and_then(|change| change.to)
             && loaded.objects().contains(commit)?
         {

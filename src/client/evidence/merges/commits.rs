@@ -8,7 +8,7 @@ use crate::audit::walk::{Acknowledgement, CommitResult, Merge, ReceiptCode, Walk
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::forge::request::is_web_address;
-use crate::client::evidence::decision_record::own_grounds;
+use crate::client::evidence::facts::own_grounds;
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::session::Session;
 use crate::consensus::Tally;

@@ -8,7 +8,7 @@ use crate::audit::provenance::Provenance;
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::notice_format::Observation;
 use crate::client::changes::request_versions::{rejections_of_version, reviews_of_version};
-use crate::client::evidence::decision_record::{Dossier, ReviewFact};
+use crate::client::evidence::facts::{ProposalFacts, ReviewFact};
 use crate::consensus::Tally;
 use crate::ledger::Verdict;
 
@@ -86,14 +86,14 @@ pub enum ApprovalBasis {
 
 impl Approvers {
     pub(super) fn of(testimony: &Testimony<'_>, observation: Option<&Observation>) -> Self {
-        let Testimony { tally, dossier, .. } = *testimony;
-        let request = tally.named_request(dossier.proposal);
+        let Testimony { tally, facts, .. } = *testimony;
+        let request = tally.named_request(facts.proposal);
         let is_author = |id: &str| request.is_some_and(|it| it.account.as_str() == id);
         let mut approvers = Self {
             retracted: retracted(testimony),
             ..Self::default()
         };
-        for review in own_approvals(dossier) {
+        for review in own_approvals(facts) {
             let member = &review.member.name;
             let is_late = !testimony.said_in_time(member, Verdict::Approve);
             if review.member.kind == Some(MemberKind::Human) {
@@ -101,7 +101,7 @@ impl Approvers {
                     name: member.to_string(),
                     account: None,
                     basis: ApprovalBasis::Signed,
-                    is_author: author_as_member(tally, dossier) == Some(member),
+                    is_author: author_as_member(tally, facts) == Some(member),
                     is_late,
                 });
             } else {
@@ -112,7 +112,7 @@ impl Approvers {
                 });
             }
         }
-        let maintainers = dossier.approving_maintainers(tally);
+        let maintainers = facts.approving_maintainers(tally);
         approvers
             .people
             .extend(maintainers.iter().map(|act| PersonApproval {
@@ -142,13 +142,13 @@ impl Approvers {
 }
 
 fn retracted(testimony: &Testimony<'_>) -> Vec<MemberName> {
-    if testimony.dossier.decision.is_none() {
+    if testimony.facts.decision.is_none() {
         return Vec::new();
     }
     let mut reviews = testimony.timely_reviews();
     reviews.retain(|it| {
         testimony.charter.votes(&it.member.name)
-            && testimony.dossier.is_taken_back(it)
+            && testimony.facts.is_taken_back(it)
             && it.relayed().is_none()
     });
     reviews.iter().map(|it| it.member.name.clone()).collect()
@@ -156,11 +156,11 @@ fn retracted(testimony: &Testimony<'_>) -> Vec<MemberName> {
 
 /// Returns the rejections that their members hold. Repeating one does not make it late.
 pub(super) fn rejections(testimony: &Testimony<'_>) -> Vec<Rejection> {
-    let Testimony { tally, dossier, .. } = *testimony;
+    let Testimony { tally, facts, .. } = *testimony;
     let mut found = Vec::new();
-    for signed in rejections_of_version(tally, dossier.proposal) {
+    for signed in rejections_of_version(tally, facts.proposal) {
         let member = &signed.entry.member;
-        let timely = reviews_of_version(tally, dossier.proposal)
+        let timely = reviews_of_version(tally, facts.proposal)
             .into_iter()
             .rfind(|it| it.entry.member == *member && !testimony.is_late(it.entry.id));
         found.push(Rejection {
@@ -175,11 +175,11 @@ pub(super) fn rejections(testimony: &Testimony<'_>) -> Vec<Rejection> {
 
 /// Returns the standing approvals that are their members' own opinions. Of a decided change, it
 /// returns only those that the decision rests on.
-fn own_approvals(dossier: &Dossier) -> Vec<&ReviewFact> {
-    let mut reviews = dossier.last_reviews();
+fn own_approvals(facts: &ProposalFacts) -> Vec<&ReviewFact> {
+    let mut reviews = facts.last_reviews();
     reviews.retain(|it| it.verdict == Verdict::Approve && it.relayed().is_none());
-    if let Some(decision) = &dossier.decision {
-        let mut counted = dossier.approvers_without_vote();
+    if let Some(decision) = &facts.decision {
+        let mut counted = facts.approvers_without_vote();
         counted.extend(&decision.approvals);
         reviews.retain(|review| counted.iter().any(|it| it.name == review.member.name));
     }
@@ -189,13 +189,13 @@ fn own_approvals(dossier: &Dossier) -> Vec<&ReviewFact> {
 /// Returns `None` for a request from an account that the charter links to no member.
 pub(super) fn author_as_member<'a>(
     tally: &'a Tally,
-    dossier: &'a Dossier,
+    facts: &'a ProposalFacts,
 ) -> Option<&'a MemberName> {
-    let Some(request) = tally.named_request(dossier.proposal) else {
-        return Some(&dossier.proposer.name);
+    let Some(request) = tally.named_request(facts.proposal) else {
+        return Some(&facts.proposer.name);
     };
     let node = tally
         .dag()
-        .charter(tally.proposal(dossier.proposal)?.charter)?;
+        .charter(tally.proposal(facts.proposal)?.charter)?;
     node.charter.forge().member_with(&request.account)
 }

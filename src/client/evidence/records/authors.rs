@@ -24,12 +24,12 @@ pub(super) fn add_author(
     testimony: &Testimony<'_>,
     observation: Option<&Observation>,
 ) {
-    let Testimony { tally, dossier, .. } = *testimony;
-    let proposer = &dossier.proposer.name;
-    match (tally.named_request(dossier.proposal), observation) {
+    let Testimony { tally, facts, .. } = *testimony;
+    let proposer = &facts.proposer.name;
+    match (tally.named_request(facts.proposal), observation) {
         (None, _) => {
             record.author = proposer.to_string();
-            record.branch = claimed_branch(tally, dossier.proposal);
+            record.branch = claimed_branch(tally, facts.proposal);
         }
         (Some(_), Some(seen)) => {
             record.author.clone_from(&seen.author.login);
@@ -49,7 +49,7 @@ pub(super) fn add_author(
             author: record.author.clone(),
             url: is_web_address(&seen.url).then(|| seen.url.clone()),
         }),
-        None => RequestFact::of(tally, dossier.proposal),
+        None => RequestFact::of(tally, facts.proposal),
     };
 }
 

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, NoCi};
 use crate::charter::MemberName;
-use crate::client::evidence::decision_record::{CheckFact, Dossier};
+use crate::client::evidence::facts::{CheckFact, ProposalFacts};
 use crate::client::session::witnesses::{Claim, Witnesses};
 use crate::consensus::{ConditionKind, Tally, head_of_report};
 use crate::id::Oid;
@@ -66,14 +66,18 @@ pub enum CheckOutcome {
 }
 
 /// Returns the checks of a change. If the merged `head` is known, reports on others do not count.
-pub(super) fn checks_of(tally: &Tally, dossier: &Dossier, head: Option<Oid>) -> Vec<CheckRecord> {
-    let witnesses = Witnesses::for_proposal(tally, dossier.proposal);
+pub(super) fn checks_of(
+    tally: &Tally,
+    facts: &ProposalFacts,
+    head: Option<Oid>,
+) -> Vec<CheckRecord> {
+    let witnesses = Witnesses::for_proposal(tally, facts.proposal);
     let mut records = Vec::new();
-    for condition in &dossier.conditions {
+    for condition in &facts.conditions {
         if condition.kind == ConditionKind::Check
             && let Some(name) = condition.name.clone()
         {
-            let mut reports = Vec::from_iter(&dossier.checks);
+            let mut reports = Vec::from_iter(&facts.checks);
             reports.retain(|it| it.name == name && applies(tally, it, head) == Some(true));
             let (outcome, waived_by) = outcome(&witnesses, &reports);
             let mut record = CheckRecord {

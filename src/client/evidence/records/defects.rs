@@ -153,11 +153,11 @@ pub(crate) fn may_have_defects(
 
 /// Returns the blocking findings of a change that came in, whatever has become of them.
 pub(super) fn blocking_findings(testimony: &Testimony<'_>) -> Vec<TrackedFinding> {
-    let Testimony { tally, dossier, .. } = *testimony;
+    let Testimony { tally, facts, .. } = *testimony;
     let charter = charter_in_force(tally).unwrap_or(testimony.charter);
-    let first = tally.first_version(dossier.proposal);
+    let first = tally.first_version(facts.proposal);
     let mut changes = vec![first];
-    if dossier.decision.is_none() || !dossier.overrides.is_empty() {
+    if facts.decision.is_none() || !facts.overrides.is_empty() {
         changes.extend(replaced_changes(tally, first));
     }
     let mut heard = BTreeSet::new();
@@ -201,15 +201,15 @@ pub(super) fn known_defects(
     testimony: &Testimony<'_>,
     findings: &[TrackedFinding],
 ) -> Vec<KnownDefect> {
-    let Testimony { tally, dossier, .. } = *testimony;
-    let merged = tally.ref_change(tally.first_version(dossier.proposal));
+    let Testimony { tally, facts, .. } = *testimony;
+    let merged = tally.ref_change(tally.first_version(facts.proposal));
     let mut defects = Vec::new();
     for tracked in findings {
         if !matches!(tracked.state, FindingState::Open | FindingState::Accepted) {
             continue;
         }
         let reviewed = tally.ref_change(tracked.change);
-        let (people, reason) = match tracked.overruling_on(tally, dossier.proposal) {
+        let (people, reason) = match tracked.overruling_on(tally, facts.proposal) {
             Some(OverrulingReason { ruling, reason }) => (
                 ruling.maintainers.iter().map(Claim::established).collect(),
                 reason,
@@ -252,11 +252,8 @@ pub(super) fn acceptance(
     testimony: &Testimony<'_>,
     objector: &MemberName,
 ) -> Option<(Vec<Claim>, String)> {
-    let Testimony { tally, dossier, .. } = *testimony;
-    let last = dossier
-        .reviews
-        .iter()
-        .rfind(|it| it.member.name == *objector);
+    let Testimony { tally, facts, .. } = *testimony;
+    let last = facts.reviews.iter().rfind(|it| it.member.name == *objector);
     if let Some(review) = last
         && let Some(relayed) = review.relayed()
     {
@@ -265,12 +262,12 @@ pub(super) fn acceptance(
             reason_in(&review.text).to_owned(),
         ));
     }
-    let mut amendments = Vec::from_iter(&dossier.overrides);
+    let mut amendments = Vec::from_iter(&facts.overrides);
     // Too few overrulings leave an objection standing.
-    let standing = tally.objections_under(testimony.charter_id, dossier.proposal);
+    let standing = tally.objections_under(testimony.charter_id, facts.proposal);
     if standing.iter().all(|it| it.member != *objector) {
         amendments.extend(
-            dossier
+            facts
                 .overrulings
                 .iter()
                 .filter(|it| it.over.contains(objector)),

@@ -12,7 +12,7 @@ use crate::charter::MemberName;
 use crate::client::changes::finding_state::{Mark, TrackedFinding};
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct, reason_in};
 use crate::client::changes::notice_format::{Notice, Observation, OverrulingReason};
-use crate::client::evidence::decision_record::Dossier;
+use crate::client::evidence::facts::ProposalFacts;
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::session::witnesses::Claim;
 use crate::ledger::Verdict;
@@ -111,16 +111,16 @@ pub(super) fn of_proposal(
     record: &ChangeRecord,
     findings: &[TrackedFinding],
 ) -> Vec<ChangeException> {
-    let dossier = testimony.dossier;
+    let facts = testimony.facts;
     let mut found = amendments(testimony);
     found.extend(dismissals_by_owners(findings));
     found.extend(objections(testimony, record));
     found.extend(checks(record));
-    found.extend(self_approvals(record, dossier));
+    found.extend(self_approvals(record, facts));
     found.extend(unread_files(testimony, record));
     found.extend(absent_reviewers(testimony));
     found.extend(absent_machines(testimony));
-    if dossier.rewrite {
+    if facts.rewrite {
         let text = "the ref lost commits that it had";
         found.push(ChangeException::new(Kind::Rewrite, text).by([&record.author]));
     }
@@ -129,9 +129,9 @@ pub(super) fn of_proposal(
 
 /// Returns the acts with which owners, voters and maintainers set reviews aside.
 fn amendments(testimony: &Testimony<'_>) -> Vec<ChangeException> {
-    let Testimony { tally, dossier, .. } = *testimony;
+    let Testimony { tally, facts, .. } = *testimony;
     let mut found = Vec::new();
-    for fact in &dossier.overrides {
+    for fact in &facts.overrides {
         let text = format!("{} approved in place of the reviewers", fact.member);
         found.push(
             ChangeException::new(Kind::Override, text)
@@ -139,8 +139,8 @@ fn amendments(testimony: &Testimony<'_>) -> Vec<ChangeException> {
                 .because(&fact.reason),
         );
     }
-    let commands = OverrulingReason::believed_on(tally, dossier.proposal);
-    for fact in &dossier.overrulings {
+    let commands = OverrulingReason::believed_on(tally, facts.proposal);
+    for fact in &facts.overrulings {
         if commands
             .iter()
             .any(|it| fact.over.contains(&it.ruling.member))
@@ -158,7 +158,7 @@ fn amendments(testimony: &Testimony<'_>) -> Vec<ChangeException> {
         let people = ruling.maintainers.iter().map(Claim::established).collect();
         found.extend(of_ruling(ruling, people, reason));
     }
-    for review in dossier.last_reviews() {
+    for review in facts.last_reviews() {
         if let Some(relayed) = review.relayed()
             && commands.iter().all(|it| it.ruling != relayed)
             && let Some(mut exception) = of_ruling(
@@ -203,10 +203,10 @@ fn dismissals_by_owners(findings: &[TrackedFinding]) -> impl Iterator<Item = Cha
 
 /// Returns the objections that nobody has accepted, overruled or overridden.
 fn objections(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<ChangeException> {
-    let dossier = testimony.dossier;
+    let facts = testimony.facts;
     let mut objectors = BTreeSet::from_iter(record.rejections.iter().map(|it| &it.member));
     objectors.extend(record.known_defects.iter().map(|it| &it.member));
-    objectors.extend(dossier.objections.iter().map(|it| &it.member));
+    objectors.extend(facts.objections.iter().map(|it| &it.member));
     objectors.retain(|it| acceptance(testimony, it).is_none());
     let mut found = Vec::new();
     for member in objectors {
@@ -220,9 +220,9 @@ fn objections(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<ChangeExc
             ChangeException::new(Kind::LateObjection, text)
         } else if record.gap().is_some() {
             ignored.by(&record.merged_by)
-        } else if dossier.objections.iter().any(|it| it.member == *member) {
+        } else if facts.objections.iter().any(|it| it.member == *member) {
             // This charter lets no quorum outvote an objection.
-            let approvers = dossier.decision.iter().flat_map(|it| &it.approvals);
+            let approvers = facts.decision.iter().flat_map(|it| &it.approvals);
             ignored.by(approvers.map(|it| &it.name).filter(|it| *it != member))
         } else {
             ChangeException {
@@ -236,13 +236,13 @@ fn objections(testimony: &Testimony<'_>, record: &ChangeRecord) -> Vec<ChangeExc
 
 /// Returns whether a member rejected too late, or did so again after its objection was answered.
 fn objects_late(testimony: &Testimony<'_>, record: &ChangeRecord, member: &MemberName) -> bool {
-    let dossier = testimony.dossier;
-    let was_answered = dossier
+    let facts = testimony.facts;
+    let was_answered = facts
         .overrides
         .iter()
-        .chain(&dossier.overrulings)
+        .chain(&facts.overrulings)
         .any(|it| it.over.contains(member));
-    let last = dossier.reviews.iter().rfind(|it| it.member.name == *member);
+    let last = facts.reviews.iter().rfind(|it| it.member.name == *member);
     record
         .rejections
         .iter()
@@ -276,8 +276,8 @@ fn checks(record: &ChangeRecord) -> impl Iterator<Item = ChangeException> {
 }
 
 /// A voter approves each of its own proposals, and the quorum allows for that. That is no exception.
-fn self_approvals(record: &ChangeRecord, dossier: &Dossier) -> Vec<ChangeException> {
-    let voters = Vec::from_iter(dossier.decision.iter().flat_map(|it| &it.approvals));
+fn self_approvals(record: &ChangeRecord, facts: &ProposalFacts) -> Vec<ChangeException> {
+    let voters = Vec::from_iter(facts.decision.iter().flat_map(|it| &it.approvals));
     let mut found = Vec::new();
     for person in &record.approvers.people {
         let is_voter = person.basis == ApprovalBasis::Signed
@@ -348,12 +348,12 @@ fn absent_reviewers(testimony: &Testimony<'_>) -> Vec<ChangeException> {
 
 /// Returns the machines for whose verdicts others have stopped waiting.
 fn absent_machines(testimony: &Testimony<'_>) -> Vec<ChangeException> {
-    let Testimony { tally, dossier, .. } = *testimony;
+    let Testimony { tally, facts, .. } = *testimony;
     let witnesses = &testimony.witnesses;
     let mut found = Vec::new();
     for machine in &witnesses.machines {
         let mut signers = Vec::new();
-        for (entry, comment) in tally.comments(dossier.proposal) {
+        for (entry, comment) in tally.comments(facts.proposal) {
             if let Some(Notice::GoesOnWithout(names)) = Notice::parse(&comment.text)
                 && names.contains(machine.name)
                 && witnesses.include(&entry.member)

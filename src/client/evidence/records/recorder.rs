@@ -12,7 +12,7 @@ use super::observations::{Observations, Observed, observations_on};
 use super::record::{ChangeRecord, ChangeState, ForgeCommit, Quorum};
 use super::testimony::Testimony;
 use crate::charter::RefName;
-use crate::client::evidence::decision_record::{Dossier, signed_dossier};
+use crate::client::evidence::facts::{ProposalFacts, signed_facts};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::{Error, Result};
 use crate::consensus::Tally;
@@ -48,19 +48,19 @@ impl<'a> Recorder<'a> {
 
     /// Makes the record of a proposal for the ref, without regard to what a forge has merged.
     pub fn of_proposal(&self, id: EntryId, state: ChangeState) -> Result<ChangeRecord> {
-        let dossier = signed_dossier(self.tally, id).ok_or_else(|| unknown(id))?;
-        let mut record = self.empty(dossier.to, state);
-        record.time.clone_from(&dossier.proposed);
-        if let Some(decision) = &dossier.decision {
+        let facts = signed_facts(self.tally, id).ok_or_else(|| unknown(id))?;
+        let mut record = self.empty(facts.to, state);
+        record.time.clone_from(&facts.proposed);
+        if let Some(decision) = &facts.decision {
             let pick = self.commits.cherry_pick(
                 self.tally,
                 decision.batch.unwrap_or(id),
                 self.tally.first_version(id),
             );
-            record.commit = pick.or(dossier.to);
+            record.commit = pick.or(facts.to);
             record.time.clone_from(&decision.time);
         }
-        self.add_proposal(&mut record, &dossier, None)?;
+        self.add_proposal(&mut record, &facts, None)?;
         Ok(self.finish(record))
     }
 
@@ -96,8 +96,8 @@ impl<'a> Recorder<'a> {
             record.merger_account = seen.merged_by.as_ref().map(|it| it.id.clone());
             record.has_forge_reviews = seen.reviews.is_some() && seen.omitted == 0;
         }
-        match proposal.and_then(|id| signed_dossier(self.tally, id)) {
-            Some(dossier) => self.add_proposal(&mut record, &dossier, observed)?,
+        match proposal.and_then(|id| signed_facts(self.tally, id)) {
+            Some(facts) => self.add_proposal(&mut record, &facts, observed)?,
             None => {
                 let head = self.commits.head(commit)?;
                 record.title = head.title;
@@ -139,35 +139,35 @@ impl<'a> Recorder<'a> {
     fn add_proposal(
         &self,
         record: &mut ChangeRecord,
-        dossier: &Dossier,
+        facts: &ProposalFacts,
         observed: Option<&Observed>,
     ) -> Result<()> {
-        let id = dossier.proposal;
+        let id = facts.proposal;
         let observation = observed.map(|it| &it.seen);
-        let mut testimony = Testimony::of(self.tally, dossier).ok_or_else(|| unknown(id))?;
+        let mut testimony = Testimony::of(self.tally, facts).ok_or_else(|| unknown(id))?;
         if matches!(record.state, ChangeState::Gap | ChangeState::Rejected) {
             // No vote has let it in, so only a merge can make a review late.
             testimony.set_deadline(observed.map_or(Vec::new(), |it| it.entries.clone()));
         }
         let threshold = testimony.charter.threshold();
-        record.name = dossier.subject.ref_name().unwrap_or(self.name).clone();
+        record.name = facts.subject.ref_name().unwrap_or(self.name).clone();
         record.proposal = Some(id);
         record.change_id = Some(self.tally.first_version(id));
-        record.decision = dossier.decision.as_ref().map(|it| it.batch.unwrap_or(id));
+        record.decision = facts.decision.as_ref().map(|it| it.batch.unwrap_or(id));
         record.quorum = Some(Quorum {
             needed: threshold.q,
             voters: threshold.n,
             objections: testimony.charter.policy().objections,
         });
-        record.title.clone_from(&dossier.title);
+        record.title.clone_from(&facts.title);
         add_author(record, &testimony, observation);
         record.approvers = Approvers::of(&testimony, observation);
-        let mut voters = dossier.decision.iter().flat_map(|it| &it.approvals);
+        let mut voters = facts.decision.iter().flat_map(|it| &it.approvals);
         record.own_approval_counted =
-            voters.any(|it| Some(&it.name) == author_as_member(self.tally, dossier));
-        record.is_tested_by_author = dossier.counted_passes().iter().any(|it| it.by_author);
+            voters.any(|it| Some(&it.name) == author_as_member(self.tally, facts));
+        record.is_tested_by_author = facts.counted_passes().iter().any(|it| it.by_author);
         record.rejections = rejections(&testimony);
-        record.checks = checks_of(self.tally, dossier, observation.map(|it| it.head));
+        record.checks = checks_of(self.tally, facts, observation.map(|it| it.head));
         if matches!(record.state, ChangeState::Rejected | ChangeState::Undecided) {
             return Ok(());
         }

@@ -12,8 +12,8 @@ use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::changes::comments::statements_of_owners;
 use crate::client::changes::request_versions::rejections_of_version;
-use crate::client::evidence::decision_record::{Dossier, signed_dossier};
 use crate::client::evidence::earlier::Predecessor;
+use crate::client::evidence::facts::{ProposalFacts, signed_facts};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
 use crate::client::session::Session;
@@ -37,12 +37,12 @@ impl<'a> Search<'a> {
     pub fn records(
         &self,
         forge: &[ForgeOrigin],
-        decisions: &[Dossier],
+        decisions: &[ProposalFacts],
     ) -> Result<Vec<ChangeRecord>> {
         let mut records = self.of_origins(forge)?;
-        for dossier in decisions {
-            if dossier.decision.is_some() && !self.recorder.tally.is_for_forge(dossier.proposal) {
-                records.extend(self.of_proposal(dossier.proposal)?);
+        for facts in decisions {
+            if facts.decision.is_some() && !self.recorder.tally.is_for_forge(facts.proposal) {
+                records.extend(self.of_proposal(facts.proposal)?);
             }
         }
         Ok(records)
@@ -147,7 +147,7 @@ impl<'a> Search<'a> {
                 && is_candidate(it.proposal)
             {
                 let decided = tally.versions(it.proposal).find(|id| tally.is_decided(*id));
-                overridden.extend(signed_dossier(tally, decided.unwrap_or(it.proposal)));
+                overridden.extend(signed_facts(tally, decided.unwrap_or(it.proposal)));
             }
         }
         let records = self.records(&forge, &overridden)?;

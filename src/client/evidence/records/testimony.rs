@@ -7,7 +7,7 @@ use crate::audit::grounds::DecidingVotes;
 use crate::audit::provenance::panel_of;
 use crate::charter::{Charter, MemberName};
 use crate::client::changes::forge::relayed::Relayed;
-use crate::client::evidence::decision_record::{Dossier, ReviewFact};
+use crate::client::evidence::facts::{ProposalFacts, ReviewFact};
 use crate::client::session::witnesses::{Claim, Witnesses};
 use crate::consensus::Tally;
 use crate::id::EntryId;
@@ -16,7 +16,7 @@ use crate::ledger::{EntryIndex, Verdict};
 /// What members have signed about one proposal.
 pub(crate) struct Testimony<'a> {
     pub tally: &'a Tally,
-    pub dossier: &'a Dossier,
+    pub facts: &'a ProposalFacts,
     /// The charter of the decision, or else of the proposal.
     pub charter: &'a Charter,
     pub charter_id: EntryId,
@@ -29,13 +29,13 @@ pub(crate) struct Testimony<'a> {
 
 impl<'a> Testimony<'a> {
     /// Returns `None` if the tally lacks the proposal.
-    pub fn of(tally: &'a Tally, dossier: &'a Dossier) -> Option<Self> {
-        let charter_id = match &dossier.decision {
+    pub fn of(tally: &'a Tally, facts: &'a ProposalFacts) -> Option<Self> {
+        let charter_id = match &facts.decision {
             Some(decision) => decision.charter,
-            None => tally.proposal(dossier.proposal)?.charter,
+            None => tally.proposal(facts.proposal)?.charter,
         };
         let mut named: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-        for review in &dossier.reviews {
+        for review in &facts.reviews {
             if let Some(members) = panel_of(&review.evidence) {
                 named
                     .entry(&review.member.name)
@@ -45,11 +45,11 @@ impl<'a> Testimony<'a> {
         }
         Some(Self {
             tally,
-            dossier,
+            facts,
             charter: &tally.dag().charter(charter_id)?.charter,
             charter_id,
-            witnesses: Witnesses::for_proposal(tally, dossier.proposal),
-            deadline: DecidingVotes::of(tally, dossier.proposal).into_entries(),
+            witnesses: Witnesses::for_proposal(tally, facts.proposal),
+            deadline: DecidingVotes::of(tally, facts.proposal).into_entries(),
             named,
         })
     }
@@ -68,7 +68,7 @@ impl<'a> Testimony<'a> {
     /// Returns each member's last review among those that came in time.
     pub(super) fn timely_reviews(&self) -> Vec<&'a ReviewFact> {
         let timely = self
-            .dossier
+            .facts
             .reviews
             .iter()
             .filter(|it| !self.is_late(it.entry));
@@ -79,7 +79,7 @@ impl<'a> Testimony<'a> {
 
     /// Returns whether a member gave this verdict in time, as its own opinion.
     pub(super) fn said_in_time(&self, member: &MemberName, verdict: Verdict) -> bool {
-        self.dossier.reviews.iter().any(|it| {
+        self.facts.reviews.iter().any(|it| {
             it.member.name == *member
                 && it.verdict == verdict
                 && it.relayed().is_none()

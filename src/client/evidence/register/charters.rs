@@ -11,8 +11,10 @@ use crate::id::EntryId;
 use crate::time::rfc3339;
 use crate::wording::{charter_changes, describe_policy};
 
-/// Returns the members that can approve in place of a quorum, by charter.
-pub(super) fn overriders(tally: &Tally) -> HashMap<EntryId, Vec<MemberName>> {
+/// The members that can approve in place of a quorum, by charter.
+pub(crate) type Overriders = HashMap<EntryId, Vec<MemberName>>;
+
+pub(super) fn overriders(tally: &Tally) -> Overriders {
     let mut all = HashMap::new();
     for (id, node) in tally.dag().lineage(tally.charter_in_force()) {
         let members = node.charter.members().iter().map(|it| it.name.clone());

@@ -23,7 +23,7 @@ use crate::analysis::reviewers::reviewers;
 use crate::audit::Strictness;
 use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
-use crate::charter::{MemberKind, MemberName};
+use crate::charter::MemberKind;
 use crate::client::answer::Answer;
 use crate::client::changes::proposal::ProposalState;
 use crate::client::error::Result;
@@ -39,7 +39,7 @@ use crate::time::rfc3339;
 pub(crate) use charters::charter_periods;
 
 use model::Question::AgentsOnly;
-use model::{Counts, DecisionRow, LaneEnd, Register, Sample, SubjectCount, Undecided, changes};
+use model::{Counts, LaneEnd, ListedDecision, Register, Sample, SubjectCount, Undecided, changes};
 use questions::{delays, exceptions};
 use repository::Repository;
 use rows::{RowMaker, carrying_batch, decided, was_brought};
@@ -94,8 +94,7 @@ pub(crate) struct Audited {
     pub forge: ForgeReport,
     pub table: MergeTable,
     pub repository: Repository,
-    /// The members that can approve in place of a quorum, by charter.
-    pub overriders: HashMap<EntryId, Vec<MemberName>>,
+    pub overriders: charters::Overriders,
 }
 
 /// Which ledger a report is about, and what it adds to an [`Audit`].
@@ -243,7 +242,7 @@ fn report_on(
         clearances: Vec::new(),
     };
     mark_merged(&mut rows, &forge);
-    let listed: Vec<_> = rows.iter().map(|row| row.dossier.proposal).collect();
+    let listed: Vec<_> = rows.iter().map(|row| row.facts.proposal).collect();
     forge.keep_decisions(session, &listed, |merge| selection.has_merge(merge));
     table::sort_records(&mut examination.changes.records, &rows);
     let table = MergeTable::of(session, &rows, &examination.changes)?;
@@ -252,7 +251,7 @@ fn report_on(
     let undecided = undecided(session, |id, subject| {
         is_asked(subject) && selection.has_proposal(id)
     })?;
-    let changes: Vec<_> = changes(&rows).map(|row| row.dossier.proposal).collect();
+    let changes: Vec<_> = changes(&rows).map(|row| row.facts.proposal).collect();
     let sample = request.sample.as_ref().map(|(size, seed)| Sample {
         seed: seed.clone(),
         of: changes.len(),
@@ -309,10 +308,10 @@ fn report_on(
 
 /// Marks the clearances that back a merge as landed. The others have not failed to land: their
 /// requests were revised, closed, or are still open.
-fn mark_merged(rows: &mut [DecisionRow], forge: &ForgeReport) {
+fn mark_merged(rows: &mut [ListedDecision], forge: &ForgeReport) {
     let merges = forge.merges_by_clearance();
     for row in rows {
-        if let Some(merge) = merges.get(&row.dossier.proposal) {
+        if let Some(merge) = merges.get(&row.facts.proposal) {
             row.landed = Some(true);
             row.commits = merge.intermediate.len() + 1;
         }
@@ -320,7 +319,12 @@ fn mark_merged(rows: &mut [DecisionRow], forge: &ForgeReport) {
 }
 
 /// Counts what the ledger has, apart from the list of rows.
-fn count(tally: &Tally, rows: &[DecisionRow], outside_period: usize, other_refs: usize) -> Counts {
+fn count(
+    tally: &Tally,
+    rows: &[ListedDecision],
+    outside_period: usize,
+    other_refs: usize,
+) -> Counts {
     let mut decided: HashMap<&Subject, usize> = HashMap::new();
     for proposal in tally.proposals() {
         if tally.is_decided(proposal.id) || carrying_batch(tally, proposal.id).is_some() {
@@ -329,7 +333,7 @@ fn count(tally: &Tally, rows: &[DecisionRow], outside_period: usize, other_refs:
     }
     let mut listed: HashMap<&Subject, usize> = HashMap::new();
     for row in rows {
-        *listed.entry(&row.dossier.subject).or_default() += 1;
+        *listed.entry(&row.facts.subject).or_default() += 1;
     }
     let subjects = tally.subjects().map(|subject| SubjectCount {
         subject: subject.clone(),

@@ -8,9 +8,8 @@ use serde::Serialize;
 use crate::analysis::flow::FlowStep;
 use crate::analysis::reviewers::Reviewer;
 use crate::charter::{MemberKind, MemberName, RefName, RefPattern};
-use crate::client::changes::merged::MergeFact;
 use crate::client::changes::proposal::ProposalState;
-use crate::client::evidence::decision_record::{Dossier, Signer};
+use crate::client::evidence::facts::{ProposalFacts, Signer};
 use crate::consensus::Subject;
 use crate::id::EntryId;
 
@@ -24,7 +23,7 @@ pub(crate) struct Register {
     pub name: Option<RefName>,
     pub counts: Counts,
     /// In the order in which they were made. The parts of a batch follow it.
-    pub decisions: Vec<DecisionRow>,
+    pub decisions: Vec<ListedDecision>,
     /// Every question, also if it finds nothing.
     pub exceptions: Vec<Exception>,
     pub undecided: Vec<Undecided>,
@@ -290,13 +289,11 @@ pub struct Sample {
 }
 
 /// A decision, or a part of a decided batch.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct DecisionRow {
+#[derive(Debug, Clone)]
+pub(crate) struct ListedDecision {
     /// The place among everything that was decided in the ledger, from 1.
     pub number: usize,
-    /// How it was judged and decided.
-    #[serde(flatten)]
-    pub dossier: Dossier,
+    pub facts: ProposalFacts,
     /// Whether a known value of the ref contains the decision. `None` for a charter, for refs that
     /// are no longer protected, and for a clearance that backs no merge.
     pub landed: Option<bool>,
@@ -306,44 +303,26 @@ pub struct DecisionRow {
     pub problem: Option<String>,
     /// The questions that find it.
     pub exceptions: Vec<Question>,
-    /// The text of its certificate's file. `None` unless the request asks for certificates. JSON
-    /// leaves it out.
-    #[serde(skip)]
+    /// `None` unless the request asks for certificates.
     pub certificate: Option<String>,
 }
 
-impl DecisionRow {
-    /// What a tool merged for this decision. Empty for a part, because its batch lists all merges.
-    pub fn merges(&self) -> &[MergeFact] {
-        if self.batch().is_some() {
-            &[]
-        } else {
-            &self.dossier.merges
-        }
-    }
-
+impl ListedDecision {
     /// The decided batch of which this is a part. `None` if it was decided itself.
     pub fn batch(&self) -> Option<EntryId> {
-        self.dossier.decision.as_ref()?.batch
+        self.facts.decision.as_ref()?.batch
     }
 
-    /// The members whose approvals counted.
-    pub fn approvals(&self) -> &[Signer] {
-        let decision = self.dossier.decision.as_ref();
-        decision.map_or(&[], |decision| decision.approvals.as_slice())
-    }
-
-    /// The same members, and then those that approved without a vote.
-    pub(crate) fn approvers(&self) -> impl Iterator<Item = &Signer> {
-        self.approvals()
-            .iter()
-            .chain(self.dossier.approvers_without_vote())
+    /// The members whose approvals counted, and then those that approved without a vote.
+    pub fn approvers(&self) -> impl Iterator<Item = &Signer> {
+        let counted = self.facts.decision.iter().flat_map(|it| &it.approvals);
+        counted.chain(self.facts.approvers_without_vote())
     }
 }
 
 /// Returns the rows of all changes. Leaves out batches, because their parts have rows of their own.
-pub fn changes(rows: &[DecisionRow]) -> impl Iterator<Item = &DecisionRow> {
-    let batches: BTreeSet<_> = rows.iter().filter_map(DecisionRow::batch).collect();
+pub(super) fn changes(rows: &[ListedDecision]) -> impl Iterator<Item = &ListedDecision> {
+    let batches: BTreeSet<_> = rows.iter().filter_map(ListedDecision::batch).collect();
     let rows = rows.iter();
-    rows.filter(move |row| !batches.contains(&row.dossier.proposal))
+    rows.filter(move |row| !batches.contains(&row.facts.proposal))
 }

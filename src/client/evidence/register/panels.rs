@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::model::DecisionRow;
+use super::model::ListedDecision;
 use crate::client::evidence::records::testimony::Testimony;
 use crate::consensus::Tally;
 
@@ -25,14 +25,14 @@ pub(crate) struct PanelCounts {
 }
 
 impl PanelCounts {
-    pub(super) fn of(tally: &Tally, rows: &[DecisionRow]) -> Self {
+    pub(super) fn of(tally: &Tally, rows: &[ListedDecision]) -> Self {
         let mut counts = Self::default();
-        for dossier in rows.iter().map(|row| &row.dossier) {
-            let Some(testimony) = Testimony::of(tally, dossier) else {
+        for facts in rows.iter().map(|row| &row.facts) {
+            let Some(testimony) = Testimony::of(tally, facts) else {
                 continue;
             };
             let voters = BTreeSet::from_iter(testimony.charter.voters().map(|it| &it.name));
-            if dossier
+            if facts
                 .reviews
                 .iter()
                 .all(|it| !voters.contains(&it.member.name))

@@ -1,11 +1,11 @@
-//! Answers the questions of an auditor about each decision. Pure functions over dossiers.
+//! Answers the questions of an auditor about each decision. Pure functions over facts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::model::{DecisionRow, Delays, Exception, Question, changes};
+use super::model::{Delays, Exception, ListedDecision, Question, changes};
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::forge::relayed::RelayedAct;
-use crate::client::evidence::decision_record::{Dossier, ReviewFact, Signer};
+use crate::client::evidence::facts::{ProposalFacts, ReviewFact, Signer};
 use crate::client::evidence::records::testimony::Testimony;
 use crate::consensus::Tally;
 use crate::ledger::Verdict;
@@ -19,21 +19,21 @@ pub(super) struct Suspects {
     pub convicted: BTreeSet<MemberName>,
 }
 
-/// Returns the questions that the dossier answers with yes.
+/// Returns the questions that the facts answer with yes.
 pub(super) fn questions_about(
     tally: &Tally,
-    dossier: &Dossier,
+    facts: &ProposalFacts,
     suspects: &Suspects,
 ) -> Vec<Question> {
-    let Some(decision) = &dossier.decision else {
+    let Some(decision) = &facts.decision else {
         return Vec::new();
     };
-    let mut approvals = dossier.approvers_without_vote();
+    let mut approvals = facts.approvers_without_vote();
     approvals.extend(&decision.approvals);
     let domains: BTreeSet<_> = approvals.iter().map(|s| &s.domain).collect();
     let votes = decision.votes.iter().map(|vote| &vote.member.name);
     let names: BTreeSet<_> = votes.chain(approvals.iter().map(|s| &s.name)).collect();
-    let mut approving = dossier
+    let mut approving = facts
         .reviews
         .iter()
         .filter(|r| r.verdict == Verdict::Approve);
@@ -41,26 +41,26 @@ pub(super) fn questions_about(
     let mut questions = all_questions(true);
     questions.retain(|question| match question {
         Question::OwnDomainOnly => {
-            !approvals.is_empty() && domains.iter().all(|d| **d == dossier.proposer.domain)
+            !approvals.is_empty() && domains.iter().all(|d| **d == facts.proposer.domain)
         }
         Question::AgentsOnly => {
             !approvals.is_empty()
                 && approvals.iter().all(|s| s.kind != Some(MemberKind::Human))
-                && dossier.approving_maintainers(tally).is_empty()
+                && facts.approving_maintainers(tally).is_empty()
         }
-        Question::OneDomainOnly => domains.len() == 1 || share_panel(tally, dossier, &approvals),
+        Question::OneDomainOnly => domains.len() == 1 || share_panel(tally, facts, &approvals),
         Question::NoReviewText => has_no_text,
-        Question::Objection => dossier.last_reviews().into_iter().any(is_objection),
-        Question::TakenBack => !dossier.taken_back_by().is_empty(),
-        Question::PassedByHand => dossier.counted_passes().iter().any(|pass| pass.by_hand),
-        Question::CheckedByAuthor => dossier.counted_passes().iter().any(|pass| pass.by_author),
+        Question::Objection => facts.last_reviews().into_iter().any(is_objection),
+        Question::TakenBack => !facts.taken_back_by().is_empty(),
+        Question::PassedByHand => facts.counted_passes().iter().any(|pass| pass.by_hand),
+        Question::CheckedByAuthor => facts.counted_passes().iter().any(|pass| pass.by_author),
         Question::RemovedLater => names.iter().any(|name| suspects.removed.contains(*name)),
         Question::Convicted => names.iter().any(|name| suspects.convicted.contains(*name)),
-        Question::Rewrite => dossier.rewrite,
-        Question::Overridden => !dossier.overrides.is_empty(),
-        Question::Overruled => !dossier.overrulings.is_empty(),
-        Question::StandingObjection => !dossier.objections.is_empty(),
-        // These need more than the dossier.
+        Question::Rewrite => facts.rewrite,
+        Question::Overridden => !facts.overrides.is_empty(),
+        Question::Overruled => !facts.overrulings.is_empty(),
+        Question::StandingObjection => !facts.objections.is_empty(),
+        // These need more than the facts.
         Question::NotCompared
         | Question::UnexplainedStart
         | Question::WeakensRule
@@ -89,8 +89,8 @@ fn is_objection(review: &ReviewFact) -> bool {
 }
 
 /// Returns whether one panel holds the keys of all these members, whatever their declared domains.
-fn share_panel(tally: &Tally, dossier: &Dossier, members: &[&Signer]) -> bool {
-    let panels = Testimony::of(tally, dossier).map_or(Vec::new(), |it| it.panels());
+fn share_panel(tally: &Tally, facts: &ProposalFacts, members: &[&Signer]) -> bool {
+    let panels = Testimony::of(tally, facts).map_or(Vec::new(), |it| it.panels());
     !members.is_empty()
         && panels
             .iter()
@@ -98,23 +98,23 @@ fn share_panel(tally: &Tally, dossier: &Dossier, members: &[&Signer]) -> bool {
 }
 
 /// Returns the members that approved a proposal, and for each whether it did so without a word.
-pub(crate) fn approvers_of(dossier: &Dossier) -> BTreeMap<&MemberName, bool> {
+pub(crate) fn approvers_of(facts: &ProposalFacts) -> BTreeMap<&MemberName, bool> {
     let mut silent = BTreeMap::new();
-    for review in dossier.reviews.iter().filter(|it| is_approval(it)) {
+    for review in facts.reviews.iter().filter(|it| is_approval(it)) {
         *silent.entry(&review.member.name).or_insert(true) &= review.is_silent();
     }
     silent
 }
 
 /// Lists the decisions that each question finds.
-pub(super) fn exceptions(rows: &[DecisionRow], has_policy: bool) -> Vec<Exception> {
+pub(super) fn exceptions(rows: &[ListedDecision], has_policy: bool) -> Vec<Exception> {
     let mut exceptions = Vec::new();
     for question in all_questions(has_policy) {
         let affected = rows.iter().filter(|row| row.exceptions.contains(&question));
         exceptions.push(Exception {
             question,
             text: question.meaning(),
-            decisions: affected.map(|row| row.dossier.proposal).collect(),
+            decisions: affected.map(|row| row.facts.proposal).collect(),
         });
     }
     exceptions
@@ -123,8 +123,8 @@ pub(super) fn exceptions(rows: &[DecisionRow], has_policy: bool) -> Vec<Exceptio
 /// Sums up the time from proposals to decisions. `None` without decisions.
 ///
 /// Leaves out batches. They are made when everybody has approved their parts.
-pub(super) fn delays(rows: &[DecisionRow]) -> Option<Delays> {
-    let decided = changes(rows).filter_map(|row| row.dossier.decision.as_ref());
+pub(super) fn delays(rows: &[ListedDecision]) -> Option<Delays> {
+    let decided = changes(rows).filter_map(|row| row.facts.decision.as_ref());
     let mut seconds: Vec<_> = decided.map(|decision| decision.seconds).collect();
     seconds.sort_unstable();
     let middle = seconds.len().saturating_sub(1) / 2;

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use super::model::{DecisionRow, Question};
+use super::model::{ListedDecision, Question};
 use super::questions::{Suspects, questions_about};
 use crate::audit::weakening::{weakenings, weakens_policy};
 use crate::audit::{DecisionAudit, ObjectCheck, Verification, commits_let_in};
 use crate::charter::{Charter, MemberName};
 use crate::client::evidence::certificate::certificate_text;
-use crate::client::evidence::decision_record::dossier;
+use crate::client::evidence::facts::proposal_facts;
 use crate::client::evidence::fault::convicted;
 use crate::client::evidence::period::Moments;
 use crate::client::evidence::records::landings::landings;
@@ -115,12 +115,12 @@ impl<'a> RowMaker<'a> {
     }
 
     /// The row of a proposal. `None` if the proposal is not known.
-    pub fn row(&self, number: usize, found: &Decided<'_>) -> Option<DecisionRow> {
+    pub fn row(&self, number: usize, found: &Decided<'_>) -> Option<ListedDecision> {
         let id = found.proposal;
-        let mut dossier = dossier(self.tally, self.objects, id)?;
+        let mut facts = proposal_facts(self.tally, self.objects, id)?;
         // Commits that differ are no merge, and no approval covers them.
         if !matches!(found.decision.objects, ObjectCheck::Same) {
-            dossier.merges.clear();
+            facts.merges.clear();
         }
         let mut problem = None;
         // The commits of a batch are those of its parts, and merges of them.
@@ -131,7 +131,7 @@ impl<'a> RowMaker<'a> {
         let mut exceptions = Vec::new();
         // Members review the parts of a batch, not the batch itself.
         if self.tally.parts(id).is_empty() {
-            exceptions = questions_about(self.tally, &dossier, &self.suspects);
+            exceptions = questions_about(self.tally, &facts, &self.suspects);
         }
         if problem.is_some() {
             exceptions.push(Question::NotCompared);
@@ -151,7 +151,7 @@ impl<'a> RowMaker<'a> {
         } else {
             None
         };
-        Some(DecisionRow {
+        Some(ListedDecision {
             number,
             landed: self
                 .states
@@ -161,7 +161,7 @@ impl<'a> RowMaker<'a> {
             problem,
             exceptions,
             certificate,
-            dossier,
+            facts,
         })
     }
 }

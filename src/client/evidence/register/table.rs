@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::model::{DecisionRow, Question, Undecided};
+use super::model::{ListedDecision, Question, Undecided};
 use super::panels::PanelCounts;
 use super::questions::approvers_of;
 use crate::client::Result;
@@ -52,7 +52,11 @@ pub(crate) struct ApprovalCount {
 }
 
 impl MergeTable {
-    pub(super) fn of(session: &Session, rows: &[DecisionRow], changes: &Records) -> Result<Self> {
+    pub(super) fn of(
+        session: &Session,
+        rows: &[ListedDecision],
+        changes: &Records,
+    ) -> Result<Self> {
         let tally = &session.loaded.tally;
         Ok(Self {
             maintainers: maintainer_lists(tally),
@@ -79,10 +83,10 @@ fn logins_of_undecided(tally: &Tally) -> HashMap<EntryId, String> {
 }
 
 /// Puts the records in the order of their decisions, and the merges and gaps last.
-pub(super) fn sort_records(records: &mut [ChangeRecord], rows: &[DecisionRow]) {
+pub(super) fn sort_records(records: &mut [ChangeRecord], rows: &[ListedDecision]) {
     let numbers: HashMap<_, _> = rows
         .iter()
-        .map(|row| (Some(row.dossier.proposal), row.number))
+        .map(|row| (Some(row.facts.proposal), row.number))
         .collect();
     records.sort_by_cached_key(|record| match record.forge {
         Some(_) => usize::MAX,
@@ -91,17 +95,21 @@ pub(super) fn sort_records(records: &mut [ChangeRecord], rows: &[DecisionRow]) {
 }
 
 /// Drops the exceptions of clearances that were never merged. Missing evidence still shows.
-pub(super) fn excuse_unmerged(tally: &Tally, changes: &Records, rows: &mut [DecisionRow]) {
+pub(super) fn excuse_unmerged(tally: &Tally, changes: &Records, rows: &mut [ListedDecision]) {
     let merged = changes.by_proposal();
     for row in rows {
-        let id = row.dossier.proposal;
+        let id = row.facts.proposal;
         if tally.is_for_forge(id) && row.landed != Some(true) && !merged.contains_key(&id) {
             row.exceptions.retain(|it| *it == Question::NotCompared);
         }
     }
 }
 
-fn count_approvals(tally: &Tally, changes: &Records, rows: &[DecisionRow]) -> Vec<ApprovalCount> {
+fn count_approvals(
+    tally: &Tally,
+    changes: &Records,
+    rows: &[ListedDecision],
+) -> Vec<ApprovalCount> {
     let records = changes.by_proposal();
     let mut counts = BTreeMap::new();
     let mut add = |approver: String, author: &str, is_silent: bool| {
@@ -115,13 +123,13 @@ fn count_approvals(tally: &Tally, changes: &Records, rows: &[DecisionRow]) -> Ve
         count.approved += 1;
         count.silent += usize::from(is_silent);
     };
-    for dossier in rows.iter().map(|row| &row.dossier) {
-        let author = match records.get(&dossier.proposal) {
+    for facts in rows.iter().map(|row| &row.facts) {
+        let author = match records.get(&facts.proposal) {
             Some(record) => &record.author,
-            None if tally.is_for_forge(dossier.proposal) => continue,
-            None => dossier.proposer.name.as_str(),
+            None if tally.is_for_forge(facts.proposal) => continue,
+            None => facts.proposer.name.as_str(),
         };
-        for (member, is_silent) in approvers_of(dossier) {
+        for (member, is_silent) in approvers_of(facts) {
             add(member.to_string(), author, is_silent);
         }
     }

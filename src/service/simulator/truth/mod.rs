@@ -14,7 +14,7 @@ pub(super) use self::log::Log;
 use super::panel::{MAIN, commit, variable};
 use crate::audit::{Location, audit_ref};
 use crate::client::Result;
-use crate::client::evidence::decision_record::signed_dossier;
+use crate::client::evidence::facts::signed_facts;
 use crate::client::evidence::records::ChangeRecord;
 use crate::client::evidence::records::commits::Commits;
 use crate::client::evidence::records::history::{BranchFacts, LedgerFacts, Records};
@@ -114,8 +114,8 @@ fn with_counts(tally: &Tally, record: &ChangeRecord) -> Value {
     if !record.known_defects.is_empty() {
         value["defects"] = json!(record.defects().len());
     }
-    if let Some(dossier) = record.proposal.and_then(|id| signed_dossier(tally, id)) {
-        let testimony = Testimony::of(tally, &dossier).unwrap();
+    if let Some(facts) = record.proposal.and_then(|id| signed_facts(tally, id)) {
+        let testimony = Testimony::of(tally, &facts).unwrap();
         let panels = testimony.panels();
         let keys = panels.iter().map(|panel| {
             panel

@@ -1,9 +1,10 @@
 //! The report for auditors: every decision that this clone knows, what is unusual about them, and
 //! what the report cannot show. Checks every signature again and trusts no cache.
 
-pub(crate) mod bare;
+mod findings;
 pub(crate) mod json;
 pub mod report;
+mod row;
 
 pub use crate::client::evidence::register::{Audit, REVIEWERS_NOT_SHOWN};
 use crate::client::evidence::register::{Scope, audit_with_merges};

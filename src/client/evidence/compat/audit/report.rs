@@ -5,17 +5,18 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+pub use super::row::{DecisionRow, changes};
 use crate::analysis::flow::FlowStep;
 use crate::analysis::reviewers::Reviewer;
 use crate::audit::RefAudit;
 use crate::charter::{MemberName, RefName};
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::fault::FaultView;
-use crate::client::evidence::register::model::Register;
 pub use crate::client::evidence::register::model::{
-    CharterMember, CharterPeriod, DecisionRow, Delays, Exception, LaneEnd, Question, Sample,
-    SubjectCount, Undecided, changes,
+    CharterMember, CharterPeriod, Delays, Exception, LaneEnd, Question, Sample, SubjectCount,
+    Undecided,
 };
+use crate::client::evidence::register::model::{ListedDecision, Register};
 use crate::client::evidence::register::questions::approvers_of;
 pub use crate::client::evidence::unexplained::UnexplainedMove;
 use crate::client::evidence::violation::ViolationView;
@@ -130,7 +131,7 @@ impl Report {
             from: register.from,
             to: register.to,
             name: register.name,
-            decisions: register.decisions,
+            decisions: Vec::from_iter(register.decisions.into_iter().map(DecisionRow::of)),
             exceptions: register.exceptions,
             undecided: register.undecided,
             delays: register.delays,
@@ -144,11 +145,11 @@ impl Report {
 }
 
 /// Counts who approved whose proposals. Several approvals of one proposal count once.
-fn approval_matrix(rows: &[DecisionRow]) -> Vec<ApprovalPair> {
+fn approval_matrix(rows: &[ListedDecision]) -> Vec<ApprovalPair> {
     let mut pairs: BTreeMap<(MemberName, MemberName), (usize, usize)> = BTreeMap::new();
-    for dossier in rows.iter().map(|row| &row.dossier) {
-        for (approver, is_silent) in approvers_of(dossier) {
-            let pair = (approver.clone(), dossier.proposer.name.clone());
+    for facts in rows.iter().map(|row| &row.facts) {
+        for (approver, is_silent) in approvers_of(facts) {
+            let pair = (approver.clone(), facts.proposer.name.clone());
             let (approved, silent) = pairs.entry(pair).or_default();
             *approved += 1;
             *silent += usize::from(is_silent);

@@ -1,13 +1,11 @@
-//! A picture of who could approve at which time.
+//! Who could approve at which time.
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
-
-use super::parts::{scrolling, section};
-use super::timeline::Axis;
 use crate::charter::MemberName;
+use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::client::evidence::register::model::{CharterMember, CharterPeriod};
+use crate::client::evidence::words::day;
 use crate::wording::kind_name;
 
 /// A member, and the consecutive charters that list it with the same properties.
@@ -16,7 +14,6 @@ struct Tenure<'a> {
     name: &'a MemberName,
     /// The properties, in words.
     properties: String,
-    votes: bool,
     /// The places of the first and the last of the charters, from 0.
     first: usize,
     last: usize,
@@ -36,7 +33,6 @@ fn tenures(charters: &[CharterPeriod]) -> Vec<Tenure<'_>> {
                 _ => own.push(Tenure {
                     name: &member.name,
                     properties,
-                    votes: member.vote,
                     first: place,
                     last: place,
                 }),
@@ -60,45 +56,18 @@ fn properties(member: &CharterMember) -> String {
     text
 }
 
-pub fn members(charters: &[CharterPeriod], axis: Option<Axis>) -> Markup {
-    let content = html! {
-        (scrolling("Who could approve, and when", Some("members"), html! {
-            thead { tr {
-                th scope="col" { "Member" }
-                th scope="col" { "Declared as" }
-                th scope="col" { "Charters" }
-                @if axis.is_some() { th scope="col" { "During the timeline" } }
-            } }
-            tbody {
-                @for tenure in tenures(charters) {
-                    tr {
-                        th scope="row" { (tenure.name) }
-                        td { (tenure.properties) }
-                        td {
-                            (tenure.first + 1)
-                            @if tenure.last > tenure.first { " to " (tenure.last + 1) }
-                        }
-                        @if let Some(axis) = axis { td { (bar(&tenure, charters, axis)) } }
-                    }
-                }
-            }
-        }))
-    };
-    section("members", "Members", content)
-}
-
-/// A bar over the time in which the charters were in force.
-fn bar(tenure: &Tenure<'_>, charters: &[CharterPeriod], axis: Axis) -> Markup {
-    let first = charters.get(tenure.first);
-    let after_last = charters.get(tenure.last + 1);
-    let from = first.map_or(0, |charter| axis.place(&charter.since));
-    let to = after_last.map_or(100, |charter| axis.place(&charter.since));
-    html! {
-        svg height="10" aria-hidden="true" {
-            rect class=[(!tenure.votes).then_some("no-vote")] height="10"
-                x={ (from) "%" } width={ (to.saturating_sub(from).max(1)) "%" } {}
-        }
-    }
+pub fn section(charters: &[CharterPeriod]) -> Option<Section> {
+    let since = |index: usize| charters.get(index).map_or("", |it| day(&it.since));
+    let rows = tenures(charters).into_iter().map(|it| {
+        Row::new([
+            it.name.to_string(),
+            since(it.first).to_owned(),
+            since(it.last + 1).to_owned(),
+            it.properties,
+        ])
+    });
+    let table = Table::new(&["Member", "Since", "Until", "Declared as"], rows.collect());
+    Section::of("Members", vec![Block::Table(table)])
 }
 
 #[cfg(test)]
@@ -133,15 +102,8 @@ mod tests {
         let mut charters = [&["ann", "bob"][..], &["ann"], &["ann", "bob"]].map(charter);
         charters[2].members[0].vote = false;
         let found = tenures(&charters);
-        let found = found
-            .iter()
-            .map(|t| (t.name.as_str(), t.votes, t.first, t.last));
-        let expected = [
-            ("ann", true, 0, 1),
-            ("ann", false, 2, 2),
-            ("bob", true, 0, 0),
-            ("bob", true, 2, 2),
-        ];
+        let found = found.iter().map(|t| (t.name.as_str(), t.first, t.last));
+        let expected = [("ann", 0, 1), ("ann", 2, 2), ("bob", 0, 0), ("bob", 2, 2)];
         assert_eq!(found.collect::<Vec<_>>(), expected);
     }
 }

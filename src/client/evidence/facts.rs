@@ -38,62 +38,41 @@ pub struct Signer {
 /// A proposal, with what members said about it and how it was decided.
 ///
 /// All times are claims of whoever signed the entry.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct Dossier {
-    /// The proposal.
+#[derive(Debug, Clone)]
+pub(crate) struct ProposalFacts {
     pub proposal: EntryId,
-    /// What it is about: a ref, or the charter.
     pub subject: Subject,
-    /// The title.
     pub title: String,
-    /// The description.
     pub text: String,
-    /// The author: the member that proposed the first version.
+    /// Who proposed the first version, and when.
     pub proposer: Signer,
-    /// The member that made this renewal. Absent unless it is another one than the author.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub renewed_by: Option<MemberName>,
-    /// The commit that a tool cherry-picked for the change. Its Git author is copied from the first
-    /// version, and nothing proves it. Absent if there is none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub cherry_pick: Option<Oid>,
-    /// When it was made. For a renewal, when its first version was made.
     pub proposed: String,
-    /// The ref's value before. `None` if the ref was absent, or for a charter.
+    /// `None` unless another member than the proposer made this renewal.
+    pub renewed_by: Option<MemberName>,
+    pub cherry_pick: Option<Oid>,
     pub from: Option<Oid>,
-    /// The proposed value. `None` to delete the ref, or for a charter.
     pub to: Option<Oid>,
-    /// Whether the value replaces history.
     pub rewrite: bool,
-    /// All reviews, the earliest first. A member may have reviewed several times.
+    /// The earliest first. A member may have reviewed several times.
     pub reviews: Vec<ReviewFact>,
-    /// All reports on checks, the earliest first. For a part of a decided batch, those on the batch.
+    /// The earliest first. For a part of a decided batch, the reports on the batch.
     pub checks: Vec<CheckFact>,
-    /// The quorum, and the requirements and checks that the change touches.
     pub conditions: Vec<ConditionReport>,
-    /// What a tool merged line by line. Absent if it merged nothing.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub merges: Vec<MergeFact>,
-    /// The approvals that replace those of a quorum. Absent if there are none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overrides: Vec<AmendmentFact>,
-    /// The approvals that answer an objection. Absent if there are none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overrulings: Vec<AmendmentFact>,
-    /// The objections that stand although it is decided. Absent if there are none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    /// The objections that stand although it is decided.
     pub objections: Vec<ObjectionFact>,
-    /// How it was decided. `None` if it is not.
     pub decision: Option<DecisionFact>,
 }
 
-impl Dossier {
-    /// Whether a review is an approval, and the last verdict of its member is another one.
+impl ProposalFacts {
     pub fn is_taken_back(&self, review: &ReviewFact) -> bool {
-        let mut reviews = self.reviews.iter();
-        let last = reviews.rfind(|other| other.member.name == review.member.name);
-        review.verdict == Verdict::Approve
-            && last.is_some_and(|last| last.verdict != Verdict::Approve)
+        is_taken_back(&self.reviews, review)
+    }
+
+    pub fn taken_back_by(&self) -> Vec<&Signer> {
+        taken_back_by(&self.reviews)
     }
 
     /// Returns the last review of each member.
@@ -183,17 +162,19 @@ impl Dossier {
         }
         members.into_values().collect()
     }
+}
 
-    /// Returns the members that retracted their approval, each once.
-    pub fn taken_back_by(&self) -> Vec<&Signer> {
-        let mut members = BTreeMap::new();
-        for review in &self.reviews {
-            if self.is_taken_back(review) {
-                members.insert(&review.member.name, &review.member);
-            }
-        }
-        members.into_values().collect()
-    }
+/// Whether a review is an approval, and the last verdict of its member is another one.
+pub(super) fn is_taken_back(all: &[ReviewFact], review: &ReviewFact) -> bool {
+    let last = all.iter().rfind(|it| it.member.name == review.member.name);
+    review.verdict == Verdict::Approve && last.is_some_and(|it| it.verdict != Verdict::Approve)
+}
+
+/// Returns the members that retracted their approval, each once.
+pub(super) fn taken_back_by(all: &[ReviewFact]) -> Vec<&Signer> {
+    let retracted = all.iter().filter(|it| is_taken_back(all, it));
+    let members = BTreeMap::from_iter(retracted.map(|it| (&it.member.name, &it.member)));
+    members.into_values().collect()
 }
 
 /// A review.
@@ -320,18 +301,22 @@ pub struct VoteFact {
     pub entry: EntryId,
 }
 
-/// The decision record of a valid proposal. `None` if there is no such proposal.
-pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<Dossier> {
+/// Returns `None` if there is no such valid proposal.
+pub(crate) fn proposal_facts(
+    tally: &Tally,
+    objects: &Objects,
+    id: EntryId,
+) -> Option<ProposalFacts> {
     let picks = cherry_picks(tally, objects, checked_as(tally, id));
-    Some(Dossier {
+    Some(ProposalFacts {
         cherry_pick: picks.get(&tally.first_version(id)).map(|pick| pick.commit),
         merges: merges(tally, objects, id),
-        ..signed_dossier(tally, id)?
+        ..signed_facts(tally, id)?
     })
 }
 
 /// The same without `cherry_pick` and `merges`, which only the commits show.
-pub(crate) fn signed_dossier(tally: &Tally, id: EntryId) -> Option<Dossier> {
+pub(crate) fn signed_facts(tally: &Tally, id: EntryId) -> Option<ProposalFacts> {
     let proposal = tally.proposal(id)?;
     let content = tally.content(proposal);
     let change = content.as_ref_change();
@@ -354,7 +339,7 @@ pub(crate) fn signed_dossier(tally: &Tally, id: EntryId) -> Option<Dossier> {
         conditions.extend(of_batch.filter(|condition| condition.kind == ConditionKind::Check));
     }
     let amendments = Amendments::of(tally, id);
-    let mut dossier = Dossier {
+    let mut facts = ProposalFacts {
         proposal: id,
         subject: proposal.slot.subject.clone(),
         title: content.title().to_owned(),
@@ -379,9 +364,9 @@ pub(crate) fn signed_dossier(tally: &Tally, id: EntryId) -> Option<Dossier> {
         decision,
     };
     for entry in judging(tally, id) {
-        add_judgements(tally, &mut dossier, entry);
+        add_judgements(tally, &mut facts, entry);
     }
-    Some(dossier)
+    Some(facts)
 }
 
 /// The proposal on which the checks of a proposal count: its decided batch, or else itself.
@@ -391,14 +376,14 @@ fn checked_as(tally: &Tally, id: EntryId) -> EntryId {
 
 /// Adds what an entry says about the proposal. Reviews count for all versions, and reports on
 /// checks for one only.
-fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
-    let first = tally.first_version(dossier.proposal);
-    let checked = checked_as(tally, dossier.proposal);
+fn add_judgements(tally: &Tally, facts: &mut ProposalFacts, entry: &Entry) {
+    let first = tally.first_version(facts.proposal);
+    let checked = checked_as(tally, facts.proposal);
     let member = signer(tally, entry.charter, &entry.member);
     for statement in &entry.statements {
         match statement {
             Statement::Review(review) if tally.first_version(review.proposal) == first => {
-                dossier.reviews.push(ReviewFact {
+                facts.reviews.push(ReviewFact {
                     member: member.clone(),
                     verdict: review.verdict,
                     text: review.text.clone(),
@@ -413,12 +398,12 @@ fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
                     let mut checks = charter.rules().checks.iter();
                     checks.any(|it| it.name == check.name && it.not_author)
                 });
-                let is_author = |domain| tally.is_written_by(dossier.proposal, domain);
+                let is_author = |domain| tally.is_written_by(facts.proposal, domain);
                 let by_author = check.passed
                     && excludes_authors
                     && !tally.parts(checked).is_empty()
                     && member.domain.as_ref().is_some_and(is_author);
-                dossier.checks.push(CheckFact {
+                facts.checks.push(CheckFact {
                     member: member.clone(),
                     name: check.name.clone(),
                     passed: check.passed,

@@ -1,0 +1,145 @@
+//! The released [`html_page`], which no command uses.
+//!
+//! Callers can build or edit a [`Report`], so the page must come from its fields. They are too few
+//! for an examination, and so it has a document of its own. Only its lists are copied, unchanged,
+//! to give them the same words as in `audit`.
+
+use super::report::document::{Document, Severity, Verdict};
+use super::report::html;
+use super::report::parts::{self, attention, authority, decisions, details};
+use super::style::Role;
+use crate::client::evidence::compat::audit::report::{DecisionRow, Report};
+use crate::client::evidence::examination::AuditVerdict;
+use crate::client::evidence::facts::ProposalFacts;
+use crate::client::evidence::finding::AuditFinding;
+use crate::client::evidence::register::model::{Counts, ListedDecision, Register};
+use crate::client::evidence::register::table::{ApprovalCount, MergeTable};
+use crate::wording::counted;
+
+/// Returns a report as one HTML page. A [`Report`] has no records of changes, so the page lists the
+/// decisions in their place.
+pub fn html_page(report: &Report) -> String {
+    let findings = report.findings();
+    let lists = lists(report.clone());
+    let mut sections = Vec::from_iter(attention::section(&findings, Severity::Note, usize::MAX));
+    let authority = authority::of_charters(&lists, &Default::default(), Vec::new());
+    sections.extend(parts::closing(&lists, authority));
+
+    let values = report.population.values.iter().map(details::ref_line);
+    let mut details = details::tables(&lists, &approvals(report), values.collect());
+    details.extend(decisions::section(
+        &lists,
+        &Default::default(),
+        &Default::default(),
+    ));
+    let document = Document {
+        title: "Audit report".to_owned(),
+        scope: parts::scope(&lists, &[], report.ledger),
+        ledger: report.ledger,
+        verdict: verdict(report, &findings),
+        sections,
+        details,
+    };
+    html::page(&document, true)
+}
+
+fn verdict(report: &Report, findings: &[AuditFinding]) -> Verdict {
+    let verdict = AuditVerdict::of(findings, report.pinned, !report.decisions.is_empty());
+    let (role, word) = match verdict {
+        // Without the accounts, a plain "Verified" could cover a bypass.
+        AuditVerdict::Verified => (Role::Pending, "No violation"),
+        AuditVerdict::Failed => (Role::Bad, verdict.words()),
+        _ => (Role::Pending, verdict.words()),
+    };
+    let sentence = format!(
+        "this page lists {} and {}. {} checked.",
+        counted(findings.len(), "finding"),
+        counted(report.decisions.len(), "decision"),
+        counted(report.population.entries, "signed entry")
+    );
+    let omitted = vec![
+        "the server's protection".to_owned(),
+        "the status of each commit (run `git quorum audit`)".to_owned(),
+    ];
+    let not_checked = parts::verdict::omissions(omitted, &Default::default(), report.pinned);
+    Verdict {
+        role,
+        word,
+        sentence,
+        details: Vec::from_iter(not_checked),
+    }
+}
+
+fn approvals(report: &Report) -> MergeTable {
+    let counts = report.matrix.iter().map(|pair| ApprovalCount {
+        approver: pair.approver.to_string(),
+        author: pair.author.to_string(),
+        approved: pair.approved,
+        silent: pair.silent,
+    });
+    MergeTable {
+        approvals: counts.collect(),
+        ..MergeTable::default()
+    }
+}
+
+fn lists(report: Report) -> Register {
+    let population = report.population;
+    let counts = Counts {
+        decided: population.decided,
+        listed: population.listed,
+        outside_period: population.outside_period,
+        other_refs: population.other_refs,
+        is_complete: population.is_complete,
+        lanes: population.lanes,
+        subjects: population.subjects,
+    };
+    Register {
+        counts,
+        from: report.from,
+        to: report.to,
+        name: report.name,
+        decisions: report.decisions.into_iter().map(decision).collect(),
+        exceptions: report.exceptions,
+        undecided: report.undecided,
+        delays: report.delays,
+        reviewers: report.reviewers,
+        charters: report.charters,
+        flow: report.flow,
+        sample: report.sample,
+        not_shown: report.not_shown,
+    }
+}
+
+fn decision(row: DecisionRow) -> ListedDecision {
+    let facts = ProposalFacts {
+        proposal: row.dossier.proposal,
+        subject: row.dossier.subject,
+        title: row.dossier.title,
+        text: row.dossier.text,
+        proposer: row.dossier.proposer,
+        renewed_by: row.dossier.renewed_by,
+        cherry_pick: row.dossier.cherry_pick,
+        proposed: row.dossier.proposed,
+        from: row.dossier.from,
+        to: row.dossier.to,
+        rewrite: row.dossier.rewrite,
+        reviews: row.dossier.reviews,
+        checks: row.dossier.checks,
+        conditions: row.dossier.conditions,
+        merges: row.dossier.merges,
+        overrides: row.dossier.overrides,
+        overrulings: row.dossier.overrulings,
+        objections: row.dossier.objections,
+        decision: row.dossier.decision,
+    };
+    ListedDecision {
+        facts,
+        number: row.number,
+        landed: row.landed,
+        commits: row.commits,
+        problem: row.problem,
+        exceptions: row.exceptions,
+        certificate: row.certificate,
+    }
+}

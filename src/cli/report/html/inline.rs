@@ -1,0 +1,29 @@
+//! Text and links within a line.
+
+use std::collections::HashMap;
+
+use maud::{Markup, html};
+
+use crate::cli::report::document::{Cell, Link};
+use crate::id::EntryId;
+use crate::quote;
+
+/// The numbers of the decisions that the page lists.
+pub type Anchors = HashMap<EntryId, usize>;
+
+/// Shows untrusted text in one line. It cannot change the writing direction of the text beside it.
+pub fn said(text: &str) -> Markup {
+    html! { bdi { (quote::line(text)) } }
+}
+
+pub fn cell(cell: &Cell, anchors: &Anchors) -> Markup {
+    let address = match &cell.link {
+        Some(Link::Web(url)) => Some(url.clone()),
+        Some(Link::Decision(id)) => anchors.get(id).map(|number| format!("#d{number}")),
+        None => None,
+    };
+    match address {
+        Some(address) => html! { a href=(address) { (said(&cell.text)) } },
+        None => said(&cell.text),
+    }
+}
