@@ -3,10 +3,34 @@
 //! Comparing a proposal with its objects takes as long as its author wants it to. So the objects
 //! are looked at before the gate's lock is taken, and under the lock only these findings are used.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::kept::KeptFindings;
+use super::refusal::{Refusal, unreadable};
 use crate::id::EntryId;
+use crate::store::BindingError;
+
+/// Why a proposal does not count as matching its objects.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum CheckFailure {
+    /// Says what differs, or what is missing.
+    Differs(String),
+    /// The push needs more files merged than the gate allows. The proposal may match all the same.
+    OverBudget,
+    /// The server cannot read its own files, which is no fault of the proposal.
+    Unreadable(Refusal),
+}
+
+impl From<BindingError> for CheckFailure {
+    fn from(error: BindingError) -> Self {
+        match error {
+            BindingError::Objects(cause) if cause.is_about_storage() => {
+                Self::Unreadable(unreadable(cause))
+            }
+            error => Self::Differs(error.to_string()),
+        }
+    }
+}
 
 /// The finding for each proposal that was compared with its objects.
 ///
@@ -14,10 +38,7 @@ use crate::id::EntryId;
 /// changes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CheckedProposals {
-    findings: BTreeMap<EntryId, Result<(), String>>,
-    /// The proposals whose comparison failed while the push was over budget: it needed more files
-    /// merged than the gate allows for one push. Each also has an error in `findings`.
-    over_budget: BTreeSet<EntryId>,
+    findings: BTreeMap<EntryId, Result<(), CheckFailure>>,
     /// The findings about the commits that keep first versions.
     pub(super) kept: KeptFindings,
 }
@@ -25,22 +46,18 @@ pub struct CheckedProposals {
 impl CheckedProposals {
     /// Records the finding for a proposal: that it matches its objects, or what differs.
     pub fn record(&mut self, id: EntryId, finding: Result<(), String>) {
-        self.findings.insert(id, finding);
+        self.findings
+            .insert(id, finding.map_err(CheckFailure::Differs));
     }
 
-    /// Records that a proposal failed when the budget was exceeded. It may match all the same.
-    pub(super) fn record_over_budget(&mut self, id: EntryId) {
-        self.over_budget.insert(id);
+    pub(super) fn record_failure(&mut self, id: EntryId, failure: CheckFailure) {
+        self.findings.insert(id, Err(failure));
     }
 
-    pub(super) fn is_over_budget(&self, id: EntryId) -> bool {
-        self.over_budget.contains(&id)
-    }
-
-    /// Returns the first of these proposals that is known to differ from its objects, and how.
-    pub(super) fn mismatch(&self, ids: &[EntryId]) -> Option<(EntryId, &str)> {
+    /// Returns the first of these proposals whose comparison has failed, and how.
+    pub(super) fn mismatch(&self, ids: &[EntryId]) -> Option<(EntryId, &CheckFailure)> {
         ids.iter().find_map(|id| match self.findings.get(id) {
-            Some(Err(why)) => Some((*id, why.as_str())),
+            Some(Err(failure)) => Some((*id, failure)),
             Some(Ok(())) | None => None,
         })
     }
@@ -81,8 +98,8 @@ mod tests {
         let mut checked = CheckedProposals::default();
         checked.record(id(2), Err("the change digest differs".to_owned()));
         let ids = [id(1), id(2), id(3)];
-        let expected = (id(2), "the change digest differs");
-        assert_eq!(checked.mismatch(&ids), Some(expected));
+        let failure = CheckFailure::Differs("the change digest differs".to_owned());
+        assert_eq!(checked.mismatch(&ids), Some((id(2), &failure)));
         assert_eq!(checked.unchecked(&ids), [id(1)]);
     }
 }

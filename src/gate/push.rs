@@ -4,7 +4,7 @@
 
 use std::path::PathBuf;
 
-use super::checked_proposals::CheckedProposals;
+use super::checked_proposals::{CheckFailure, CheckedProposals};
 use super::commands::Push;
 use super::handover::{HandOver, Outcome};
 use super::judge::{Judgement, check_current, judge};
@@ -219,15 +219,14 @@ fn check_objects(
             return;
         }
         for id in proposals {
-            let finding = state.look_at_objects(id, &mut budget);
-            let is_mismatch = finding.is_err();
-            checked.record(id, finding);
-            if is_mismatch {
+            if let Err(mut failure) = state.look_at_objects(id, &mut budget) {
                 if budget.is_exceeded() {
-                    checked.record_over_budget(id);
+                    failure = CheckFailure::OverBudget;
                 }
+                checked.record_failure(id, failure);
                 break;
             }
+            checked.record(id, Ok(()));
         }
     }
 }

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::checked_proposals::CheckedProposals;
+use super::checked_proposals::{CheckFailure, CheckedProposals};
 use super::commands::PushedRef;
 use super::links::Links;
 use super::refusal::{Refusal, RefusalCode};
@@ -97,18 +97,23 @@ impl Scene<'_> {
     /// Refuses with the first of these proposals that is known to differ from its objects.
     pub(super) fn require_match(&self, ids: &[EntryId]) -> Result<(), Refusal> {
         const AGAIN: &str = "propose again from a complete clone";
-        let Some((proposal, why)) = self.checked.mismatch(ids) else {
+        let Some((proposal, failure)) = self.checked.mismatch(ids) else {
             return Ok(());
         };
-        if self.checked.is_over_budget(proposal) {
-            let reason = format!(
-                "with proposal {}, the push needs more files merged than are judged at once",
-                proposal.short()
-            );
-            let help =
-                format!("push less at once, or ask the server's operator to raise {MAX_PUSH_KEY}");
-            return Err(Refusal::new(RefusalCode::TooMuch, reason, help));
-        }
+        let why = match failure {
+            CheckFailure::Differs(why) => why,
+            CheckFailure::Unreadable(refusal) => return Err(refusal.clone()),
+            CheckFailure::OverBudget => {
+                let reason = format!(
+                    "with proposal {}, the push needs more files merged than are judged at once",
+                    proposal.short()
+                );
+                let help = format!(
+                    "push less at once, or ask the server's operator to raise {MAX_PUSH_KEY}"
+                );
+                return Err(Refusal::new(RefusalCode::TooMuch, reason, help));
+            }
+        };
         let reason = format!(
             "proposal {} does not match its objects: {why}",
             proposal.short()

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZero;
 use std::str::FromStr;
 
-use super::checked_proposals::CheckedProposals;
+use super::checked_proposals::{CheckFailure, CheckedProposals};
 use super::commands::{Push, PushedRef};
 use super::handover::{Moves, Outcome};
 use super::kept::{self, KeptFindings};
@@ -25,8 +25,8 @@ use crate::id::EntryId;
 use crate::ledger::{EntryIndex, LaneRef, LedgerRefs, RefProposal};
 use crate::repo::{CheckedOut, ObjectKind, Objects, Repo, RepoError, Target};
 use crate::store::{
-    Budget, KeptChain, LaneProblem, LoadError, Loaded, Refreshed, Trust, charter_in_force,
-    check_binding_within, keeper_of, load_from_genesis, load_from_tips,
+    BindingError, Budget, KeptChain, LaneProblem, LoadError, Loaded, Refreshed, Trust,
+    charter_in_force, check_binding_within, keeper_of, load_from_genesis, load_from_tips,
 };
 
 /// The most bytes of new entries in one push if no setting says otherwise: more than a hundred
@@ -221,23 +221,30 @@ impl<'a> ServerState<'a> {
     /// branch gets no commit: Git holds nothing else in a branch.
     ///
     /// Takes as long as the proposal's author wants it to, so no caller may hold the lock.
-    pub(super) fn look_at_objects(&self, id: EntryId, budget: &mut Budget) -> Result<(), String> {
+    pub(super) fn look_at_objects(
+        &self,
+        id: EntryId,
+        budget: &mut Budget,
+    ) -> Result<(), CheckFailure> {
         let loaded = &self.entries.loaded;
         let (tally, objects) = (&loaded.tally, loaded.objects());
         let Some(RefProposal { name, to, .. }) = tally.ref_change(id) else {
-            return Err("it is not a valid proposal about a ref".to_owned());
+            let why = "it is not a valid proposal about a ref";
+            return Err(CheckFailure::Differs(why.to_owned()));
         };
         fault::point("gate.objects");
-        check_binding_within(tally, objects, id, budget).map_err(|error| error.to_string())?;
+        check_binding_within(tally, objects, id, budget)?;
         if !name.as_str().starts_with("refs/heads/") {
             return Ok(());
         }
         let Some(to) = *to else {
             return Ok(());
         };
-        match objects.read_header(to).map_err(|error| error.to_string())? {
+        match objects.read_header(to).map_err(BindingError::Objects)? {
             Some((ObjectKind::Commit, _)) => Ok(()),
-            _ => Err(format!("{name} is a branch, and {to} is not a commit")),
+            _ => Err(CheckFailure::Differs(format!(
+                "{name} is a branch, and {to} is not a commit"
+            ))),
         }
     }
 

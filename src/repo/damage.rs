@@ -14,10 +14,12 @@ use std::time::{Duration, Instant};
 use flate2::read::ZlibDecoder;
 use walkdir::WalkDir;
 
+use super::object_store::ObjectStore;
 use crate::id::Oid;
 use crate::quote::{self, shell_path};
 
-/// How long a search reads loose objects. It begins with the newest, which a crash hits.
+/// How long a search reads the loose objects of one store. It begins with the newest, which a
+/// crash hits.
 const SEARCH_TIME: Duration = Duration::from_millis(500);
 
 /// How many bytes of one loose object a search inflates.
@@ -36,7 +38,7 @@ pub(crate) struct Damage {
 }
 
 impl Damage {
-    /// Returns the first damaged file in a git directory.
+    /// Returns the first damaged file in a git directory, or among the objects that it borrows.
     pub fn find(git_dir: &Path) -> Option<Self> {
         Self::in_single_files(git_dir)
             .or_else(|| Self::in_refs(git_dir))
@@ -113,9 +115,16 @@ impl Damage {
         cut.map(Self::needing_backup)
     }
 
-    /// Compares each pack with its index, which repeats the pack's checksum before its own.
     pub(super) fn in_packs(git_dir: &Path) -> Option<Self> {
-        let files = fs::read_dir(git_dir.join("objects/pack")).ok()?.flatten();
+        ObjectStore::all_of(git_dir)
+            .iter()
+            .find_map(Self::in_packs_of)
+    }
+
+    /// Compares each pack with its index, which repeats the pack's checksum before its own.
+    fn in_packs_of(store: &ObjectStore) -> Option<Self> {
+        let git_dir = &store.git_dir;
+        let files = fs::read_dir(store.directory.join("pack")).ok()?.flatten();
         let index = files.map(|it| it.path()).find(|path| {
             path.extension().is_some_and(|it| it == "idx")
                 && matches!(fits_its_pack(path), Ok(false))
@@ -136,7 +145,13 @@ impl Damage {
     }
 
     fn in_loose_objects(git_dir: &Path) -> Option<Self> {
-        let mut files = Vec::from_iter(loose_objects(git_dir));
+        ObjectStore::all_of(git_dir)
+            .iter()
+            .find_map(Self::in_loose_objects_of)
+    }
+
+    fn in_loose_objects_of(store: &ObjectStore) -> Option<Self> {
+        let mut files = Vec::from_iter(store.loose_objects());
         // Git writes new objects to other names first.
         files.retain(|it| {
             it.file_name()
@@ -147,15 +162,17 @@ impl Damage {
         files.sort_by_cached_key(|it| Reverse(it.metadata().and_then(|it| it.modified()).ok()));
         let started = Instant::now();
         let mut in_time = files.iter().take_while(|_| started.elapsed() < SEARCH_TIME);
-        in_time.find_map(|file| Self::of_loose(git_dir, file.path(), MOST_INFLATED))
+        in_time.find_map(|file| Self::of_loose(&store.git_dir, file.path(), MOST_INFLATED))
     }
 
     /// Returns the damage that keeps an object from being read.
     pub(super) fn of_object(git_dir: &Path, oid: Oid) -> Option<Self> {
         let id = oid.to_string();
         let (directory, name) = id.split_at(2);
-        let file = git_dir.join(format!("objects/{directory}/{name}"));
-        Self::of_loose(git_dir, file, u64::MAX).or_else(|| Self::in_packs(git_dir))
+        ObjectStore::all_of(git_dir).iter().find_map(|store| {
+            let file = store.directory.join(directory).join(name);
+            Self::of_loose(&store.git_dir, file, u64::MAX).or_else(|| Self::in_packs_of(store))
+        })
     }
 
     fn of_loose(git_dir: &Path, file: PathBuf, most_bytes: u64) -> Option<Self> {
@@ -182,12 +199,6 @@ impl Damage {
         let cure = "restore that file from a backup, or clone the repository again".to_owned();
         Self { file, cure }
     }
-}
-
-pub(super) fn loose_objects(git_dir: &Path) -> impl Iterator<Item = fs::DirEntry> {
-    // Most of the 256 directories do not exist, and a file may be packed meanwhile.
-    let directories = (0..=u8::MAX).map(|byte| git_dir.join(format!("objects/{byte:02x}")));
-    directories.flat_map(fs::read_dir).flatten().flatten()
 }
 
 fn is_id(bytes: &[u8]) -> bool {

@@ -208,6 +208,12 @@ impl RepoError {
         matches!(self, Self::Malformed { .. } | Self::TooLarge { .. })
     }
 
+    /// Returns whether this repository's files have failed. That says nothing about the object or
+    /// the proposal that was read.
+    pub(crate) fn is_about_storage(&self) -> bool {
+        matches!(self, Self::Database { .. } | Self::Io { .. })
+    }
+
     /// Returns the object that is missing or damaged. Returns `None` for any other error.
     pub(crate) fn unreadable_object(&self) -> Option<Oid> {
         match self {

@@ -17,6 +17,7 @@ mod error;
 mod hook_repository;
 mod hosting;
 mod left_locks;
+mod object_store;
 pub mod objects;
 mod process;
 pub mod refs;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use tempfile::TempDir;
 
+use super::damage::Damage;
 use super::discover::{self, Found};
 use super::error::RepoError;
 use super::process::environment::Environment;
@@ -285,7 +286,12 @@ impl Repo {
             .output()?;
         match output.status.code() {
             Some(0) => Ok(Some(parse_oid("rev-parse", output.stdout.trim_ascii())?)),
-            Some(1 | 128) => Ok(None),
+            Some(1 | 128) if output.stderr.is_empty() => Ok(None),
+            // Git has the same statuses for an unknown name and for an object that it cannot read.
+            Some(1 | 128) => match Damage::find(self.git_dir()) {
+                Some(damage) => Err(damage.into()),
+                None => Ok(None),
+            },
             _ => Err(git::failed("rev-parse", &output).into()),
         }
     }

@@ -178,7 +178,7 @@ fn plan(participant: &Participant, proposal: Option<&str>) -> Result<Landings> {
     // A landing is refused if its commits differ from what was decided.
     let loaded = &participant.session().loaded;
     for &id in found.moving.iter().flat_map(|landing| &landing.decisions) {
-        check_binding(&loaded.tally, loaded.objects(), id).map_err(|it| cannot_check(id, &it))?;
+        check_binding(&loaded.tally, loaded.objects(), id).map_err(|it| cannot_check(id, it))?;
     }
     Ok(found)
 }
@@ -320,11 +320,12 @@ fn landing(
     })
 }
 
-fn cannot_check(decision: EntryId, error: &BindingError) -> Error {
+fn cannot_check(decision: EntryId, error: BindingError) -> Error {
     let message = format!("Decision {} cannot land: {error}.", decision.short());
     match error {
-        BindingError::Objects(_) => Error::new(Code::Incomplete, message)
-            .with_obstacle(obstacle_behind(error))
+        BindingError::Objects(cause) if cause.is_about_storage() => cause.into(),
+        BindingError::Objects(cause) => Error::new(Code::Incomplete, message)
+            .with_obstacle(obstacle_behind(&cause))
             .next(NextStep::SyncAndFetch),
         BindingError::Differs(_) => Error::new(Code::FalseProposal, message).next(NextStep::Verify),
     }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::repo::damage::loose_objects;
+use crate::repo::object_store::ObjectStore;
 use crate::repo::{Repo, RepoError};
 
 impl Repo {
@@ -18,7 +18,7 @@ impl Repo {
     /// A geometric repack keeps every object, also one that no ref reaches, and locks no ref. It
     /// rewrites only the small packs. So pushes and fetches go on beside it.
     pub(crate) fn pack_objects_of(&self, git_dir: &Path, most: usize) -> Result<(), RepoError> {
-        if loose_objects(git_dir).count() <= most {
+        if ObjectStore::own(git_dir).loose_objects().count() <= most {
             return Ok(());
         }
         self.git_in(git_dir, "repack")
