@@ -1,11 +1,13 @@
 //! The landing step of a tick.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-use crate::client::Outcome;
 use crate::client::changes::land::land;
 use crate::client::error::{Error, Result};
 use crate::client::session::participant::Participant;
+use crate::client::{Code, Outcome};
+use crate::gate::RefusalCode;
 use crate::id::EntryId;
 use crate::ledger::LaneRef;
 use crate::store::{
@@ -14,6 +16,9 @@ use crate::store::{
 
 /// The most proposal refs that one push deletes.
 const MAX_DELETIONS: usize = 100;
+
+/// For how long a live lock or a race can explain that landings fail.
+const PASSING_TROUBLE: Duration = Duration::from_secs(5);
 
 /// Lands decisions without anybody beside it.
 #[derive(Default)]
@@ -74,6 +79,18 @@ impl Lander {
             self.keeps_proposals = matches!(outcome, Ok(PushOutcome::Refused { .. }));
         }
     }
+}
+
+/// Returns whether landings that have failed for so long need a repair, because of a stale lock or
+/// a damaged file. An outage ends by itself, and another account may land what this one may not.
+pub(super) fn needs_repair(error: &Error, failing_for: Duration) -> bool {
+    let is_about_files = match error.code {
+        Code::Busy | Code::Locked | Code::Git | Code::Io => true,
+        // The message quotes the gate.
+        Code::Refused => error.message.contains(RefusalCode::Unavailable.code()),
+        _ => false,
+    };
+    is_about_files && failing_for >= PASSING_TROUBLE
 }
 
 /// Whether a lander deletes the ref of a proposal. `kept` are the first versions that the remote's

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::events::Event;
 use super::jobs::{CheckNews, Checker};
-use super::landing::Lander;
+use super::landing::{Lander, needs_repair};
 use super::subscription::Subscription;
 use super::tick::{Node, Tick, Ticker};
 use crate::backoff::time_between;
@@ -121,6 +121,8 @@ pub(crate) struct AfterTick<'s, 'a> {
     pub outage: Option<Outage>,
     /// Why the last landing failed.
     pub not_landed: Option<String>,
+    /// Whether the tick's failure is that of a landing, and waiting will not cure it.
+    pub landing_needs_repair: bool,
     /// Whether the time is over. Then the command must stop.
     pub is_last: bool,
 }
@@ -294,6 +296,12 @@ impl<'a> CloneNode<'a> {
     }
 
     fn step(&mut self, ticker: &Ticker, tick: Tick, is_last: bool) -> AfterTick<'_, 'a> {
+        let landing_needs_repair = match (&tick.failure, &ticker.landing) {
+            (Some(error), Some(landing)) if ticker.outage.is_none() => {
+                needs_repair(error, time_between(landing.since, self.context.clock.now()))
+            }
+            _ => false,
+        };
         AfterTick {
             member: self,
             tick,
@@ -302,6 +310,7 @@ impl<'a> CloneNode<'a> {
                 reason: outage.message.clone(),
             }),
             not_landed: ticker.landing.as_ref().map(|it| it.message.clone()),
+            landing_needs_repair,
             is_last,
         }
     }

@@ -14,7 +14,7 @@ use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::progress::{Progress, Stage};
 use crate::client::changes::propose::{Propose, ProposeOptions, propose_with};
 use crate::client::changes::retry::ask_for_retry;
-use crate::client::changes::status::open_changes;
+use crate::client::changes::status::{Blocker, open_changes};
 use crate::client::changes::test_result::KnownEntries;
 use crate::client::session::Session;
 use crate::client::session::author::{Author, with_proposer};
@@ -72,7 +72,8 @@ pub(crate) struct Awaited {
 /// After the landing, a clean branch without newer commits moves to
 /// the landed commit.
 ///
-/// `report` also gets the reason why the last landing has failed.
+/// `report` also gets the reason why the last landing has failed. The wait fails if the change
+/// cannot land until somebody repairs a repository.
 pub(crate) fn propose_and_wait(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
@@ -277,6 +278,14 @@ fn follow(
             || progress.waits_for_other_agent()
             || lacks_merge;
         if goes_on && !step.is_last {
+            if step.landing_needs_repair
+                && progress.proposal.status.blocker == Some(Blocker::Landing)
+                && let Some(mut error) = step.tick.failure
+            {
+                let change = progress.proposal.change_id.short();
+                error.message = format!("{change} is decided, but cannot land: {}", error.message);
+                return Err(error);
+            }
             let is_ending = report(&progress, step.not_landed.as_deref()).is_break();
             if !(is_ending && was_ending) {
                 was_ending = is_ending;
