@@ -16,9 +16,10 @@ use crate::gate::is_protected;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::{EntryId, Oid};
 use crate::install::{
-    ForeignHooks, JJ_RUNS_NO_HOOKS, is_installed, is_used_by_jj, lacking_refspecs, why_not_run,
+    ForeignHooks, JJ_RUNS_NO_HOOKS, is_installed, is_used_by_jj, lacking_refspecs,
+    unhooked_worktree, why_not_run,
 };
-use crate::quote::shell_word;
+use crate::quote::{shell_path, shell_word};
 use crate::repo::{RefEdit, RefError, Repo, RepoError, TransportError};
 use crate::store::{Loaded, find_ledgers, load_with_incoming};
 
@@ -87,11 +88,30 @@ fn examine_installation(repo: &Repo, findings: &mut Findings) {
                 missing: "no hooks are installed in this clone (you need none if you only audit)",
             };
             findings.need(check, here, wording, INSTALL);
+            report_other_worktrees(repo, findings);
         }
         Ok((_, Some(why))) => {
             findings.missing(check, &format!("the hooks do not run: {why}"), INSTALL)
         }
         Err(error) => findings.not_tested(check, &error.to_string(), INSTALL),
+    }
+}
+
+/// Reports a working tree that runs other hooks. The attempts test only the present one.
+fn report_other_worktrees(repo: &Repo, findings: &mut Findings) {
+    let check = "worktree-hooks";
+    match unhooked_worktree(repo) {
+        Ok(None) => {}
+        Ok(Some(worktree)) => {
+            let found = format!("the hooks do not run in another working tree: {worktree}");
+            let mend = format!(
+                "remove that setting; to find its file: git --git-dir={} config --show-origin \
+                 core.hooksPath",
+                shell_path(&worktree.git_dir)
+            );
+            findings.missing(check, &found, &mend);
+        }
+        Err(error) => findings.not_read(check, Weight::Needed, error),
     }
 }
 

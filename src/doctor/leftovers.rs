@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::findings::{Findings, Weight, Wording};
+use super::findings::{Findings, Status, Weight, Wording};
 use crate::quote::shell_path;
 use crate::repo::{Damage, Repo, RepoError, git_processes_in, list_directory, locks_in};
 use crate::wording::{duration, with_commas};
@@ -18,6 +18,9 @@ const LONGER_THAN_A_PUSH: Duration = Duration::from_secs(3600);
 
 /// The age at which no push uses our own files any more.
 const ABANDONED: Duration = Duration::from_secs(60);
+
+const DAMAGE: &str = "damage";
+const LEFT_LOCKS: &str = "left-locks";
 
 /// A file or directory that was left, and how old it is.
 struct Leftover {
@@ -40,8 +43,17 @@ impl Leftover {
 /// Reports a file that is cut off. Adds nothing otherwise, because the search is not complete.
 pub(super) fn report_damage(repo: &Repo, findings: &mut Findings) {
     if let Some(damage) = Damage::find(repo.git_dir()) {
-        findings.missing("damage", &damage.to_string(), &damage.cure);
+        findings.missing(DAMAGE, &damage.to_string(), &damage.cure);
     }
+}
+
+/// Returns the cure for the first damaged file or stale lock that was reported.
+pub(super) fn pending_repair(findings: &Findings) -> Option<String> {
+    findings
+        .0
+        .iter()
+        .find(|it| matches!(it.check, DAMAGE | LEFT_LOCKS) && it.status == Status::Missing)
+        .map(|it| it.mend.clone())
 }
 
 /// Reports old locks in a clone. Other worktrees may hold younger ones.
@@ -54,7 +66,7 @@ pub(super) fn report_old_locks(repo: &Repo, findings: &mut Findings) -> Result<(
                 duration(lock.age.as_secs())
             );
             let mend = format!("if no git command is running: {}", removal(&[lock.path]));
-            findings.missing("left-locks", &found, &mend);
+            findings.missing(LEFT_LOCKS, &found, &mend);
         }
     }
     Ok(())
@@ -85,7 +97,7 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
         missing: "lock files hold up pushes",
     };
     report(
-        "left-locks",
+        LEFT_LOCKS,
         Weight::Needed,
         locks_in(git_dir).map(|locks| locks.into_iter().map(Leftover::at).collect()),
         git_processes.as_deref(),

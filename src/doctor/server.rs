@@ -2,7 +2,7 @@
 
 use super::attempt::{Attempt, RECEIVE_PACK, TestPush};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
-use super::leftovers::examine_leftovers;
+use super::leftovers::{examine_leftovers, pending_repair};
 use super::names::examine_names;
 use super::settings::{
     examine_permissions, examine_receiving, examine_repository, report_silenced,
@@ -215,7 +215,11 @@ fn examine_ledger(
             atomic: false,
         },
     };
-    if single.is_none() || lone.is_some() {
+    if let Some(repair) = pending_repair(findings) {
+        // Each attempt would wait for the same file, and might not be able to remove its refs.
+        let why = "no push was tried, because the repository needs this repair first";
+        findings.not_tested("protected-move", why, &repair);
+    } else if single.is_none() || lone.is_some() {
         tests.try_all(single, findings)?;
     }
     examine_names(charter, &tests.refs, None, Weight::Needed, findings);

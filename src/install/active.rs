@@ -1,9 +1,9 @@
 //! Whether Git still runs the hooks that were installed in a clone.
 //!
-//! Reads settings and files, and starts no process beyond the one that reads settings, which every
+//! For this working tree, that takes no process beyond the one that reads settings, which every
 //! command starts anyway.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::block::INCLUDED;
 use super::error::InstallError;
@@ -50,6 +50,36 @@ pub fn why_not_run(repo: &Repo) -> Result<Option<String>, InstallError> {
         Manner::Folder => directory_fault(repo, &layout),
     }?;
     Ok(fault.or_else(|| program_fault(manner, &layout)))
+}
+
+/// A working tree whose `core.hooksPath` leads away from our hooks.
+#[derive(Debug, thiserror::Error)]
+#[error("core.hooksPath is {} for {}", .hooks.display(), .git_dir.display())]
+pub(crate) struct UnhookedWorktree {
+    pub git_dir: PathBuf,
+    hooks: PathBuf,
+}
+
+/// Returns the first working tree in which Git does not find the installed hooks. Starts a process
+/// for each working tree.
+pub(crate) fn unhooked_worktree(repo: &Repo) -> Result<Option<UnhookedWorktree>, InstallError> {
+    let manner = match repo.config(MANNER_KEY)?.as_deref().and_then(Manner::named) {
+        None | Some(Manner::Config) => return Ok(None),
+        Some(manner) => manner,
+    };
+    let layout = InstallLayout::of(repo)?;
+    for (git_dir, configured) in repo.hooks_path_in_worktrees()? {
+        let is_right = match (manner, &configured) {
+            (Manner::Folder, path) => *path == Some(layout.hooks()),
+            (_, None) => true,
+            (_, Some(path)) => layout.is_own_hooks(path),
+        };
+        if !is_right {
+            let hooks = configured.unwrap_or_else(|| layout.own_hooks());
+            return Ok(Some(UnhookedWorktree { git_dir, hooks }));
+        }
+    }
+    Ok(None)
 }
 
 /// Reports a missing program. Without it, the hooks refuse to move protected refs at all.

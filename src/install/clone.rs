@@ -432,22 +432,9 @@ fn check_hooks_run(plan: &ClonePlan<'_>) -> Result<(), InstallError> {
                 return Err(InstallError::NotRun(format!("hook.{name} is disabled")));
             }
         }
-        return Ok(());
     }
-    for (git_dir, configured) in plan.repo.hooks_path_in_worktrees()? {
-        let is_right = match (plan.manner, &configured) {
-            (Manner::Folder, path) => *path == Some(plan.layout.hooks()),
-            (_, None) => true,
-            (_, Some(path)) => plan.layout.is_own_hooks(path),
-        };
-        if !is_right {
-            let path = configured.unwrap_or_else(|| plan.layout.own_hooks());
-            return Err(InstallError::NotRun(format!(
-                "core.hooksPath is {} for {}",
-                path.display(),
-                git_dir.display()
-            )));
-        }
+    match active::unhooked_worktree(plan.repo)? {
+        Some(worktree) => Err(InstallError::NotRun(worktree.to_string())),
+        None => Ok(()),
     }
-    Ok(())
 }

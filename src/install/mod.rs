@@ -21,7 +21,7 @@ mod single_hook;
 mod uninstall;
 mod upgrade;
 
-pub(crate) use active::{JJ_RUNS_NO_HOOKS, is_used_by_jj};
+pub(crate) use active::{JJ_RUNS_NO_HOOKS, is_used_by_jj, unhooked_worktree};
 pub use active::{is_installed, why_not_run};
 pub use clone::{CloneOptions, InstalledClone, install_clone};
 pub use error::InstallError;

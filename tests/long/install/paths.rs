@@ -123,3 +123,28 @@ fn linked_worktrees_are_gated_too() {
         }
     }
 }
+
+#[test]
+fn the_doctor_finds_the_hooks_path_of_another_worktree() {
+    for bench in Bench::all() {
+        bench.git(&["worktree", "add", "-q", "../linked"]);
+        bench.git(&["config", "extensions.worktreeConfig", "true"]);
+        bench.install();
+        bench.ok(&["doctor"]);
+        bench.git(&[
+            "-C",
+            "../linked",
+            "config",
+            "--worktree",
+            "core.hooksPath",
+            ".own",
+        ]);
+        if bench.has_config_hooks {
+            bench.ok(&["doctor"]);
+        } else {
+            let found = bench.no(7, "NOT_SOUND", &["doctor"]).to_string();
+            assert!(found.contains("core.hooksPath is .own for"), "{found}");
+            assert!(found.contains("worktrees/linked"), "{found}");
+        }
+    }
+}
