@@ -3,7 +3,8 @@
 
 use std::path::{Path, PathBuf};
 
-use testutils::world::{Run, Seat, Team};
+use testutils::formats::Formats;
+use testutils::world::{Run, Seat, Team, World, id};
 
 use super::{Case, Harm, one_of_each_kind, try_cases};
 
@@ -61,17 +62,15 @@ impl Scene {
         let mut files = one_of_each_kind(git_dir);
         files.retain(|it| !it.starts_with(git_dir.join("logs/refs")));
         for id in self.team.world.git(git_dir, &names).lines() {
-            files.push(git_dir.join(format!("objects/{}/{}", &id[..2], &id[2..])));
+            files.push(loose_object(git_dir, id));
         }
         files
     }
 
     /// Runs a command in Alice's clone. `git` may have options.
     fn run(&self, git: &str, command: &str) -> Run {
-        // `doctor` makes many pushes, which a busy machine slows down.
-        let seconds = if command == "doctor" { 30 } else { 10 };
         self.alice
-            .sh(&format!("timeout -k 1 {seconds} {git} quorum {command}"))
+            .sh(&format!("timeout -k 1 10 {git} quorum {command}"))
     }
 
     fn answers(&self, git: &str) -> [String; 4] {
@@ -120,6 +119,10 @@ impl Scene {
         }
         Ok(())
     }
+}
+
+fn loose_object(git_dir: &Path, id: &str) -> PathBuf {
+    git_dir.join(format!("objects/{}/{}", &id[..2], &id[2..]))
 }
 
 /// Judges a command that has not given the right answer.
@@ -204,4 +207,115 @@ fn a_server_that_has_lost_the_end_of_its_settings_refuses_an_undecided_ref_besid
     let run = alice.sh("git push origin HEAD:main HEAD:refs/heads/side");
     assert!(run.err.contains("receive.procReceiveRefs"), "{run:?}");
     assert_ne!(team.world.git(&team.server, &["rev-parse", "main"]), commit);
+}
+
+fn cut_off(file: PathBuf) -> Case {
+    let case = Case {
+        file,
+        harm: Harm::Cut(50),
+    };
+    case.apply();
+    case
+}
+
+/// Leaves a stale lock for a file of the server.
+fn lock(team: &Team, name: &str) {
+    let case = Case {
+        file: team.server.join(name),
+        harm: Harm::Lock,
+    };
+    case.apply();
+}
+
+/// Returns a team with a gate, and with refs in files. Alice's branch is decided and has not landed.
+fn before_a_landing() -> Team {
+    let world = World::in_formats(Formats::chosen().with_files());
+    let team = Team::within(world, &["alice", "bob"], 2);
+    let alice = &team.seats[0];
+    alice.git(&["switch", "-qc", "work"]);
+    alice.commit("mine", "mine");
+    let change = id(&alice.ok(&["propose", "-m", "Mine"]));
+    team.seats[1].approve(&change);
+    team.settle(&change);
+    alice.works("git --git-dir=../server.git quorum install --server");
+    team
+}
+
+#[test]
+fn a_stale_lock_on_the_server_ends_the_wait_for_a_landing() {
+    let team = before_a_landing();
+    let alice = &team.seats[0];
+    lock(&team, "refs/heads/main");
+    let failure = alice.no(4, "BUSY", &["propose", "--wait"]).to_string();
+    assert!(failure.contains("is decided, but cannot land"), "{failure}");
+    assert!(failure.contains("main.lock"), "{failure}");
+    alice.works("rm ../server.git/refs/heads/main.lock && git quorum propose --wait");
+}
+
+#[test]
+fn a_damaged_tree_on_the_server_ends_the_wait_and_is_not_blamed_on_the_proposal() {
+    let team = before_a_landing();
+    let alice = &team.seats[0];
+    let tree = alice.git(&["rev-parse", "HEAD^{tree}"]);
+    let case = cut_off(loose_object(&team.server, &tree));
+    let failure = alice.no(6, "REFUSED", &["propose", "--wait"]).to_string();
+    assert!(failure.contains("GATE_UNAVAILABLE"), "{failure}");
+    assert!(failure.contains(case.name()), "{failure}");
+}
+
+#[test]
+fn the_doctor_tries_no_push_behind_a_stale_lock_and_so_leaves_no_ref() {
+    let team = before_a_landing();
+    let server = team.seats[0].at(team.server.clone());
+    let refs = server.works("git --git-dir=. pack-refs --all && git --git-dir=. show-ref");
+    lock(&team, "packed-refs");
+    let run = server.sh("git --git-dir=. quorum doctor");
+    assert!(run.out.contains("packed-refs.lock"), "{run:?}");
+    assert!(run.out.contains("no push was tried"), "{run:?}");
+    assert_eq!(server.works("git --git-dir=. show-ref"), refs);
+}
+
+#[test]
+fn a_cut_off_commit_is_not_taken_for_an_unknown_name() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    let commit = alice.commit("mine", "mine");
+    let case = cut_off(loose_object(&alice.dir.join(".git"), &commit));
+    for args in [["propose", "--wait"], ["propose", "-mMine"]] {
+        let failure = alice.no(1, "IO", &args);
+        assert!(
+            failure["message"].to_string().contains(case.name()),
+            "{failure}"
+        );
+    }
+}
+
+#[test]
+fn damage_in_a_borrowed_store_is_named_and_cured() {
+    let scene = Scene::new();
+    // Alice borrows all objects through a second store, which also borrows from her.
+    scene.top.works(
+        "cp -a alice/.git lender.git && rm -rf alice/.git/objects/?? alice/.git/objects/pack/* &&
+         mkdir -p between/info && echo \"$PWD/between\" >alice/.git/objects/info/alternates &&
+         printf '../lender.git/objects\\n../alice/.git/objects\\n' >between/info/alternates",
+    );
+    let lender = scene.team.world.path("lender.git");
+    let tree = scene.alice.git(&["rev-parse", "main^{tree}"]);
+    let mut files = vec![loose_object(&lender, &tree)];
+    files.extend(one_of_each_kind(&lender.join("objects/pack")));
+    files.retain(|file| {
+        file.extension()
+            .is_none_or(|it| it == "pack" || it == "idx")
+    });
+    scene.top.works("cp -a lender.git intact");
+    for file in files {
+        scene
+            .top
+            .works("rm -rf lender.git && cp -a intact/lender.git .");
+        let case = cut_off(file);
+        check_error("doctor", &scene.run("git", "doctor"), &case).unwrap();
+        scene
+            .check_cure("git", "../intact/alice/.git", &case)
+            .unwrap();
+    }
 }

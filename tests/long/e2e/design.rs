@@ -95,6 +95,39 @@ fn of_members_with_different_keys_that_decide_at_once_at_most_one_succeeds() {
     );
 }
 
+#[test]
+fn the_second_attempt_of_an_agent_survives_a_race_unless_it_is_for_the_same_topic() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    let key = format!("{}.pub", team.world.key("agent").display());
+    let charter = id(&alice.ok(&["charter", "add-member", "agent", &key, "--no-vote"]));
+    team.seats[1].approve(&charter);
+    team.settle(&charter);
+    let agent = team.world.seat("agent", team.server.to_str().unwrap());
+    agent.join("agent");
+    // The agent signs its second attempt, and Alice decides before that reaches the server.
+    let race = |topic: &str, rival_topic: &str| {
+        let decide = ["decide", topic, "Mine"];
+        alice.ok(&["decide"]);
+        alice.ok(&["decide", &format!("before-{topic}"), "Hers"]);
+        agent.no(4, "REF_MOVED", &decide);
+        agent.git(&["config", "remote.origin.pushurl", "missing.git"]);
+        assert_ne!(agent.run(&decide).code, 0);
+        agent.git(&["config", "--unset", "remote.origin.pushurl"]);
+        id(&alice.ok(&["decide", rival_topic, "Hers"])["decision"])
+    };
+
+    let rival = race("storage", "routes");
+    let recorded = agent.ok(&["decide", "storage", "Mine"]);
+    assert_eq!(recorded["existing"], true);
+    assert_eq!(recorded["decision"]["state"], "pending");
+    assert_eq!(id(&recorded["also_arrived"]["shown"][0]), rival);
+
+    race("cache", "cache");
+    let refused = agent.no(4, "REF_MOVED", &["decide", "cache", "Mine"]);
+    assert_eq!(refused["data"]["topic_is_taken"], true);
+}
+
 /// Returns a ledger with so many design decisions of 550 bytes in force. Like the author of a
 /// panel, its member `a` has no vote.
 fn ledger_with(count: usize) -> Lab {

@@ -2,7 +2,7 @@
 
 use git_quorum_forge::{CheckState, RequestState};
 use testutils::fixtures::requests::host::Host;
-use testutils::fixtures::requests::hosted::Hosted;
+use testutils::fixtures::requests::hosted::{Hosted, STATUS};
 use testutils::fixtures::requests::posts::EXPECT_CI;
 use testutils::fixtures::requests::reviews::{reject_revise_clear_merge_and_verify, runs};
 
@@ -291,4 +291,23 @@ fn a_test_that_a_request_skips_after_red_ci_is_shown_to_reviewers_and_auditors()
             "{text}"
         );
     }
+}
+
+#[test]
+fn the_panel_does_not_let_the_forge_merge_what_git_reports_as_a_conflict() {
+    let hosted = Hosted::unstarted();
+    let project = &hosted.project;
+    project.commit(&hosted.ann, "main", ".gitattributes", "table -merge\n");
+    project.commit(&hosted.ann, "main", "table", "1\n2\n3\n4\n5\n");
+    hosted.instruct_agents();
+    project.protect("main", &[STATUS]);
+    hosted.start(&[EXPECT_CI, "--auto-merge=bot/*"]);
+    hosted.hurry("");
+    let (first, first_head) = hosted.request("bot/first", "table", "one\n2\n3\n4\n5\n");
+    let (second, second_head) = hosted.request("bot/second", "table", "1\n2\n3\n4\nfive\n");
+    hosted.ci(&first_head, "success");
+    hosted.wait_for_merge(first);
+    hosted.ci(&second_head, "success");
+    hosted.wait_for_summary(second, "reports a conflict with main in `table`");
+    assert!(hosted.is_open(second));
 }
