@@ -18,10 +18,13 @@ pub(crate) struct Weakening {
 
 /// Compares a proposed charter with the one that it follows. Empty for any other proposal.
 pub(crate) fn weakenings(tally: &Tally, proposal: EntryId) -> Vec<Weakening> {
-    let Some((before, after)) = base_and_proposed(tally, proposal) else {
-        return Vec::new();
-    };
-    let (old_rules, new_rules) = (before.rules(), after.rules());
+    base_and_proposed(tally, proposal)
+        .map_or(Vec::new(), |(before, after)| weaker_rules(before, after))
+}
+
+fn weaker_rules(before: &Charter, after: &Charter) -> Vec<Weakening> {
+    let old_rules = before.rules();
+    let new_rules = after.rules();
     let mut found = Vec::new();
     for (kind, old_list, new_list) in [
         (
@@ -66,9 +69,11 @@ pub(crate) fn takes_override_from(tally: &Tally, proposal: EntryId, member: &Mem
 
 /// Returns whether a proposed charter gives a member `override`, or ends objections.
 pub(crate) fn weakens_policy(tally: &Tally, proposal: EntryId) -> bool {
-    let Some((before, after)) = base_and_proposed(tally, proposal) else {
-        return false;
-    };
+    base_and_proposed(tally, proposal)
+        .is_some_and(|(before, after)| has_weaker_policy(before, after))
+}
+
+fn has_weaker_policy(before: &Charter, after: &Charter) -> bool {
     let mut names = after.members().iter().map(|member| &member.name);
     names.any(|name| after.may_override(name) && !before.may_override(name))
         || (before.policy().objections && !after.policy().objections)
@@ -129,6 +134,23 @@ pub(crate) fn weaker_points(tally: &Tally, proposal: EntryId) -> Vec<String> {
     let Some((before, after)) = base_and_proposed(tally, proposal) else {
         return Vec::new();
     };
+    let mut points = weaker_points_between(before, after);
+    let strangers = Vec::from_iter(
+        after
+            .voters()
+            .filter(|it| before.voters().all(|old| old.key != it.key)),
+    );
+    if strangers.len() >= after.threshold().q {
+        points.push(format!(
+            "new voters or keys are a quorum by themselves: {}",
+            with_and(strangers.iter().map(|it| &it.name))
+        ));
+    }
+    points
+}
+
+/// The same for any two charters, but ignores new keys, which are the purpose of a successor.
+pub(crate) fn weaker_points_between(before: &Charter, after: &Charter) -> Vec<String> {
     let mut points = Vec::new();
     let old = before.threshold();
     let new = after.threshold();
@@ -138,16 +160,8 @@ pub(crate) fn weaker_points(tally: &Tally, proposal: EntryId) -> Vec<String> {
             old.q, old.n, new.q, new.n
         ));
     }
-    let strangers = Vec::from_iter(
-        after
-            .voters()
-            .filter(|it| before.voters().all(|old| old.key != it.key)),
-    );
-    if strangers.len() >= new.q {
-        points.push(format!(
-            "new voters or keys are a quorum by themselves: {}",
-            with_and(strangers.iter().map(|it| &it.name))
-        ));
+    if after.rules().own_approval_counts && !before.rules().own_approval_counts {
+        points.push("approvals from the author's own fault domain now count".to_owned());
     }
     if after.rules().allow_concentrated_domains && !before.rules().allow_concentrated_domains {
         points.push("one fault domain may now hold more votes than may fail".to_owned());
@@ -161,7 +175,7 @@ pub(crate) fn weaker_points(tally: &Tally, proposal: EntryId) -> Vec<String> {
             points.push(format!("{pattern} is no longer protected"));
         }
     }
-    let rules = weakenings(tally, proposal);
+    let rules = weaker_rules(before, after);
     if !rules.is_empty() {
         let names = with_and(rules.iter().map(|it| format!("the rule \"{}\"", it.name)));
         points.push(format!("easier to meet than before, or dropped: {names}"));
@@ -192,7 +206,7 @@ pub(crate) fn weaker_points(tally: &Tally, proposal: EntryId) -> Vec<String> {
             ));
         }
     }
-    if weakens_policy(tally, proposal) {
+    if has_weaker_policy(before, after) {
         points.push("gives a member override, or ends objections".to_owned());
     }
     points

@@ -105,14 +105,18 @@ impl Inheritance {
     pub fn sign(&self, site: &Site<'_>, clone: &Repo, owner: &Owner) -> Result<()> {
         let mut notices = Vec::from_iter(self.rejections.iter().cloned().map(Notice::Inherits));
         notices.extend(self.last_without_history.map(Notice::LacksHistory));
-        if notices.is_empty() {
+        let session = Session::open(clone.clone(), site.context)?;
+        if notices.is_empty() && session.noted()?.is_empty() {
             return Ok(());
         }
-        let session = Session::open(clone.clone(), site.context)?;
         let genesis = session.ledger();
         let mut writer = Writer::open(session, site.context, &owner.options())?;
         for notice in notices {
             writer.append_uncounted(notice.on(genesis))?;
+        }
+        // The owner may never write here again, so her start cannot wait for another entry.
+        for seen in writer.session().unsigned(writer.member())? {
+            writer.append_uncounted(seen.on(genesis))?;
         }
         writer.finish(&[]).map(drop)
     }

@@ -21,7 +21,7 @@ pub(crate) struct Book<'a> {
 }
 
 impl Book<'_> {
-    pub(super) fn handover(&self, name: &RefName) -> Option<&LastDecision> {
+    pub fn handover(&self, name: &RefName) -> Option<&LastDecision> {
         self.succession
             .as_ref()?
             .decided
@@ -193,6 +193,14 @@ impl<'a> Books<'a> {
             all = Box::new(own.chain(all));
         }
         all
+    }
+
+    /// Returns the last decision that gives a ref this value.
+    pub fn decision_for(&self, name: &RefName, value: Oid) -> Option<EntryId> {
+        let decided = self
+            .decisions(name)
+            .find(|it| it.change.to == Some(value))?;
+        Some(decided.proposal.id)
     }
 
     /// Returns the first value that a ref is known to have had after a ledger.

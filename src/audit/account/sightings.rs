@@ -75,16 +75,39 @@ impl Sighting {
                 Err(_) => first.is_empty(),
             })
     }
+}
 
-    /// Returns a decision that had led to the value before `time`. A restored or a published ledger
-    /// can lag behind its branch.
-    fn decision_before(&self, tally: &Tally, time: u64) -> Option<EntryId> {
-        let subject = Subject::Ref(self.name.clone());
-        tally.decided_about(&subject).find(|id| {
-            tally.ref_change(*id).is_some_and(|it| it.to == self.value)
-                && date_of(tally, *id).is_some_and(|date| date < time)
-        })
+/// Finds decisions by the value that they lead to. Reads those of a ref once, when first asked.
+struct DecidedValues<'a> {
+    tally: &'a Tally,
+    refs: BTreeMap<RefName, BTreeMap<Option<Oid>, Vec<EntryId>>>,
+}
+
+impl DecidedValues<'_> {
+    /// Returns a decision that had led to a sighted value before `time`. A restored or a published
+    /// ledger can lag behind its branch.
+    fn before(&mut self, sighting: &Sighting, time: u64) -> Option<EntryId> {
+        let tally = self.tally;
+        let by_value = self
+            .refs
+            .entry(sighting.name.clone())
+            .or_insert_with_key(|name| decisions_by_value(tally, name));
+        by_value
+            .get(&sighting.value)?
+            .iter()
+            .copied()
+            .find(|id| date_of(tally, *id).is_some_and(|date| date < time))
     }
+}
+
+fn decisions_by_value(tally: &Tally, name: &RefName) -> BTreeMap<Option<Oid>, Vec<EntryId>> {
+    let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for id in tally.decided_about(&Subject::Ref(name.clone())) {
+        if let Some(change) = tally.ref_change(id) {
+            by_value.entry(change.to).or_default().push(id);
+        }
+    }
+    by_value
 }
 
 /// The sightings of one ref after one decision.
@@ -105,11 +128,15 @@ pub(crate) struct Sighted {
 impl Sighted {
     /// Groups the signed sightings, and those that the clone of `member` has `noted`.
     pub fn all(tally: &Tally, noted: &[Noted], member: Option<&MemberName>) -> Vec<Self> {
+        let mut decided = DecidedValues {
+            tally,
+            refs: BTreeMap::new(),
+        };
         let mut groups = BTreeMap::new();
         for (entry, seen) in Seen::signed_in(tally) {
             if let Seen::Sighting(sighting) = seen
-                && sighting
-                    .decision_before(tally, entry.time)
+                && decided
+                    .before(&sighting, entry.time)
                     .is_none_or(|id| came_before(tally, entry, id))
             {
                 Self::add(&mut groups, &sighting)
@@ -120,7 +147,7 @@ impl Sighted {
         }
         for Noted { seen, time, .. } in noted {
             if let Seen::Sighting(sighting) = seen
-                && sighting.decision_before(tally, *time).is_none()
+                && decided.before(sighting, *time).is_none()
             {
                 let group = Self::add(&mut groups, sighting);
                 if member.is_none_or(|it| !group.signed.contains_key(it)) {

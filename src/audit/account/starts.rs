@@ -37,6 +37,15 @@ impl<'a> Transition<'a> {
         })
     }
 
+    /// Returns the transition to the first charter of a ledger that is not loaded.
+    pub fn to_first(ledger: EntryId, charter: &'a Charter) -> Self {
+        Self {
+            id: ledger,
+            before: None,
+            after: charter,
+        }
+    }
+
     fn begins(&self, name: &RefName) -> bool {
         is_direct(self.after, name) && !self.before.is_some_and(|it| it.protects(name))
     }

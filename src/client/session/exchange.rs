@@ -118,6 +118,13 @@ impl Session {
     pub(super) fn exchange_and_watch(&mut self, remote: &str) -> Result<Exchange> {
         let earlier = self.refs_last_shown(remote);
         let found = self.exchange_with_retries(remote)?;
+        if earlier.is_empty()
+            && !found.remote_refs.contains_key(&self.loaded.refs.genesis())
+            && let Ok(Some(member)) = self.member()
+        {
+            // The ledger was created offline. If this fails, the audit goes by dates.
+            let _ = self.note_first_start(&member, Some(remote));
+        }
         // A sighting must never delay a vote. After a failure, the next fetch tries again.
         let sightings = self.new_sightings(&found, &earlier).unwrap_or_default();
         if sightings.is_empty() || !self.reaches_home(Some(remote))? {

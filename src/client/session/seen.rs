@@ -9,7 +9,7 @@ use crate::audit::account::notebook::{Notebook, Noted};
 use crate::audit::account::notices::{Seen, Sighting, Topic};
 use crate::audit::account::sightings::{MOST_SIGHTINGS, Sighted};
 use crate::audit::account::starts::{Starts, Transition, Values};
-use crate::charter::{MemberName, RefName, Version};
+use crate::charter::{Charter, MemberName, RefName, Version};
 use crate::client::clock::{Clock as _, SystemClock};
 use crate::client::{Error, Result};
 use crate::consensus::{Slot, State, Subject};
@@ -28,12 +28,13 @@ impl Session {
 
     /// Returns what the members and this clone have seen without a decision.
     pub(crate) fn sighted(&self) -> Result<Vec<Sighted>> {
-        let (noted, member) = (self.noted()?, self.member()?);
+        let noted = self.noted()?;
+        let member = self.member()?;
         Ok(Sighted::all(&self.loaded.tally, &noted, member.as_ref()))
     }
 
-    fn write_down(&self, seen: Seen, signer: Option<&MemberName>) -> Result<()> {
-        let notebook = Notebook::of(&self.repo, self.ledger());
+    fn write_down(&self, ledger: EntryId, seen: Seen, signer: Option<&MemberName>) -> Result<()> {
+        let notebook = Notebook::of(&self.repo, ledger);
         let noted = Noted {
             seen,
             signer: signer.cloned(),
@@ -142,7 +143,7 @@ impl Session {
             if !sighting.is_explained(&book, self.loaded.objects())
                 && !self.may_lack_votes(&sighting, second)
             {
-                self.write_down(Seen::Sighting(sighting), None)?;
+                self.write_down(self.ledger(), Seen::Sighting(sighting), None)?;
             }
         }
         Ok(())
@@ -160,17 +161,13 @@ impl Session {
         let Some(transition) = Transition::to(tally, charter) else {
             return Ok(());
         };
-        let patterns = Vec::from_iter(transition.patterns().iter().map(|it| it.as_str()));
         let is_own = |it: &Noted| {
             it.signer.as_ref() == Some(member) && it.seen.topic() == Topic::Start(charter)
         };
-        if patterns.is_empty() || self.noted()?.iter().any(is_own) {
+        if transition.patterns().is_empty() || self.noted()?.iter().any(is_own) {
             return Ok(());
         }
-        let mut shown = values_among(&match remote {
-            Some(remote) => self.repo.ls_remote(remote, &patterns)?,
-            None => self.repo.list(&["refs/"])?,
-        });
+        let mut shown = self.values_at_home(transition, remote)?;
         if charter == self.ledger() && shown.is_empty() {
             // The creator has yet to push her project.
             shown = values_among(&self.repo.list(&["refs/heads/"])?);
@@ -185,7 +182,46 @@ impl Session {
         if agrees {
             return Ok(());
         }
-        self.write_down(Seen::Start(start), Some(member))
+        self.write_down(self.ledger(), Seen::Start(start), Some(member))
+    }
+
+    /// Notes the start of this ledger. Call it only while the ledger is new to `remote`, because a
+    /// later start could make a bypass look old. Does nothing unless `member` is the creator.
+    pub(crate) fn note_first_start(&self, member: &MemberName, remote: Option<&str>) -> Result<()> {
+        let tally = &self.loaded.tally;
+        let dag = tally.dag();
+        let genesis = dag.find(self.ledger());
+        if genesis.is_some_and(|it| dag.entry(it).member == *member)
+            && !tally.proposals().any(|it| tally.is_decided(it.id))
+            && self.reaches_home(remote)?
+        {
+            self.note_start(member, self.ledger(), remote)?;
+        }
+        Ok(())
+    }
+
+    /// Notes the start of a successor, which its creator signs once she has switched to it.
+    pub(crate) fn note_start_of_successor(
+        &self,
+        successor: EntryId,
+        charter: &Charter,
+        creator: &MemberName,
+        remote: Option<&str>,
+    ) -> Result<()> {
+        let transition = Transition::to_first(successor, charter);
+        if transition.patterns().is_empty() || !self.reaches_home(remote)? {
+            return Ok(());
+        }
+        let start = transition.start(self.values_at_home(transition, remote)?);
+        self.write_down(successor, Seen::Start(start), Some(creator))
+    }
+
+    fn values_at_home(&self, transition: Transition<'_>, remote: Option<&str>) -> Result<Values> {
+        let patterns = Vec::from_iter(transition.patterns().iter().map(|it| it.as_str()));
+        Ok(values_among(&match remote {
+            Some(remote) => self.repo.ls_remote(remote, &patterns)?,
+            None => self.repo.list(&["refs/"])?,
+        }))
     }
 
     /// Notes a start for each undecided charter that a member has proposed, or approves with these

@@ -83,14 +83,26 @@ pub(crate) fn init_as(
     request: &Init,
     membership: Option<Membership<'_>>,
 ) -> Result<Answer<Founded>> {
+    let is_new = find_ledgers(repo)?.is_empty() || remote_lacks_ledger(repo, request)?;
     let answer = create_ledger(repo, context, request, membership)?;
-    let session = Session::open(repo.clone(), context)?;
-    let remote = answer.view.pushed_to.as_deref();
-    // A later start could make a bypass look old.
-    if !answer.view.existing && session.reaches_home(remote)? {
-        session.note_start(&request.founder, session.ledger(), remote)?;
+    if is_new {
+        let session = Session::open(repo.clone(), context)?;
+        session.note_first_start(&request.founder, answer.view.pushed_to.as_deref())?;
     }
     Ok(answer)
+}
+
+/// Returns whether the request pushes to a remote that is known to have no ledger.
+fn remote_lacks_ledger(repo: &Repo, request: &Init) -> Result<bool> {
+    if request.local {
+        return Ok(false);
+    }
+    let Some(remote) = choose_remote(repo, request.remote.as_deref())? else {
+        return Ok(false);
+    };
+    // The push reports an unreachable remote.
+    let shown = repo.ls_remote(&remote, &["refs/quorum/*"]);
+    Ok(shown.is_ok_and(|it| it.is_empty()))
 }
 
 /// The same, but does not note where the protected refs stand.

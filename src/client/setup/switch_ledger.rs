@@ -110,6 +110,12 @@ pub fn found_successor(
     };
     let name = proposed_ref(ledger);
     if existing.is_none() {
+        session.note_start_of_successor(
+            ledger,
+            &request.charter,
+            &request.founder,
+            remote.as_deref(),
+        )?;
         repo.transaction(&[RefEdit::create(name.clone(), commit)])?;
     }
     if let Some(remote) = &remote {

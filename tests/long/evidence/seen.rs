@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use testutils::fixtures::bypass::{slip, team};
-use testutils::world::{Seat, Team, id};
+use testutils::world::{Seat, Team, World, id};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -158,4 +158,92 @@ fn a_ledger_that_the_server_has_dropped_is_a_finding() {
         kinds(&auditor.ok(&["audit", "--genesis", &ledger])),
         ["ledger-damaged", "not-synced"]
     );
+}
+
+/// Creates a ledger whose only member is Alice, and returns its id.
+fn init(alice: &Seat, options: &[&str]) -> String {
+    let key = alice.world.key("alice").display().to_string();
+    let member = format!("--member=alice={key}.pub");
+    let args = [
+        "init",
+        "--protect=main",
+        "--as=alice",
+        "--key",
+        &key,
+        &member,
+    ];
+    let created = alice.ok(&[&args, options].concat());
+    created["ledger"].as_str().unwrap().to_owned()
+}
+
+#[test]
+fn a_ledger_that_was_created_offline_starts_when_it_reaches_the_remote() {
+    for repeats_init in [false, true] {
+        let world = World::new();
+        let server = world.server("server.git");
+        let url = server.to_str().unwrap();
+        let alice = world.seat("alice", url);
+        alice.commit("old", "old");
+        alice.git(&["push", "-q", "origin", "HEAD:refs/heads/main"]);
+        let unfetched = slip(&world.seat("bob", url));
+        let ledger = init(&alice, &["--local"]);
+        if repeats_init {
+            init(&alice, &[]);
+        } else {
+            alice.sync();
+        }
+        alice.ok(&["land", &alice.propose("first")]);
+        let report = world
+            .seat("auditor", url)
+            .ok(&["audit", "--genesis", &ledger]);
+        assert_eq!(report["verdict"], "verified");
+        assert_eq!(report["accounts"][0]["start"], unfetched);
+        assert_eq!(report["accounts"][0]["start_recorded_by"], "alice");
+    }
+}
+
+#[test]
+fn a_successor_has_a_start_and_its_weaker_charter_is_a_finding() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    let last = alice.propose("last");
+    team.seats[1].approve(&last);
+    team.settle(&last);
+    on_server(&team, &["tag", "old", "main"]);
+    let ledger = init(
+        alice,
+        &["--succeeds=Bob has left.", "--protect=refs/tags/*"],
+    );
+    // This moves `main` away from its start, but is no bypass.
+    alice.ok(&["land", &last]);
+    alice.ok(&["switch-ledger", &ledger, "--accept"]);
+    alice.ok(&["land", &alice.propose("next")]);
+    assert_eq!(kinds(&audit(&team, "before")), ["rules-weakened"]);
+
+    on_server(&team, &["tag", "forged", "old"]);
+    let report = audit(&team, "after");
+    assert_eq!(kinds(&report), ["bypass", "rules-weakened"]);
+    assert_eq!(report["findings"][0]["ref"], "refs/tags/forged");
+}
+
+#[test]
+fn only_an_earlier_decision_about_the_same_ref_excuses_a_sighting() {
+    let (team, first) = team();
+    let alice = &team.seats[0];
+    let ledger = alice.git(&["config", "quorum.ledger"]);
+    let value = on_server(&team, &["rev-parse", "main"]);
+    let note = |branch: &str, time: u32| {
+        let sighting =
+            json!({"after": first, "ref": format!("refs/heads/{branch}"), "value": value});
+        let noted = json!({"seen": {"sighting": sighting}, "time": time});
+        let file = alice
+            .dir
+            .join(format!(".git/quorum/seen/{ledger}/{branch}.json"));
+        std::fs::write(file, noted.to_string()).unwrap();
+    };
+    note("main", u32::MAX);
+    note("release", u32::MAX);
+    assert_eq!(kinds(&alice.ok(&["audit"])), ["sighting"]);
+    note("main", 1);
+    assert_eq!(kinds(&alice.ok(&["audit"])), ["sighting", "sighting"]);
 }

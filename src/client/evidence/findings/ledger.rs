@@ -2,7 +2,7 @@
 
 use super::changes::of_decision;
 use crate::audit::account::Books;
-use crate::audit::weakening::weaker_points;
+use crate::audit::weakening::{weaker_points, weaker_points_between};
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::fault::FaultView;
 use crate::client::evidence::finding::{AuditFinding, FindingKind, Severity};
@@ -13,7 +13,7 @@ use crate::client::evidence::words;
 use crate::client::session::Session;
 use crate::client::session::published::Refresh;
 use crate::client::{Note, Result, SHOWN, describe_lane_event};
-use crate::consensus::Fault;
+use crate::consensus::{Fault, Tally};
 use crate::quote::without_credentials;
 use crate::store::{LaneEvent, lane_regressions};
 use crate::wording::{fault_kind, fault_rule};
@@ -146,6 +146,11 @@ pub(crate) fn of_acknowledgements(
 /// Returns the charters that are weaker than the ones before them.
 pub(crate) fn of_charters(books: &Books<'_>, selection: &Selection<'_>) -> Vec<AuditFinding> {
     let mut findings = Vec::new();
+    for (earlier, later) in books.ledgers.iter().zip(books.ledgers.iter().skip(1)) {
+        if selection.has_entry(later.tally.dag().ledger()) {
+            findings.extend(of_first_charter(earlier.tally, later.tally));
+        }
+    }
     for tally in books.ledgers.iter().map(|it| it.tally) {
         for id in tally.charter_chain().decided {
             let points = weaker_points(tally, id);
@@ -158,6 +163,19 @@ pub(crate) fn of_charters(books: &Books<'_>, selection: &Selection<'_>) -> Vec<A
         }
     }
     findings
+}
+
+/// Returns `None` unless a successor begins with weaker rules than the earlier ledger had.
+fn of_first_charter(earlier: &Tally, successor: &Tally) -> Option<AuditFinding> {
+    let ledger = successor.dag().ledger();
+    let before = earlier.dag().charter(earlier.charter_in_force())?;
+    let after = successor.dag().charter(ledger)?;
+    let points = weaker_points_between(&before.charter, &after.charter);
+    if points.is_empty() {
+        return None;
+    }
+    let text = format!("at the handover to ledger {}", ledger.short());
+    Some(AuditFinding::new(FindingKind::RulesWeakened, text).with_details(points))
 }
 
 /// Returns what the fetch and this clone show about the ledger's completeness.

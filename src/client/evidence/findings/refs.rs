@@ -232,6 +232,7 @@ impl RefFinder<'_> {
             && name.as_str().starts_with("refs/heads/");
         if first == start.value
             || is_unpushed
+            || self.is_late_landing(name, start.value, first)
             || self.is_listed(name, proposal)
             || !self.selection.has_move(None, proposal)
         {
@@ -249,6 +250,16 @@ impl RefFinder<'_> {
             commits: Vec::from_iter(first),
             ..AuditFinding::on(FindingKind::Bypass, name, text)
         })
+    }
+
+    /// Returns whether a move only lands what the earlier ledger had decided before the handover.
+    fn is_late_landing(&self, name: &RefName, from: Option<Oid>, to: Option<Oid>) -> bool {
+        let handover = self.books.ledgers.last().and_then(|it| it.handover(name));
+        let objects = self.books.objects;
+        handover.is_some_and(|it| it.value == to)
+            && from
+                .zip(to)
+                .is_none_or(|(from, to)| matches!(objects.is_ancestor(from, to), Ok(true)))
     }
 
     /// Adds what the members of one ledger saw, and what this clone saw.

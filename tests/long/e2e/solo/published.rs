@@ -182,6 +182,9 @@ fn a_new_clone_continues_from_the_forge_and_an_audit_covers_all_ledgers() {
 
     let (auditor, latest) = (solo.plain_clone("auditor"), solo.ledger());
     let verified = assert_verifies(&auditor, &latest);
+    let start = format!(r#"refs stood at: {{\"charter\":\"{latest}"#);
+    let entries = auditor.git(&["log", "--all", "--format=%B"]);
+    assert_eq!(entries.matches(&start).count(), 1, "{entries}");
     let text = auditor.run(&["verify", "--genesis", &latest]).out;
     assert_eq!(text.matches("verified up to").count(), 2, "{text}");
     for (index, ledger) in ledgers.iter().enumerate() {
