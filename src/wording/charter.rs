@@ -6,7 +6,7 @@ use super::policy::policy_changes;
 use super::workflow::workflow_changes;
 use std::cmp::Ordering;
 
-use crate::charter::{Charter, Condition, Member};
+use crate::charter::{Charter, Condition, Member, MemberName};
 
 /// Returns what differs between two charters, one sentence part for each difference. The most
 /// important come first: format version, thresholds, members, policy, protected refs, forge, rules,
@@ -53,14 +53,31 @@ fn threshold_changes(before: &Charter, after: &Charter) -> Vec<String> {
 }
 
 fn member_changes(before: &Charter, after: &Charter) -> Vec<String> {
-    let (mut removed, mut added, mut changed) = (Vec::new(), Vec::new(), Vec::new());
-    for old in before.members() {
-        if after.member(&old.name).is_none() {
-            removed.push(format!("REMOVES {}, {}", old.name, describe(old)));
+    let mut removed = Vec::new();
+    let mut added = Vec::new();
+    let mut changed = Vec::new();
+    let mut others = Vec::from_iter(after.members());
+    for old in before
+        .members()
+        .iter()
+        .filter(|it| after.member(&it.name).is_none())
+    {
+        let replacement = others
+            .iter()
+            .position(|new| before.member(&new.name).is_none() && is_rotation(old, new));
+        match replacement.map(|index| others.remove(index)) {
+            Some(new) => changed.push(format!(
+                "REPLACES the key of {}, who is now {}, {}",
+                old.name,
+                new.name,
+                describe(new)
+            )),
+            None => removed.push(format!("REMOVES {}, {}", old.name, describe(old))),
         }
     }
-    for new in after.members() {
-        let (name, now) = (&new.name, describe(new));
+    for new in others {
+        let name = &new.name;
+        let now = describe(new);
         match before.member(name) {
             None => added.push(format!("adds {name}, {now}")),
             Some(old) if old == new => {}
@@ -69,6 +86,23 @@ fn member_changes(before: &Charter, after: &Charter) -> Vec<String> {
         }
     }
     [removed, added, changed].concat()
+}
+
+/// Returns whether `new` is what `charter rotate` makes of `old`: the same member with another key,
+/// and the next number in its name. Under any other name it may be somebody else.
+fn is_rotation(old: &Member, new: &Member) -> bool {
+    let (stem, number) = MemberName::split_number(old.name.as_str());
+    let domain = if old.domain == old.name {
+        &new.name
+    } else {
+        &old.domain
+    };
+    MemberName::split_number(new.name.as_str()) == (stem, number.unwrap_or(1).checked_add(1))
+        && new.key != old.key
+        && new.domain == *domain
+        && new.kind == old.kind
+        && new.vote == old.vote
+        && new.roles == old.roles
 }
 
 fn rule_changes(before: &Charter, after: &Charter) -> Vec<String> {

@@ -255,6 +255,12 @@ pub fn step(next: &NextStep) -> Hint {
             format!("rm {}", shell_path(file)),
         ),
         // Git takes only whole ids here. It refuses a value that is no descendant.
+        NextStep::MoveBranch { branch, to } if branch.as_str().starts_with("refs/tags/") => {
+            Hint::both(
+                "your local tag is not the approved one; replace it",
+                format!("git fetch . +{to}:{}", shell_word(branch.as_str())),
+            )
+        }
         NextStep::MoveBranch { branch, to } => {
             Hint::command(format!("git fetch . {to}:{}", shell_word(branch.as_str())))
         }

@@ -26,11 +26,7 @@ pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {
             }
         };
     };
-    let candidates = [
-        asked.to_owned(),
-        format!("refs/heads/{asked}"),
-        format!("refs/tags/{asked}"),
-    ];
+    let candidates = full_names(session, asked);
     let mut names = candidates
         .iter()
         .filter_map(|text| text.parse::<RefName>().ok());
@@ -47,6 +43,23 @@ pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {
         quote::line(asked)
     );
     Err(Error::new(Code::NotProtected, message).next(NextStep::ShowCharter))
+}
+
+/// Returns the refs that a name can mean, the likeliest first.
+fn full_names(session: &Session, asked: &str) -> Vec<String> {
+    let mut names = vec![
+        asked.to_owned(),
+        format!("refs/heads/{asked}"),
+        format!("refs/tags/{asked}"),
+    ];
+    // Git reads `tags/v1` as the tag `v1`, but a team may have a branch of that very name.
+    let mut proposed = session.loaded.tally.proposed_refs();
+    if (asked.starts_with("tags/") || asked.starts_with("heads/"))
+        && !proposed.any(|it| names.iter().any(|name| name == it.as_str()))
+    {
+        names.insert(0, format!("refs/{asked}"));
+    }
+    names
 }
 
 /// The error for a name that a pattern covers, and that no proposal can have.

@@ -1,5 +1,6 @@
 //! The answers of `why`, `verify --at` and `attest` that the generated histories do not ask for.
 
+use serde_json::Value;
 use testutils::fixtures::bypass::{slip, team};
 use testutils::world::{Seat, Team, id};
 
@@ -185,5 +186,113 @@ fn dates_excuse_only_the_commit_that_announces_the_ledger_and_nothing_below_it()
     assert_eq!(
         [0, 1, 2].map(|it| rows[it]["is_by_date"] == true),
         [true, false, true]
+    );
+}
+
+/// Returns a team of one, and the change that has created its protected tag `v1`.
+fn team_with_tag() -> (Team, String) {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    alice.ok(&["charter", "protect", "refs/tags/*"]);
+    alice.git(&["tag", "v1"]);
+    let release = land(alice, &["v1", "--onto", "refs/tags/v1"]);
+    (team, release)
+}
+
+#[test]
+fn refs_can_be_named_as_git_abbreviates_them() {
+    let (team, release) = team_with_tag();
+    let alice = &team.seats[0];
+    for name in ["tags/v1", "heads/main"] {
+        assert_eq!(
+            alice.ok(&["verify", name])["accounts"][0]["ref"],
+            format!("refs/{name}")
+        );
+    }
+    assert_eq!(
+        alice.ok(&["why", "tags/v1"])["records"][0]["proposal"],
+        release
+    );
+
+    alice.ok(&["charter", "protect", "refs/heads/tags/*"]);
+    land(alice, &["HEAD", "--onto", "refs/heads/tags/v2"]);
+    assert_eq!(
+        alice.ok(&["verify", "tags/v2"])["accounts"][0]["ref"],
+        "refs/heads/tags/v2"
+    );
+}
+
+#[test]
+fn why_fails_for_a_local_tag_that_differs_and_verify_says_how_to_replace_it() {
+    let (team, _) = team_with_tag();
+    let alice = &team.seats[0];
+    alice.git(&["tag", "-f", "v1", "HEAD~"]);
+    let run = alice.run(&["why", "v1"]);
+    assert!(
+        run.code == 6 && run.out.contains("your local tag"),
+        "{run:?}"
+    );
+    let verified: Value =
+        serde_json::from_str(&alice.run(&["verify", "v1", "--json"]).out).unwrap();
+    alice.works(verified["next"].as_str().unwrap());
+    alice.ok(&["why", "v1"]);
+}
+
+#[test]
+fn a_tag_keeps_its_approval_when_its_protection_resumes() {
+    let (team, release) = team_with_tag();
+    let alice = &team.seats[0];
+    alice.ok(&["charter", "unprotect", "refs/tags/*"]);
+    alice.ok(&["charter", "protect", "refs/tags/*"]);
+    alice.sync();
+    assert_eq!(alice.ok(&["why", "v1"])["records"][0]["proposal"], release);
+}
+
+#[test]
+fn why_answers_for_an_empty_file() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    std::fs::write(alice.dir.join("empty"), "").unwrap();
+    alice.git(&["add", "empty"]);
+    alice.git(&["commit", "-q", "-m", "Add an empty file"]);
+    let change = land(alice, &[]);
+    let run = alice.run(&["why", "empty"]);
+    assert!(run.code == 0 && run.out.contains(&change[..12]), "{run:?}");
+}
+
+#[test]
+fn a_replaced_key_is_no_removal() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    let key = format!("{}.pub", team.world.key("new").display());
+    let renamed = alice.run(&[
+        "charter",
+        "rotate",
+        "alice",
+        &key,
+        "--new-name=eve",
+        "--dry-run",
+    ]);
+    assert!(renamed.out.contains("REMOVES alice"), "{renamed:?}");
+    alice.ok(&["charter", "rotate", "alice", &key]);
+    let report = alice.run(&["audit"]).out;
+    assert!(
+        report.contains("REPLACES the key of alice") && !report.contains("REMOVES"),
+        "{report}"
+    );
+}
+
+#[test]
+fn it_is_a_finding_when_own_approvals_begin_to_count() {
+    let team = Team::with_options(&["alice", "bob", "carol"], &["--no-own-approval"]);
+    let alice = &team.seats[0];
+    let charter = id(&alice.ok(&["charter", "set", "--own-approval", "true"]));
+    for seat in &team.seats[1..] {
+        seat.approve(&charter);
+    }
+    team.settle(&charter);
+    assert_eq!(
+        alice.ok(&["verify"])["findings"][0]["kind"],
+        "rules-weakened"
     );
 }

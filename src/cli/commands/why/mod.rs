@@ -131,7 +131,7 @@ fn is_only_old(found: &Explanation) -> bool {
     let mut statuses = Vec::from_iter(found.sources.iter().map(Source::status));
     statuses.retain(|it| *it != Some(CommitStatus::Approved));
     statuses.dedup();
-    statuses == [Some(CommitStatus::BeforeLedger)]
+    statuses == [Some(CommitStatus::BeforeLedger)] && found.local_tag.is_none()
 }
 
 /// Returns whether a sync could turn a negative result into a positive one.
@@ -162,6 +162,11 @@ fn refusal(found: &Explanation) -> String {
         || states.contains(&Some(CommitStatus::Unprotected))
     {
         format!("{part} came into {name} without a decision.")
+    } else if let Some(commit) = found.local_tag {
+        format!(
+            "Your local tag names commit {}, and the remote's tag names another one.",
+            commit.short()
+        )
     } else if may_be_new(found) {
         format!("{part} is not decided for {name}, or this copy of the ledger is too old to know.")
     } else if states.contains(&None) {

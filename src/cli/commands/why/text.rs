@@ -70,6 +70,12 @@ impl<'a> Story<'a> {
             omitted
                 .push("the file in your working tree, which DIFFERS from this version".to_owned());
         }
+        if let Some(commit) = self.found.local_tag {
+            omitted.push(format!(
+                "your local tag, which DIFFERS and names commit {}",
+                commit.short()
+            ));
+        }
         lines.extend(
             omissions(omitted, freshness, self.session.pinned).map(|it| Text::of(Role::Faint, it)),
         );

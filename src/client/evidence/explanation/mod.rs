@@ -28,7 +28,7 @@ use crate::quote;
 use lines::Lines;
 use model::{Explanation, Source, Why};
 use query::{Query, parse_query};
-use trace::{Tracer, cause_of_tag};
+use trace::Tracer;
 
 /// Explains lines of a file, a commit, a tag or a proposal. The result is negative if a part of it
 /// is not approved.
@@ -53,7 +53,10 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
     let mut notes = Vec::new();
     let found = match parse_query(session, request, value)? {
         Query::Commit(commit) => explain_commit(&mut tracer, commit)?,
-        Query::Tag(tag, value) => explain_tag(&mut tracer, &tag, value)?,
+        Query::Tag(tag, value) => Explanation {
+            local_tag: differing_local_tag(session, &tag, value)?,
+            ..explain_tag(&mut tracer, &tag, value)?
+        },
         Query::File(path, ranges) => {
             let lines = Lines::new(session, value, &path, &ranges)?;
             let found = explain_lines(&mut tracer, &lines)?;
@@ -81,6 +84,12 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
         .sources
         .iter()
         .all(|it| it.status() == Some(CommitStatus::Approved));
+    if let Some(commit) = found.local_tag {
+        let next = format!("ask about the commit of your tag: git quorum why {commit}");
+        return Ok(Answer::no(Code::NoDecision, found)
+            .next(NextStep::Do(next))
+            .notes(notes));
+    }
     let mut next = suggest_other_branch(session, request, &found)?;
     if is_approved {
         let mut own = found
@@ -112,7 +121,8 @@ fn explain_commit(tracer: &mut Tracer<'_>, commit: Oid) -> Result<Explanation> {
 fn explain_tag(branch: &mut Tracer<'_>, tag: &RefName, value: Oid) -> Result<Explanation> {
     let session = branch.session;
     let commit = session.loaded.objects().peel(value)?;
-    let Some(cause) = cause_of_tag(session, tag, value)? else {
+    let mut tracer = Tracer::new(session, tag, value)?;
+    let Some(cause) = tracer.cause_of_tag()? else {
         return explain_commit(branch, commit);
     };
     let mut source = Source {
@@ -127,7 +137,17 @@ fn explain_tag(branch: &mut Tracer<'_>, tag: &RefName, value: Oid) -> Result<Exp
         "this is about the tag; the status of its commit on {} is: {status}",
         branch.name.short()
     ));
-    with_records(&Tracer::new(session, tag, value)?, vec![source])
+    with_records(&tracer, vec![source])
+}
+
+/// Returns the commit that Git would check out for a tag here, unless it is that of `value`.
+fn differing_local_tag(session: &Session, tag: &RefName, value: Oid) -> Result<Option<Oid>> {
+    let Some(local) = session.repo.read(tag.as_str())? else {
+        return Ok(None);
+    };
+    let objects = session.loaded.objects();
+    let commit = objects.peel(local)?;
+    Ok((commit != objects.peel(value)?).then_some(commit))
 }
 
 fn explain_lines(tracer: &mut Tracer<'_>, lines: &Lines<'_>) -> Result<Explanation> {

@@ -48,6 +48,8 @@ pub(crate) struct Explanation {
     pub path: Option<String>,
     /// Whether a whole file was asked about, and the one that is checked out differs from the ref's.
     pub differs_here: bool,
+    /// The commit of this clone's tag, if the protected tag that was asked about names another one.
+    pub local_tag: Option<Oid>,
     pub sources: Vec<Source>,
     pub decisions: Vec<ProposalFacts>,
     pub forge: Vec<ForgeOrigin>,

@@ -143,39 +143,39 @@ impl<'a> Tracer<'a> {
         }
         Ok(source)
     }
+
+    /// Returns how a protected tag got its value. `None` if it had that before its protection.
+    pub fn cause_of_tag(&mut self) -> Result<Option<Cause>> {
+        let session = self.session;
+        let value = Some(self.value);
+        let progress = session.loaded.tally.ref_progress(self.name, value);
+        if let Some(id) = progress.and_then(|it| it.last_landed) {
+            return Ok(Some(approved_in(id)));
+        }
+        self.predecessors = Predecessor::all(session)?;
+        let books = open_books(session, &self.predecessors, session.protected_values()?)?;
+        // An earlier ledger or an earlier protection may have decided it.
+        if let Some(id) = books.decision_for(self.name, self.value) {
+            return Ok(Some(approved_in(id)));
+        }
+        let commit = books.objects.peel(self.value)?;
+        let own = Accountant::new(&books, Ancestry::new(books.objects))
+            .own_causes(self.name, value, [commit].into())
+            .remove(&commit);
+        let start = books.starts(self.name).pop().flatten();
+        let has_left_start = start.is_some_and(|it| it.value != value);
+        Ok(match own {
+            Some(cause) if cause.status == CommitStatus::Bypass => Some(cause),
+            Some(cause) if has_left_start || cause.status == CommitStatus::Approved => {
+                Some(Cause::new(CommitStatus::Bypass, Way::Undecided, None))
+            }
+            _ => None,
+        })
+    }
 }
 
 fn approved_in(id: EntryId) -> Cause {
     Cause::new(CommitStatus::Approved, Way::Decision, Some(id))
-}
-
-/// Returns how a protected tag got its value. `None` if it had that before its protection.
-pub(super) fn cause_of_tag(session: &Session, name: &RefName, value: Oid) -> Result<Option<Cause>> {
-    if let Some(id) = session
-        .loaded
-        .tally
-        .ref_progress(name, Some(value))
-        .and_then(|it| it.last_landed)
-    {
-        return Ok(Some(approved_in(id)));
-    }
-    let books = open_books(session, &[], session.protected_values()?)?;
-    let commit = books.objects.peel(value)?;
-    let own = Accountant::new(&books, Ancestry::new(books.objects))
-        .own_causes(name, Some(value), [commit].into())
-        .remove(&commit);
-    let has_left_start = books
-        .starts(name)
-        .pop()
-        .flatten()
-        .is_some_and(|it| it.value != Some(value));
-    Ok(match own {
-        Some(cause) if cause.status == CommitStatus::Bypass => Some(cause),
-        Some(cause) if has_left_start || cause.status == CommitStatus::Approved => {
-            Some(Cause::new(CommitStatus::Bypass, Way::Undecided, None))
-        }
-        _ => None,
-    })
 }
 
 /// The part of a decided batch that brought a commit. `None` if the decision is not a batch, or if
