@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use maud::{Markup, html};
 
 use super::inline::{Anchors, cell, said};
-use crate::cli::clean::clean;
 use crate::cli::report::document::{Decision, Emphasis};
 use crate::client::evidence::words::day;
 use crate::consensus::Subject;
@@ -71,7 +70,9 @@ fn decision(decision: &Decision, anchors: &Anchors, with_certificate: bool) -> M
                 @for event in &decision.events {
                     p class=[event.is_bad.then_some("bad")] { (cell(&event.words, anchors)) }
                     @if !event.quote.trim().is_empty() {
-                        blockquote dir="auto" { (clean(&event.quote)) }
+                        blockquote dir="auto" {
+                            @for line in event.quote.lines() { (quote::line(line)) br; }
+                        }
                     }
                 }
                 @if with_certificate && let Some(text) = &decision.certificate {
