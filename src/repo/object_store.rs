@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::is_same_directory;
 use super::text::os_string;
 
 /// A directory with loose objects and packs.
@@ -27,10 +26,7 @@ impl ObjectStore {
         let mut pending = vec![Self::own(git_dir)];
         while let Some(store) = pending.pop() {
             // Two repositories may borrow from each other.
-            if !all
-                .iter()
-                .any(|it| is_same_directory(&it.directory, &store.directory))
-            {
+            if !all.iter().any(|it| it.directory == store.directory) {
                 pending.extend(store.alternates());
                 all.push(store);
             }
