@@ -172,7 +172,7 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
         return Some(format!("needs the owner ({})", quote::line(why)));
     }
     if let Some(words) =
-        super::request::waits_for(proposal).or_else(|| super::line::place(proposal))
+        super::request::waits_for(proposal).or_else(|| super::conflict_queue::place(proposal))
     {
         return Some(words);
     }
@@ -218,10 +218,11 @@ pub fn ref_value(oid: Option<Oid>) -> String {
 
 /// The requirements and checks that a change touches, one a line.
 pub fn conditions(conditions: &[ConditionReport]) -> String {
-    conditions.iter().map(condition_line).collect()
+    let lines = conditions.iter().map(condition_words);
+    lines.map(|line| format!("\n    {line}")).collect()
 }
 
-fn condition_line(condition: &ConditionReport) -> String {
+pub fn condition_words(condition: &ConditionReport) -> String {
     let kind = match condition.kind {
         ConditionKind::Quorum => "quorum",
         ConditionKind::Requirement => "requirement",
@@ -241,7 +242,7 @@ fn condition_line(condition: &ConditionReport) -> String {
     } else {
         format!("; retracted by {}", with_commas(&condition.taken_back))
     };
-    format!("\n    {kind}{name}: {state}{taken_back}")
+    format!("{kind}{name}: {state}{taken_back}")
 }
 
 /// The votes of a slot, round by round. Votes for a proposal other than `own` name that rival.
@@ -296,9 +297,9 @@ pub fn lost(lost: &Bounded<LostProposal>, is_shared: bool) -> Vec<Text> {
 
 fn lost_line(lost: &LostProposal, is_shared: bool) -> Text {
     let id = lost.change_id.short();
-    if lost.waits_in_line() {
-        let advice = super::line::DO_NOT_MERGE;
-        let text = format!(" \"{}\" is in line: {advice}", lost.title);
+    if lost.waits_for_turn() {
+        let advice = super::conflict_queue::DO_NOT_MERGE;
+        let text = format!(" \"{}\" is in the conflict queue: {advice}", lost.title);
         return Text::of(Role::Pending, format!("your proposal {id}")).with(Role::Plain, text);
     }
     let against = with_commas(&lost.rejections);

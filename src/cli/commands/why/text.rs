@@ -60,15 +60,21 @@ impl<'a> Story<'a> {
         );
         // A charter or a question has no record.
         if self.all || lines.is_empty() {
-            for mut dossier in decisions.iter().cloned() {
-                dossier.proposal = self.session.change_id(dossier.proposal);
-                lines.push(decision_record::lines(&dossier));
+            for mut facts in decisions.iter().cloned() {
+                facts.proposal = self.session.change_id(facts.proposal);
+                lines.push(decision_record::lines(&facts));
             }
         }
         let mut omitted = Vec::new();
         if self.found.differs_here {
             omitted
                 .push("the file in your working tree, which DIFFERS from this version".to_owned());
+        }
+        if let Some(commit) = self.found.local_tag {
+            omitted.push(format!(
+                "your local tag, which DIFFERS and names commit {}",
+                commit.short()
+            ));
         }
         lines.extend(
             omissions(omitted, freshness, self.session.pinned).map(|it| Text::of(Role::Faint, it)),

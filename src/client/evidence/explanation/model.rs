@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::audit::account::{Cause, CommitStatus, Way};
 use crate::charter::RefName;
 use crate::client::Bounded;
-use crate::client::evidence::decision_record::Dossier;
+use crate::client::evidence::facts::ProposalFacts;
 use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::defects::KnownDefect;
@@ -48,8 +48,10 @@ pub(crate) struct Explanation {
     pub path: Option<String>,
     /// Whether a whole file was asked about, and the one that is checked out differs from the ref's.
     pub differs_here: bool,
+    /// The commit of this clone's tag, if the protected tag that was asked about names another one.
+    pub local_tag: Option<Oid>,
     pub sources: Vec<Source>,
-    pub decisions: Vec<Dossier>,
+    pub decisions: Vec<ProposalFacts>,
     pub forge: Vec<ForgeOrigin>,
     pub records: Vec<ChangeRecord>,
     pub known_defects: Vec<KnownDefect>,
