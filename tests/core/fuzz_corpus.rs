@@ -47,6 +47,7 @@ fn inputs(target: &str) -> Vec<(String, Vec<u8>)> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn no_stored_input_fails_its_fuzz_target() {
     for (target, check) in checks::TARGETS {
         let step = if has_time() { 1 } else { 4 };

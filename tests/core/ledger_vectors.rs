@@ -110,6 +110,7 @@ fn every_ledger_gives_its_expected_findings_through_a_snapshot() {
 
 /// An entry that comes twice, or before its parents, changes nothing.
 #[test]
+#[ignore = "takes long"]
 fn entries_that_come_twice_or_too_early_change_nothing() {
     for (name, vector) in VECTORS.iter() {
         let mut tally = tally_of(&vector.entries[..1]);

@@ -1,6 +1,6 @@
 //! Tests each rule of the confinement, by starting the helper on decoys that the test makes.
 //!
-//! `tests/program/e2e/confinement.rs` tests the default paths and the commands.
+//! `tests/long/e2e/confinement.rs` tests the default paths and the commands.
 #![cfg(target_os = "linux")]
 
 use std::fs;

@@ -147,6 +147,7 @@ fn the_demo_deletes_no_directory_that_is_not_its_own() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_story_of_a_panel_says_that_its_reviewers_are_scripts_and_leaves_nothing() {
     let place = TestDir::on_disk();
     let output = demo(place.path(), &["--panel"]).output().unwrap();

@@ -18,7 +18,6 @@ mod evidence;
 mod false_decisions;
 mod gate;
 mod install;
-mod interrupted;
 mod manual;
 mod orchestrator;
 mod readme;

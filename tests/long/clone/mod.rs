@@ -4,5 +4,8 @@
 mod allowed;
 mod chained;
 mod closed;
+mod doctor;
+mod list;
 mod merges;
+mod refused;
 mod way_back;

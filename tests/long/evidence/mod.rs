@@ -1,6 +1,7 @@
 //! The long stories that go with `tests/program/evidence/`.
 #![cfg(unix)]
 
+mod attest;
 mod checkpoint;
 mod compare;
 #[path = "../../../examples/history/main.rs"]
@@ -9,6 +10,7 @@ mod export;
 mod history;
 pub mod merges;
 mod policy;
+mod report;
 mod seen;
 mod statuses;
 mod tampering;

@@ -15,3 +15,4 @@ mod merged_lines;
 mod names;
 #[cfg(unix)]
 mod shared;
+mod words;

@@ -1,7 +1,9 @@
 //! The long stories that go with `tests/program/install/`.
 #![cfg(unix)]
 
+mod fetch;
 mod managers;
 mod other_tools;
 mod paths;
 mod plain;
+mod server;

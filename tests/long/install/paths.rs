@@ -1,7 +1,182 @@
-//! The long stories that go with `tests/program/install/paths.rs`.
+//! Hooks in other places: `core.hooksPath` of a repository or of a user, linked worktrees,
+//! submodules, and bare repositories with worktrees.
 
 use testutils::fixtures::install::bench::{Bench, assert_same};
 use testutils::fixtures::install::paths::check;
+
+#[test]
+fn hooks_in_a_users_own_directory_still_run() {
+    for bench in Bench::all() {
+        bench.hook("../home/my hooks/pre-push", "mine");
+        bench.hook("../home/my hooks/pre-commit", "mine too");
+        bench.git(&["config", "--global", "core.hooksPath", "~/my hooks"]);
+        check(&bench, &["mine", "mine too"]);
+        let theirs = std::fs::read_dir(bench.path("home/my hooks"))
+            .unwrap()
+            .count();
+        assert_eq!(theirs, 2);
+    }
+}
+
+#[test]
+#[cfg_attr(
+    not(has_older_git),
+    ignore = "the git on PATH takes hooks from its settings"
+)]
+fn a_path_that_leads_to_the_repositorys_own_directory_changes_nothing() {
+    let bench = Bench::older();
+    bench.hook(".git/hooks/pre-push", "plain");
+    let own = bench.git_dir().join("hooks");
+    bench.git(&["config", "core.hooksPath", own.to_str().unwrap()]);
+    assert_eq!(bench.install()["manner"], "files");
+    bench.uninstall();
+    check(&bench, &["plain"]);
+}
+
+#[test]
+#[cfg_attr(
+    not(has_older_git),
+    ignore = "the git on PATH takes hooks from its settings"
+)]
+fn hooks_that_change_git_by_existing_are_installed_only_beside_existing_ones() {
+    let bench = Bench::older();
+    bench.hook(".one/pre-push", "one");
+    bench.git(&["config", "core.hooksPath", ".one"]);
+    bench.install();
+    for event in ["push-to-checkout", "proc-receive"] {
+        assert!(!bench.git_dir().join("quorum/hooks").join(event).exists());
+    }
+    let one = bench.dir.join(".one");
+    bench.git(&["config", "core.hooksPath", one.to_str().unwrap()]);
+    bench.hook(".one/push-to-checkout", "checkout");
+    bench.install();
+    assert!(
+        bench
+            .git_dir()
+            .join("quorum/hooks/push-to-checkout")
+            .exists()
+    );
+}
+
+#[test]
+fn a_submodule_and_its_superproject_have_hooks_of_their_own() {
+    for mut bench in Bench::all() {
+        let server = bench.team.server.display().to_string();
+        let ledger = bench.git(&["config", "quorum.ledger"]);
+        let top = bench.path("top");
+        bench.git(&["init", "-q", top.to_str().unwrap()]);
+        bench.at(top.clone());
+        bench.hook(".git/hooks/pre-push", "of top");
+        bench.git(&[
+            "-c",
+            "protocol.file.allow=always",
+            "submodule",
+            "--quiet",
+            "add",
+            &server,
+            "sub",
+        ]);
+        bench.git(&["commit", "-q", "-m", "sub"]);
+        bench.at(top.join("sub"));
+        bench.ok(&["join", "--genesis", &ledger]);
+        bench.git(&["checkout", "-q", "-b", "topic"]);
+        bench.hook("../.git/modules/sub/hooks/pre-push", "of sub");
+        bench.hook(".githooks/pre-push", "elsewhere");
+        for (path, runs) in [(None, "of sub"), (Some(".githooks"), "elsewhere")] {
+            if let Some(path) = path {
+                bench.git(&["config", "core.hooksPath", path]);
+            }
+            let config = || std::fs::read(top.join(".git/modules/sub/config")).unwrap();
+            let before = config();
+            bench.install();
+            assert_eq!(bench.work(), [runs]);
+            bench.assert_gated();
+            bench.at(top.clone());
+            bench.git(&[
+                "commit",
+                "-q",
+                "--allow-empty",
+                "-m",
+                "main of the superproject is not protected",
+            ]);
+            bench.at(top.join("sub"));
+            bench.uninstall();
+            assert_eq!(bench.work(), [runs]);
+            bench.assert_free();
+            assert_eq!(config(), before);
+        }
+    }
+}
+
+#[test]
+fn a_bare_repository_with_worktrees_is_gated_from_any_of_them() {
+    for mut bench in Bench::all() {
+        let ledger = bench.git(&["config", "quorum.ledger"]);
+        let (bare, tree) = (bench.path("bare.git"), bench.path("tree"));
+        bench.git(&["init", "-q", "--bare", bare.to_str().unwrap()]);
+        let server = bench.team.server.display().to_string();
+        bench.at(bare.clone());
+        bench.git(&["remote", "add", "origin", &server]);
+        bench.git(&["fetch", "-q", "origin"]);
+        bench.git(&[
+            "worktree",
+            "add",
+            "-q",
+            "-b",
+            "topic",
+            tree.to_str().unwrap(),
+            "origin/main",
+        ]);
+        bench.hook("hooks/pre-push", "of bare");
+        bench.at(tree);
+        bench.ok(&["join", "--genesis", &ledger]);
+        let before = std::fs::read(bare.join("config")).unwrap();
+        bench.install();
+        assert_eq!(bench.work(), ["of bare"]);
+        bench.assert_gated();
+        bench.uninstall();
+        assert_eq!(bench.work(), ["of bare"]);
+        bench.assert_free();
+        assert_eq!(std::fs::read(bare.join("config")).unwrap(), before);
+    }
+}
+
+#[test]
+fn a_clone_that_was_moved_reports_it_and_a_new_installation_mends_it() {
+    for mut bench in Bench::all() {
+        bench.install();
+        let moved = bench.path("moved");
+        std::fs::rename(&bench.dir, &moved).unwrap();
+        bench.at(moved);
+        if bench.has_config_hooks {
+            assert!(bench.note().unwrap().contains("has moved"));
+            assert!(
+                bench.try_git(&["branch", "x"]).code != 0,
+                "a hook must refuse if it does not find its program"
+            );
+        }
+        bench.install();
+        bench.work();
+        bench.assert_gated();
+    }
+}
+
+#[test]
+fn a_hooks_directory_that_is_a_link_is_not_written_into() {
+    for bench in Bench::all() {
+        bench.hook("tracked/pre-push", "tracked");
+        std::fs::remove_dir_all(bench.git_dir().join("hooks")).unwrap();
+        bench.link("../tracked", ".git/hooks");
+        check(&bench, &["tracked"]);
+        bench.install();
+        assert_eq!(
+            std::fs::read_dir(bench.dir.join("tracked"))
+                .unwrap()
+                .count(),
+            1
+        );
+    }
+}
 
 #[test]
 fn a_tracked_hooks_directory_stays_unchanged_and_its_hooks_still_run() {

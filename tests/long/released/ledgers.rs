@@ -1,4 +1,5 @@
-//! The long stories that go with `tests/program/released/ledgers.rs`.
+//! The ledgers that earlier releases wrote open whole, and their members go on with their keys and
+//! sign states.
 
 use std::collections::BTreeMap;
 
@@ -8,6 +9,11 @@ use testutils::fixtures::released::ledgers::{
 };
 use testutils::fixtures::released::{RELEASES, released};
 use testutils::world::{Team, id};
+
+#[test]
+fn an_old_team_that_has_upgraded_to_format_4_runs_its_check_and_goes_on() {
+    run_check_and_land(&unpack("5059ef47", "team"), "later");
+}
 
 const RELEASES_OF_FORMAT_3: [&str; 2] = ["50304846", "2ced8cca"];
 

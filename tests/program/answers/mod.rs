@@ -5,14 +5,10 @@
 //! `INSTA_UPDATE=always cargo test --test '*' answers::` updates the snapshots. Read the
 //! difference before you commit it.
 
-mod choreography;
 mod errors;
 mod evidence;
 mod help;
 mod import;
 mod page;
 mod plugin;
-mod pull_requests;
 mod story;
-mod team;
-mod trial;

@@ -3,7 +3,4 @@
 //! `GIT_QUORUM_NEWER_GIT`.
 #![cfg(unix)]
 
-mod doctor;
-mod list;
 mod pushes;
-mod refused;

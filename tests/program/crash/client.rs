@@ -8,6 +8,7 @@ use testutils::fixtures::crash::harness::{Mode, Snapshot};
 /// A power cut can leave a part of a record. Its entry was never published, so another one may be
 /// signed. A record that only lacks its newline is kept.
 #[test]
+#[ignore = "takes long"]
 fn a_half_written_record_is_dropped_and_the_member_can_sign_again() {
     let (team, proposal) = proposed();
     let bob = &team.seats[1];

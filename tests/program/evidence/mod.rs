@@ -3,10 +3,8 @@
 #![cfg(unix)]
 
 mod accounts;
-mod attest;
 mod certificate;
 mod checkpoint;
 mod compare;
 mod export;
 pub mod merges;
-mod report;

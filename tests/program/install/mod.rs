@@ -3,7 +3,4 @@
 #![cfg(unix)]
 
 mod cost;
-mod fetch;
-mod paths;
 mod plain;
-mod server;

@@ -5,7 +5,6 @@
 //! their programs.
 
 mod deprecated;
-mod ledgers;
 mod machines;
 mod orchestrator;
 mod schema;

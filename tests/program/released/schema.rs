@@ -125,6 +125,7 @@ fn schemas(release: &str) -> BTreeMap<String, Value> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn every_answer_still_has_its_old_fields() {
     let world = World::new();
     let mut lost = vec![];

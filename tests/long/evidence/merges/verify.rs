@@ -1,9 +1,127 @@
-//! The long stories that go with `tests/program/evidence/merges/verify.rs`.
+//! `verify` on a forge branch.
 
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use testutils::fixtures::evidence::merges::scene::{Scene, failing, passing};
+use git_quorum::ledger::LedgerRefs;
+use serde_json::json;
+use testutils::fixtures::evidence::merges::scene::{
+    Scene, add_four_gaps, column, failing, passing, report,
+};
+use testutils::forge_lab::git_objects::loose_path;
+use testutils::forge_lab::{HONEST, LIAR, revocation};
+
+#[test]
+fn each_way_around_the_quorum_is_a_gap_in_verify_and_audit() {
+    let mut scene = Scene::new();
+    scene.merge("first");
+    let gaps = add_four_gaps(&mut scene.forge).map(|it| it.to_string());
+    scene.merge("last");
+    let auditor = scene.auditor();
+
+    let audited = auditor.ok(&["audit"]);
+    assert_eq!(audited["violations"][0]["kind"], "not-backed");
+    for branch in [&failing(&auditor, &[]), &audited["forge_branches"][0]] {
+        let open = &branch["open_gaps"];
+        assert_eq!(column(open, "commit"), gaps);
+        let causes = ["no-receipt", "objection", "before-clearance", "bad-receipt"];
+        assert_eq!(column(open, "cause"), causes);
+        assert_eq!(open["shown"][1]["request"]["number"], 2);
+        // Only the liar names a request for the last gap.
+        assert_eq!(open["shown"][3].get("request"), None);
+        assert_eq!(column(&branch["merges"], "result"), ["backed"; 2]);
+    }
+    for format in ["text", "md", "html", "csv"] {
+        let report = report(&auditor, format);
+        assert!(gaps.iter().all(|it| report.contains(&it[..12])), "{report}");
+        assert!(report.contains("was merged over an objection"), "{report}");
+        assert!(!report.contains("not landed"), "{report}");
+    }
+}
+
+#[test]
+fn one_member_cannot_give_a_direct_push_another_cause() {
+    let mut scene = Scene::new();
+    let request = scene.forge.cleared(&[("new", "1\n")]);
+    let start = scene.forge.start;
+    scene.forge.sign(&HONEST, revocation(request.id, start));
+    let claim = scene.forge.merge_as(&request, &[("other", "1\n")]);
+    scene.forge.sign(&[LIAR, "erin", "frank"], claim);
+    let branch = failing(&scene.auditor(), &[]);
+    assert_eq!(column(&branch["open_gaps"], "cause"), ["bad-receipt"]);
+    assert_eq!(column(&branch["open_gaps"], "receipt"), ["REVOKED"]);
+}
+
+#[test]
+fn a_local_branch_that_is_behind_the_forge_is_not_rewritten() {
+    let mut scene = Scene::new();
+    let old = scene.merge("first").after;
+    let auditor = scene.auditor();
+    let stale = scene.forge.cleared(&[("stale", "1\n")]);
+    scene.merge("second");
+    let receipt = scene.forge.squash(&stale);
+    scene.forge.record(receipt);
+    scene.fetch(&auditor);
+
+    for args in [&[][..], &["main", "--backed"], &["origin/main"]] {
+        let branch = passing(&auditor, args);
+        assert_eq!(branch["value"], json!(scene.forge.main));
+        assert_eq!(branch["place"], "refs/remotes/origin/main");
+        assert_eq!(branch["local"], json!(old));
+        assert_eq!(branch["counts"]["backed"], 3);
+        assert_eq!(branch["on_checked_tree"], 2);
+    }
+    assert!(!auditor.dir.join(".git/quorum/walks").exists());
+}
+
+#[test]
+fn an_earlier_commit_passes_unless_it_is_intermediate_or_follows_a_gap() {
+    let mut scene = Scene::new();
+    let start = scene.forge.start;
+    let request = scene
+        .forge
+        .open_from(start, &[&[("a", "1\n")], &[("b", "1\n")]]);
+    scene.forge.clear(&request);
+    let rebased = scene.forge.rebase(&request);
+    scene.forge.record(rebased);
+    scene.push("gap");
+    scene.merge("last");
+    let auditor = scene.auditor();
+
+    let branch = passing(&auditor, &["main", "--at", "HEAD~2"]);
+    assert_eq!(branch["counts"]["gaps"], 0);
+    for (commit, why) in [
+        ("HEAD~3", "inside a rebased request"),
+        ("HEAD", "1 commit that no clearance backs"),
+        ("HEAD~5", "among its first parents"),
+    ] {
+        let args = ["verify", "main", "--at", commit];
+        let message = auditor.no(7, "VERIFICATION_FAILED", &args)["message"].to_string();
+        assert!(message.contains(why), "{message}");
+    }
+}
+
+#[test]
+fn missing_objects_are_reported_as_missing() {
+    let mut scene = Scene::new();
+    let receipt = scene.merge("first");
+    let auditor = scene.clone_as("auditor");
+    let prefix = LedgerRefs::of(scene.forge.lab.ledger).prefix().to_owned();
+    let refspecs = ["genesis", "lane/*"].map(|it| format!("{prefix}{it}:{prefix}{it}"));
+    auditor.git(&["fetch", "-q", "origin", &refspecs[0], &refspecs[1]]);
+    let ledger = scene.forge.lab.ledger.to_string();
+    let branch = failing(&auditor, &["--genesis", &ledger]);
+    assert_eq!(column(&branch["open_gaps"], "cause"), ["missing-objects"]);
+
+    scene.merge("second");
+    scene.publish();
+    let lost = loose_path(&scene.server, receipt.after);
+    std::fs::remove_file(lost).unwrap();
+    let server = auditor.at(scene.server.clone());
+    let refused = server.no(7, "INCOMPLETE_CLONE", &["verify", "--genesis", &ledger]);
+    let message = refused["message"].to_string();
+    assert!(message.contains(&receipt.after.to_string()), "{message}");
+}
 
 #[test]
 fn an_observer_who_joined_before_a_receipt_is_told_to_sync_or_fetches_it() {

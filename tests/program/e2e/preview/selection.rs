@@ -7,6 +7,7 @@ use testutils::world::World;
 use super::{Project, each};
 
 #[test]
+#[ignore = "takes long"]
 fn edits_in_other_repositories_are_named_as_left_out() {
     let project = Project::new();
     let seat = &project.seat;

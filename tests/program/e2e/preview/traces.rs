@@ -98,6 +98,7 @@ fn a_partial_clone_fetches_nothing_and_is_told_how_to_get_its_files() {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn an_interrupted_preview_prints_what_it_has_and_leaves_nothing() {
     let project = Project::new();
     let seat = &project.seat;

@@ -2,8 +2,5 @@
 
 mod acknowledge;
 mod files;
-mod machines;
 mod quarter;
-mod reading;
 mod successor;
-mod verify;

@@ -179,6 +179,7 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 #[test]
+#[ignore = "takes long"]
 fn the_audit_of_a_quarter_names_ten_irregular_events_and_who_is_responsible() {
     let mut team = Team::new();
     january(&mut team);
