@@ -56,8 +56,6 @@ fn a_withdrawn_charter_change_or_answer_gets_no_approval_either() {
     }
 }
 
-const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
-
 fn approvals(seat: &Seat, proposal: &str) -> String {
     seat.ok(&["status", proposal])["proposal"]["approvals"].to_string()
 }
