@@ -566,7 +566,10 @@ fn a_conflict_names_its_cause_and_not_another_change_of_the_file() {
     solo.works(
         "git switch -q late && sed -i.old s/5/five/ code && rm code.old && git commit -qam Late",
     );
-    assert_has(&solo.sh("git quorum propose --wait").err, "with \"Cause\"");
+    assert_has(
+        &solo.sh("git quorum propose --wait").err,
+        "since \"Cause\" landed",
+    );
 }
 
 #[test]
