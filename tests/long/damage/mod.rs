@@ -1,7 +1,8 @@
 //! Cuts off, empties or locks each kind of file in a clone, on a server and in a panel.
 //!
 //! `DAMAGE_SEED` chooses the cases and the lengths. `DAMAGE_CASES` says how many cases each test
-//! tries, and `DAMAGE_FILE` keeps the files whose path contains this text.
+//! tries, and `DAMAGE_FILE` keeps the files whose path contains this text. A panel mostly waits, so
+//! `DAMAGE_PANELS` of them can share the kinds of files.
 
 mod panel;
 mod team;
@@ -54,17 +55,19 @@ impl Case {
     }
 }
 
-/// Returns one file of each kind below a directory. Files are of one kind if their paths differ
-/// only in ids and numbers.
+/// Returns the path of a file below a directory, without its ids and numbers.
+fn kind_of(file: &Path, directory: &Path) -> String {
+    let text = file.strip_prefix(directory).unwrap().to_str().unwrap();
+    let is_id = |word: &str| word.chars().all(|c| c.is_ascii_hexdigit() || c == 'x');
+    String::from_iter(text.split(['/', '-', '.']).filter(|it| !is_id(it)))
+}
+
 fn one_of_each_kind(directory: &Path) -> Vec<PathBuf> {
     let mut kinds = BTreeMap::new();
     for entry in WalkDir::new(directory).sort_by_file_name() {
         let path = entry.unwrap().into_path();
-        let text = path.strip_prefix(directory).unwrap().to_str().unwrap();
-        let is_id = |word: &str| word.chars().all(|c| c.is_ascii_hexdigit() || c == 'x');
-        let kind = String::from_iter(text.split(['/', '-', '.']).filter(|it| !is_id(it)));
         if path.is_file() && path.metadata().unwrap().len() > 0 {
-            kinds.insert(kind, path);
+            kinds.insert(kind_of(&path, directory), path);
         }
     }
     kinds.into_values().collect()

@@ -3,8 +3,10 @@
 use std::time::{Duration, Instant};
 
 use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::rng::cases;
+use testutils::test_dir::processes;
 
-use super::{Case, Harm, one_of_each_kind, try_cases};
+use super::{Case, Harm, kind_of, one_of_each_kind, try_cases};
 
 /// Returns a stopped panel with packed and loose files. Its clone has a commit to propose.
 fn stopped_panel() -> Solo {
@@ -55,8 +57,20 @@ fn outcome(solo: &Solo) -> Result<Outcome, String> {
 
 #[test]
 fn a_panel_with_a_damaged_file_lands_changes_or_is_unhealthy() {
+    let panels = cases("DAMAGE_PANELS", 1);
+    std::thread::scope(|scope| {
+        for share in 0..panels {
+            let is_own =
+                move |kind: &str| kind.bytes().map(u64::from).sum::<u64>() % panels == share;
+            scope.spawn(move || damage_a_panel(is_own));
+        }
+    });
+}
+
+fn damage_a_panel(is_chosen_kind: impl Fn(&str) -> bool) {
     let solo = stopped_panel();
     let mut files = one_of_each_kind(&solo.panel());
+    files.retain(|it| is_chosen_kind(&kind_of(it, &solo.panel())));
     // Jobs write these.
     files.retain(|it| {
         !it.iter()
@@ -77,6 +91,8 @@ fn a_panel_with_a_damaged_file_lands_changes_or_is_unhealthy() {
         }
         let result = outcome(&solo);
         solo.kill();
+        // Its Git commands would write into the files of the next case.
+        solo.wait(|| processes(&top.dir).is_empty());
         result.map(|outcome| print!("{outcome:?} "))
     });
 }
