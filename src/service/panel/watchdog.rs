@@ -9,6 +9,7 @@ use crate::install::incomplete_gate_file;
 use crate::quote;
 use crate::repo::{Damage, Repo, remove_stale_locks};
 use crate::service::state::PanelHome;
+use crate::store::find_ledgers;
 
 /// How long rounds may fail before the panel counts as failing.
 const GRACE: Duration = Duration::from_secs(25);
@@ -25,7 +26,7 @@ pub(super) struct Watchdog {
     /// What the last inspection has found.
     pub problem: Option<String>,
     /// The times of the gate's files when the settings were in order. `None` to read them again.
-    settings_read: Option<[Option<SystemTime>; 3]>,
+    settings_read: Option<[Option<SystemTime>; 4]>,
 }
 
 impl Watchdog {
@@ -63,7 +64,12 @@ impl Watchdog {
 
     fn inspect(&mut self, panel: &PanelHome, clone: &Repo) -> Result<Option<String>> {
         unlock_repositories(panel)?;
-        let gate_files = ["config", "hooks/pre-receive", "hooks/proc-receive"];
+        let gate_files = [
+            "config",
+            "hooks/pre-receive",
+            "hooks/proc-receive",
+            "packed-refs",
+        ];
         // A missing file has no time, which is a change too.
         let times =
             gate_files.map(|it| panel.repository().join(it).metadata().ok()?.modified().ok());
@@ -81,7 +87,7 @@ impl Watchdog {
                 continue;
             }
             let repo = clone.open_other(&git_dir)?;
-            if is_gate && let Some(file) = incomplete_gate_file(&repo)? {
+            if is_gate && let Some(file) = incomplete_file(&repo)? {
                 return Ok(Some(format!(
                     "{} is incomplete; run: git quorum start",
                     quote::path(file)
@@ -92,6 +98,15 @@ impl Watchdog {
         self.settings_read = Some(times);
         Ok(None)
     }
+}
+
+/// Returns a file of the gate that is well-formed, but lacks something that every push needs.
+fn incomplete_file(gate: &Repo) -> Result<Option<PathBuf>> {
+    let packed = gate.git_dir().join("packed-refs");
+    if packed.exists() && find_ledgers(gate)?.is_empty() {
+        return Ok(Some(packed));
+    }
+    Ok(incomplete_gate_file(gate)?)
 }
 
 /// Removes stale locks from the repositories that only this panel uses.

@@ -145,3 +145,14 @@ fn a_panel_whose_checks_cannot_start_is_unhealthy() {
             .contains("The check tests has no result")
     );
 }
+
+#[test]
+fn a_panel_whose_gate_has_lost_its_packed_refs_recovers_with_start() {
+    let solo = stopped_panel();
+    solo.start(&[]);
+    std::fs::write(solo.panel().join("repo.git/packed-refs"), "").unwrap();
+    outcome(&solo).unwrap();
+    solo.start(&[]);
+    solo.lands("later");
+    solo.wait(|| solo.healthz() == "200");
+}

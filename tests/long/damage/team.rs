@@ -2,6 +2,7 @@
 //! lets nothing in.
 
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use testutils::formats::Formats;
 use testutils::world::{Run, Seat, Team, World, id};
@@ -13,6 +14,9 @@ const READERS: [&str; 4] = ["verify", "log", "why loose:1", "diff $OPEN"];
 
 /// Commands of Alice that must succeed.
 const WRITERS: [&str; 4] = ["sync", "status", "approve $OPEN -m Fine", "propose -m Mine"];
+
+/// The exit status of `timeout`.
+const TIMED_OUT: i32 = 124;
 
 /// A team with a gate and hooks, packed and loose files, a snapshot, and an open change of Bob.
 struct Scene {
@@ -67,10 +71,17 @@ impl Scene {
         files
     }
 
-    /// Runs a command in Alice's clone. `git` may have options.
+    /// Runs a command in Alice's clone. `git` may have options. An error after more than ten seconds
+    /// counts as a timeout. Success may take longer, because `doctor` then tries many pushes.
     fn run(&self, git: &str, command: &str) -> Run {
-        self.alice
-            .sh(&format!("timeout -k 1 10 {git} quorum {command}"))
+        let started = Instant::now();
+        let mut run = self
+            .alice
+            .sh(&format!("timeout -k 1 60 {git} quorum {command}"));
+        if run.code != 0 && started.elapsed() > Duration::from_secs(10) {
+            run.code = TIMED_OUT;
+        }
+        run
     }
 
     fn answers(&self, git: &str) -> [String; 4] {
