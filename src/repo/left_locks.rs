@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::{Repo, RepoError, list_directory};
 use crate::interrupt::running;
@@ -73,17 +73,35 @@ pub(crate) fn remove_stale_locks(git_dir: &Path) -> Result<(), RepoError> {
         _ => git_dir,
     };
     let is_old = |lock: &Path| age(lock) >= STALE_AFTER;
-    for lock in locks_in(git_dir)? {
-        // The second look at the age comes last, because a new lock may have taken the name.
-        if is_old(&lock) && git_processes_in(top).is_none_or(|it| it.is_empty()) && is_old(&lock) {
-            match fs::remove_file(&lock) {
-                Ok(()) => tracing::info!(?lock, "removed a stale lock"),
-                Err(error) if error.kind() == ErrorKind::NotFound => {}
-                Err(error) => return Err(RepoError::io(&lock)(error)),
-            }
+    let mut locks = locks_in(git_dir)?;
+    locks.retain(|it| is_old(it));
+    if locks.is_empty() || !outlast_git_processes(top) {
+        return Ok(());
+    }
+    // A new lock may have taken the name meanwhile.
+    for lock in locks.iter().filter(|it| is_old(it)) {
+        match fs::remove_file(lock) {
+            Ok(()) => tracing::info!(?lock, "removed a stale lock"),
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) => return Err(RepoError::io(lock)(error)),
         }
     }
     Ok(())
+}
+
+/// Waits briefly for the git processes that now work in a directory, and returns whether all ended.
+///
+/// Later ones hold no old lock. They must not count, because authors who retry a failing push may
+/// never leave the repository idle.
+fn outlast_git_processes(top: &Path) -> bool {
+    let started = Instant::now();
+    let mut possible_holders = git_processes_in(top).unwrap_or_default();
+    while !possible_holders.is_empty() && started.elapsed() < OVERDUE_AFTER {
+        std::thread::sleep(Duration::from_millis(100));
+        let working = git_processes_in(top).unwrap_or_default();
+        possible_holders.retain(|it| working.contains(it));
+    }
+    possible_holders.is_empty()
 }
 
 /// A lock that is gone counts as new.

@@ -156,3 +156,16 @@ fn a_panel_whose_gate_has_lost_its_packed_refs_recovers_with_start() {
     solo.lands("later");
     solo.wait(|| solo.healthz() == "200");
 }
+
+#[test]
+fn a_panel_removes_a_stale_lock_although_its_gate_is_never_idle() {
+    let solo = Solo::new();
+    let gate = solo.app.at(solo.panel().join("repo.git"));
+    gate.works(
+        "touch busy
+         while [ -e busy ]; do sleep 2 | git stripspace & sleep 0.5; done >/dev/null 2>&1 &
+         sleep 1 && touch -t 202001010000 config.lock",
+    );
+    solo.wait(|| !gate.dir.join("config.lock").exists());
+    gate.works("rm busy");
+}
