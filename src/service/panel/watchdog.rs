@@ -87,11 +87,8 @@ impl Watchdog {
                 continue;
             }
             let repo = clone.open_other(&git_dir)?;
-            if is_gate && let Some(file) = incomplete_file(&repo)? {
-                return Ok(Some(format!(
-                    "{} is incomplete; run: git quorum start",
-                    quote::path(file)
-                )));
+            if is_gate && let Some(problem) = incomplete_file(&repo)? {
+                return Ok(Some(problem));
             }
             repo.disable_configured_hooks()?;
         }
@@ -100,13 +97,15 @@ impl Watchdog {
     }
 }
 
-/// Returns a file of the gate that is well-formed, but lacks something that every push needs.
-fn incomplete_file(gate: &Repo) -> Result<Option<PathBuf>> {
+/// Describes a file of the gate that is well-formed, but lacks something that every push needs.
+fn incomplete_file(gate: &Repo) -> Result<Option<String>> {
     let packed = gate.git_dir().join("packed-refs");
-    if packed.exists() && find_ledgers(gate)?.is_empty() {
-        return Ok(Some(packed));
-    }
-    Ok(incomplete_gate_file(gate)?)
+    let found = if packed.exists() && find_ledgers(gate)?.is_empty() {
+        Some((packed, "restore that file from a backup"))
+    } else {
+        incomplete_gate_file(gate)?.map(|file| (file, "run: git quorum start"))
+    };
+    Ok(found.map(|(file, cure)| format!("{} is incomplete; {cure}", quote::path(file))))
 }
 
 /// Removes stale locks from the repositories that only this panel uses.

@@ -147,12 +147,19 @@ fn a_panel_whose_checks_cannot_start_is_unhealthy() {
 }
 
 #[test]
-fn a_panel_whose_gate_has_lost_its_packed_refs_recovers_with_start() {
+fn a_panel_whose_gate_has_lost_its_packed_refs_is_unhealthy_until_they_return() {
     let solo = stopped_panel();
     solo.start(&[]);
-    std::fs::write(solo.panel().join("repo.git/packed-refs"), "").unwrap();
-    outcome(&solo).unwrap();
-    solo.start(&[]);
+    let gate = solo.app.at(solo.panel().join("repo.git"));
+    gate.works("mv packed-refs ~/backup && touch packed-refs");
+    solo.wait(|| {
+        solo.app
+            .run(&["status"])
+            .out
+            .contains("packed-refs is incomplete")
+    });
+    assert_ne!(solo.healthz(), "200");
+    gate.works("mv ~/backup packed-refs");
     solo.lands("later");
     solo.wait(|| solo.healthz() == "200");
 }
