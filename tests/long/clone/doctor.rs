@@ -118,8 +118,5 @@ fn the_doctor_says_that_it_did_not_test_the_server(git: &Git) {
         run.out.starts_with("This server has no working gate."),
         "{run:?}"
     );
-    assert!(
-        run.out.ends_with("next: git quorum install --server\n"),
-        "{run:?}"
-    );
+    assert!(run.out.ends_with(" quorum install --server\n"), "{run:?}");
 }

@@ -3,6 +3,9 @@
 use testutils::fixtures::hints::{FOUR, typed, works};
 use testutils::world::{Seat, Team, id};
 
+const NO_HOOKS: &str =
+    "-c core.hooksPath=/dev/null -c hook.git-quorum-reference-transaction.enabled=false";
+
 const MERGES: [&str; 7] = [
     "git merge --no-edit topic",
     "git merge --no-ff --no-edit topic",
@@ -48,7 +51,7 @@ fn each_merge(seat: &Seat, merges: &[&str], reason: &str, goal: &str) {
         }
         assert_eq!(seat.git(&["rev-parse", "HEAD"]), end, "{merge}: {text}");
         assert_eq!(works(seat, "git status --short"), " M readme\n", "{merge}");
-        seat.git(&["-c", "core.hooksPath=/dev/null", "reset", "--keep", &start]);
+        works(seat, &format!("git {NO_HOOKS} reset --keep {start}"));
     }
 }
 

@@ -1,6 +1,7 @@
 //! Attempts to move a protected branch without a decision.
 
 use testutils::fixtures::clone::desk::{Git, MAIN, observer, shows_symbolic};
+use testutils::formats::{Formats, RefFormat};
 use testutils::world::{Seat, Team};
 
 testutils::with_each_git!(
@@ -13,6 +14,11 @@ testutils::with_each_git!(
     the_hook_tells_a_deletion_from_packing,
     what_the_remote_has_counts_only_before_the_first_decision,
 );
+
+/// With reftable, Git runs no hook for `git branch -m` (`ledger-spec/clone.md`).
+fn hooks_see_renames() -> bool {
+    Formats::chosen().refs == RefFormat::Files
+}
 
 /// A clone whose main has the second of two decisions. One branch is ahead of main, and one is
 /// beside it.
@@ -76,11 +82,13 @@ fn only_a_decision_moves_the_protected_branch_that_is_checked_out(git: &Git) {
     desk.refused(&["revert", "--no-edit", "HEAD"], none, reset);
     desk.refused(&["checkout", "-B", "main", "topic"], none, reset);
     desk.refused(&["switch", "-C", "main", "topic"], none, reset);
-    desk.refused(
-        &["branch", "-m", "elsewhere"],
-        &["NO_PROPOSAL", "no proposal deletes it"],
-        &[],
-    );
+    if hooks_see_renames() {
+        desk.refused(
+            &["branch", "-m", "elsewhere"],
+            &["NO_PROPOSAL", "no proposal deletes it"],
+            &[],
+        );
+    }
     desk.refused(&["update-ref", "HEAD", "topic"], none, &[]);
     desk.refused(&["update-ref", "refs/heads/main", "topic"], none, &[]);
 
@@ -150,18 +158,20 @@ fn only_a_decision_moves_a_protected_branch_from_another_branch(git: &Git) {
         none,
         &["reset", "-q", "--hard"],
     );
-    desk.refused(&["branch", "-m", "main", "moved"], none, &[]);
     let main = desk.value(MAIN);
     assert!(!desk.try_git(&["rebase", "side", "main"]).ok);
     desk.git(&["rebase", "--abort"]);
     desk.git(&["checkout", "-q", "topic"]);
     assert_eq!(desk.value(MAIN), main);
-    // Git deletes the old branch before it asks whether the other one may go, and does not restore
-    // it.
-    let side = desk.value("side");
-    assert!(!desk.try_git(&["branch", "-M", "side", "main"]).ok);
-    assert_eq!(desk.value(MAIN), main);
-    desk.git(&["branch", "-f", "side", &side]);
+    if hooks_see_renames() {
+        desk.refused(&["branch", "-m", "main", "moved"], none, &[]);
+        // Git deletes the old branch before it asks whether the other one may go, and does not restore
+        // it.
+        let side = desk.value("side");
+        assert!(!desk.try_git(&["branch", "-M", "side", "main"]).ok);
+        assert_eq!(desk.value(MAIN), main);
+        desk.git(&["branch", "-f", "side", &side]);
+    }
     // The hook answers once for a whole transaction, so the other refs stay too.
     let line = format!(
         "create refs/heads/new {0}\nupdate {MAIN} {0}\n",

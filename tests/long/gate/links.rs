@@ -43,7 +43,8 @@ fn a_link_of_the_file_system_does_not_get_past_the_gate() {
 #[test]
 #[cfg(unix)]
 fn a_link_at_the_directory_of_a_protected_pattern_stops_the_gate() {
-    let (mut site, first) = Site::with(protecting(&[MAIN, "refs/heads/release/*"]), &[]);
+    let charter = protecting(&[MAIN, "refs/heads/release/*"]);
+    let (mut site, first) = Site::in_formats(charter, Formats::chosen().with_files());
     let heads = site.server().join("refs/heads");
     std::os::unix::fs::symlink("elsewhere", heads.join("release")).unwrap();
     site.refused(

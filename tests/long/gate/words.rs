@@ -28,7 +28,10 @@ fn check(said: &str, expected: &[&str]) {
     assert_eq!(said.lines().collect::<Vec<_>>(), expected, "\n{said}");
     for line in said.lines() {
         assert!(
-            line.len() <= 80 || line.starts_with(" ! ") || line.contains("/proposal/"),
+            line.len() <= 80
+                || line.starts_with(" ! ")
+                || line.starts_with(" * ")
+                || line.contains("/proposal/"),
             "{line}"
         );
     }

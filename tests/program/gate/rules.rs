@@ -3,8 +3,13 @@
 use git_quorum::charter::{Charter, Removal};
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{CharterProposal, LedgerRefs, Statement, Withdraw};
+use testutils::formats::Formats;
 use testutils::lab::*;
 use testutils::server::*;
+
+fn other_ledger() -> Lab {
+    Lab::found_in(Formats::chosen().objects, NONCE, "b", charter(&FOUR))
+}
 
 fn propose_charter(base: EntryId, charter: Charter) -> Statement {
     let charter = git_quorum::charter::ProposedCharter::Known(Box::new(charter));
@@ -32,7 +37,7 @@ fn before_the_genesis_lanes_are_refused_and_no_ref_is_protected() {
     );
     let wrong = format!("{first}:{}", site.refs.genesis());
     site.refused(&[&wrong], &["BAD_GENESIS", &site.lab.ledger.to_string()]);
-    let other = Lab::found("b", charter(&FOUR));
+    let other = other_ledger();
     let founding = site.store(&other.made[0].raw);
     site.refused(
         &[&format!("{founding}:{}", site.refs.genesis())],
@@ -55,7 +60,7 @@ fn a_genesis_never_changes_and_no_second_one_is_accepted() {
     let (mut site, first) = Site::new();
     let genesis = site.refs.genesis();
     site.refused(&[&format!(":{genesis}")], &["IMMUTABLE"]);
-    let other = Lab::found("b", charter(&FOUR));
+    let other = other_ledger();
     let founding = site.store(&other.made[0].raw);
     site.refused(
         &[&format!("{founding}:{genesis}")],
@@ -166,10 +171,7 @@ fn lanes_and_the_ref_that_they_decide_can_come_in_one_push() {
     let mut all = site.lanes();
     all.extend([site.proposal_ref(p), format!("{second}:{MAIN}")]);
     let mut wrong = all.clone();
-    wrong
-        .last_mut()
-        .unwrap()
-        .replace_range(..40, &site.commit(&[second], "more").to_string());
+    *wrong.last_mut().unwrap() = format!("{}:{MAIN}", site.commit(&[second], "more"));
     site.refused(&parts(&wrong), &["NO_PROPOSAL"]);
     let mut one_short = all.clone();
     one_short.retain(|spec| {
@@ -595,7 +597,7 @@ fn an_entry_that_is_not_what_was_signed_is_refused() {
     }
 
     // An entry of another ledger with the same members and keys.
-    let mut other = Lab::found("b", charter(&FOUR));
+    let mut other = other_ledger();
     let replayed = other.say("a", vec![]);
     for made in other.made.clone() {
         site.store(&made.raw);
@@ -1118,7 +1120,7 @@ fn an_installation_pins_the_only_ledger_and_asks_for_one_of_several() {
     );
 
     let mut site = Site::without_gate(charter(&FOUR));
-    let other = Lab::found("b", charter(&FOUR));
+    let other = other_ledger();
     site.store(&other.made[0].raw);
     let genesis = site.genesis();
     site.accepted(&[

@@ -141,8 +141,8 @@ fn an_installation_without_a_ledger_or_a_working_tree_is_refused() {
     bench.at(server);
     bench.no(2, "NO_WORK_TREE", &["install"]);
     let empty = bench.path("empty");
-    bench.git(&["init", "-q", empty.to_str().unwrap()]);
-    bench.at(empty);
+    std::fs::create_dir(&empty).unwrap();
+    bench.at(empty).git(&["init", "-q"]);
     bench.no(3, "NO_LEDGER", &["install"]);
     assert_eq!(bench.uninstall()["changes"], serde_json::json!([]));
 }
