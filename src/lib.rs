@@ -119,6 +119,7 @@ mod http;
 pub mod install;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod interrupt;
+mod parallel;
 mod preview;
 mod private_directory;
 mod project;

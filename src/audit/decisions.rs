@@ -1,14 +1,13 @@
 //! Compares every decision with its commits. Reads entries and objects, no refs.
 
 use std::collections::BTreeSet;
-use std::panic::resume_unwind;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::consensus::{Subject, Tally};
 use crate::id::EntryId;
+use crate::parallel;
 use crate::repo::{Objects, RepoError};
-use crate::store::{BindingError, BoundField, check_binding, processors};
+use crate::store::{BindingError, BoundField, check_binding};
 
 /// How the commits of a decision compare with what was decided.
 #[derive(Debug, Clone)]
@@ -50,10 +49,10 @@ pub fn audit_decisions(
         let reopened = tally.reopened();
         let tally = reopened.as_ref().unwrap_or(tally);
         let before = number * DECISIONS_AT_ONCE;
-        let audited = audit_part(tally, objects, part, |done| {
-            progress(before + done, ids.len());
-        });
-        audits.extend(audited);
+        audits.extend(parallel::map(part, |index, id| {
+            progress(before + index, ids.len());
+            audit_decision(tally, objects, *id)
+        }));
     }
     audits
 }
@@ -69,36 +68,6 @@ fn decisions(tally: &Tally, subjects: &[Subject]) -> Vec<EntryId> {
         .filter(|id| tally.is_decided(*id));
     ids.extend(decided.filter(|id| !of_chains.contains(id)));
     ids
-}
-
-/// Checks these decisions, on all processors. `progress` gets the number of those that were begun.
-fn audit_part(
-    tally: &Tally,
-    objects: &Objects,
-    ids: &[EntryId],
-    progress: impl Fn(usize) + Sync,
-) -> Vec<DecisionAudit> {
-    let next = AtomicUsize::new(0);
-    let work = || {
-        let mut done = Vec::new();
-        loop {
-            let place = next.fetch_add(1, Ordering::Relaxed);
-            let Some(id) = ids.get(place) else {
-                return done;
-            };
-            progress(place);
-            done.push((place, audit_decision(tally, objects, *id)));
-        }
-    };
-    let mut audits: Vec<_> = std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..processors()).map(|_| scope.spawn(work)).collect();
-        let joined = threads.into_iter().map(std::thread::ScopedJoinHandle::join);
-        joined
-            .flat_map(|done| done.unwrap_or_else(|cause| resume_unwind(cause)))
-            .collect()
-    });
-    audits.sort_unstable_by_key(|(place, _)| *place);
-    audits.into_iter().map(|(_, audit)| audit).collect()
 }
 
 fn audit_decision(tally: &Tally, objects: &Objects, proposal: EntryId) -> DecisionAudit {

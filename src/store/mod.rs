@@ -58,6 +58,7 @@ mod tracking;
 mod upgrade;
 mod walk;
 
+pub use crate::parallel::processors;
 pub use append::{AppendError, Appender, HomeLane, Lacking, NewEntry};
 pub use batch::{MergedParts, can_form_batch, fitting_parts, merge_parts, merged_paths};
 pub use binding::{
@@ -100,7 +101,6 @@ pub(crate) use proposal_refs::{
 pub(crate) use push::push_kept;
 pub use push::{RefUpdate, push_others, push_own};
 pub use push_outcome::{Detour, PushOutcome};
-pub use read_ahead::processors;
 pub use receipt::receipt_for;
 pub(crate) use refused::MemberPush;
 pub use refused::RefusedProposal;

@@ -5,12 +5,12 @@
 //! entries are in memory as they are ahead.
 
 use std::collections::{HashSet, VecDeque};
-use std::num::NonZero;
 use std::sync::mpsc::{self, Receiver, SyncSender};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
 use super::reading::{ReadEntry, read_and_parse};
 use crate::id::{Digest, Oid};
+use crate::parallel::processors;
 use crate::repo::Objects;
 
 /// How many entries a thread reads at a time.
@@ -18,13 +18,6 @@ const BLOCK: usize = if cfg!(test) { 2 } else { 16 };
 
 /// How many blocks are read ahead for each processor. With the largest entries, they take 32 MiB.
 const BLOCKS_AHEAD: usize = 8;
-
-/// Returns the number of threads that can run at once.
-pub fn processors() -> usize {
-    static COUNT: OnceLock<usize> = OnceLock::new();
-    // The system reads several files to answer this.
-    *COUNT.get_or_init(|| std::thread::available_parallelism().map_or(1, NonZero::get))
-}
 
 /// The commits of a block, and where its entries go.
 type Job = (Vec<Oid>, SyncSender<Vec<Option<ReadEntry>>>);

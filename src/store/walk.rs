@@ -6,11 +6,12 @@ use std::collections::HashSet;
 
 use super::cache::Trust;
 use super::loaded::{BadEntry, LaneProblem, Loaded};
-use super::read_ahead::{processors, read_in_order};
+use super::read_ahead::read_in_order;
 use super::reading::{ReadEntry, read_and_parse};
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, ParsedEntry, Reject, RejectReason};
+use crate::parallel::processors;
 use crate::repo::{ObjectKind, RepoError, keep_no_copies};
 
 /// The largest number of entry bytes held in memory while ancestors are read. Anybody can offer a

@@ -16,6 +16,7 @@ use crate::client::changes::request_versions::rejections_of_version;
 use crate::client::changes::successor::replaced_changes;
 use crate::consensus::{Proposal, Subject, Tally};
 use crate::id::{EntryId, Oid};
+use crate::parallel;
 
 /// A ledger, with the known values of its refs in direct mode.
 pub(crate) struct LedgerFacts<'a> {
@@ -108,19 +109,23 @@ impl Records {
             ledger.ends.get(name).copied(),
         );
         let mut listed = BTreeSet::new();
+        let mut changes = Vec::new();
         for decision in decisions_about(tally, &Subject::Ref(name.clone())) {
             let state = states
                 .get(&decision)
                 .copied()
                 .unwrap_or(ChangeState::Unknown);
-            let list = match state {
-                ChangeState::Decided => &mut self.waiting,
-                _ => &mut self.records,
-            };
             for id in tally.parts_or_itself(decision) {
                 if listed.insert(id) {
-                    list.push(recorder.of_proposal(id, state)?);
+                    changes.push((id, state));
                 }
+            }
+        }
+        for made in parallel::map(&changes, |_, (id, state)| recorder.of_proposal(*id, *state)) {
+            let record = made?;
+            match record.state {
+                ChangeState::Decided => self.waiting.push(record),
+                _ => self.records.push(record),
             }
         }
         Ok(())

@@ -1,6 +1,6 @@
 //! Makes the record of one change, from the tally and plain facts about commits.
 
-use std::cell::OnceCell;
+use std::sync::OnceLock;
 
 use super::approvers::{Approvers, author_as_member, rejections};
 use super::authors::{add_author, co_authors, git_author};
@@ -27,7 +27,7 @@ pub(crate) struct Recorder<'a> {
     /// The value of the ref, in which the lines of known defects are looked for.
     pub(super) value: Option<Oid>,
     /// Nothing leads from a gap to its proposal, so the first gap reads all observations.
-    observations: OnceCell<Observations>,
+    observations: OnceLock<Observations>,
 }
 
 impl<'a> Recorder<'a> {
@@ -42,7 +42,7 @@ impl<'a> Recorder<'a> {
             commits,
             name,
             value,
-            observations: OnceCell::new(),
+            observations: OnceLock::new(),
         }
     }
 
