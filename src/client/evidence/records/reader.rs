@@ -52,16 +52,21 @@ pub(crate) fn read_records(
 /// whether or not they have landed.
 fn values_taken_over(earlier: &Predecessor, books: &Books<'_>) -> Vec<RefAudit> {
     let tally = &earlier.session.loaded.tally;
-    let mut values = earlier.values();
-    for audit in &mut values {
-        let found = books.value_after(earlier.session.ledger(), &audit.name);
+    let mut values = Vec::new();
+    for handed_over in earlier.values() {
+        let name = &handed_over.name;
+        let found = books.value_after(earlier.session.ledger(), name);
         // A commit that cannot be read is not in the ref.
         let has_landed = found
-            .zip(audit.value)
+            .zip(handed_over.value)
             .is_some_and(|(found, last)| books.objects.is_ancestor(last, found).unwrap_or(false));
-        if !has_landed && let Some(real) = audit_ref(tally, &audit.name, audit.place.clone(), found)
-        {
-            *audit = real;
+        if has_landed {
+            values.push(handed_over);
+            continue;
+        }
+        // A later ledger may have brought the decision in after all, or have gone on without it.
+        for value in [found, books.value(name)] {
+            values.extend(audit_ref(tally, name, handed_over.place.clone(), value));
         }
     }
     values

@@ -158,10 +158,18 @@ impl<'a> Trial<'a> {
 
     fn check_changes(&mut self, audit: &Value) {
         let records = [list(&audit["records"]), list(&audit["waiting"])].concat();
-        for decided in &self.history.decided {
+        for (index, decided) in self.history.decided.iter().enumerate() {
+            let is_overtaken = self.history.decided[index + 1..].iter().any(|later| {
+                later.name == decided.name && self.history.value(later.name) == Some(later.to)
+            });
             for id in &decided.changes {
                 let record = records.iter().find(|it| it["proposal"] == json!(id));
                 self.require(record.is_some(), "a decision has no record");
+                let is_waiting = record.is_some_and(|it| it["state"] == "decided");
+                self.require(
+                    !(is_waiting && is_overtaken),
+                    "an overtaken change is waiting",
+                );
                 let is_landed = record.is_some_and(|it| it["state"] == "landed");
                 if self.commits(decided.name).contains(&decided.to) {
                     self.require(

@@ -15,9 +15,9 @@ use testutils::rng::cases;
 use history::History;
 use judge::{Accounts, Trial};
 
-/// A release branch without a start, an acceptance that has yet to land, and a handover at a
-/// decision that never landed.
-const HARD_SEEDS: [u64; 3] = [42, 131, 543];
+/// A release branch without a start, an acceptance that has yet to land, a deleted tag that a
+/// successor creates again, and a handover at a decision that never landed.
+const HARD_SEEDS: [u64; 4] = [42, 131, 428, 543];
 
 #[test]
 fn every_commit_and_decision_has_its_true_status() {
