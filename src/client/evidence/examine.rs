@@ -132,6 +132,7 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
         finder.add_sightings(ledger)?;
     }
     finder.add_forge()?;
+    finder.add_unknown_refs(&accounts);
     let mut findings = finder.findings;
     findings.extend(ledger::of_faults(&found, selection));
     findings.extend(ledger::of_handovers(&found, selection));

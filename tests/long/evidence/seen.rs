@@ -115,6 +115,18 @@ fn a_small_start_tells_a_forged_tag_from_many_old_ones() {
 }
 
 #[test]
+fn a_mistyped_name_that_a_pattern_covers_fails_a_strict_verification() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    on_server(&team, &["tag", "v1", "main"]);
+    alice.ok(&["charter", "protect", "refs/tags/*"]);
+    alice.sync();
+    alice.ok(&["verify", "--strict", "main", "v1"]);
+    assert_eq!(kinds(&alice.ok(&["verify", "main", "vl"])), ["missing"]);
+    alice.no(7, "VERIFICATION_FAILED", &["verify", "--strict", "vl"]);
+}
+
+#[test]
 fn approvers_who_see_another_start_outweigh_the_proposer() {
     let team = Team::new(&FOUR);
     team.decide("first");

@@ -9,11 +9,11 @@ use crate::cli::report::document::{Block, Decision, Decisions, Emphasis, Event, 
 use crate::cli::style::Text;
 use crate::cli::texts::decision_record::{self, Times};
 use crate::cli::texts::merges;
+use crate::cli::texts::proposal::ref_value;
 use crate::client::changes::finding_state::Mark;
 use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
 use crate::client::evidence::records::history::Records;
 use crate::client::evidence::register::model::{ListedDecision, Question, Register};
-use crate::id::Oid;
 use crate::wording::{counted, with_commas};
 
 /// Returns `None` if nothing was decided.
@@ -159,9 +159,8 @@ fn clearance_words(clearance: &ClearanceView) -> String {
 }
 
 fn move_words(row: &ListedDecision) -> String {
-    let value = |oid: Option<Oid>| oid.map_or("nothing".to_owned(), |it| it.to_string());
-    let from = value(row.facts.from);
-    let to = value(row.facts.to);
+    let from = ref_value(row.facts.from);
+    let to = ref_value(row.facts.to);
     let mut words = format!("from {from} to {to}, {}", counted(row.commits, "commit"));
     if row.landed == Some(false) {
         words += ", not landed yet";

@@ -96,6 +96,18 @@ impl RefFinder<'_> {
         }
     }
 
+    /// Adds the refs that were asked about, and of which nothing is known. A pattern can cover a
+    /// mistyped name.
+    pub fn add_unknown_refs(&mut self, accounts: &[Account]) {
+        for name in &self.selection.names {
+            if !accounts.iter().any(|it| it.name == *name) && !self.is_listed(name, None) {
+                let text = format!("neither the ledger nor its repository has {name}");
+                self.findings
+                    .push(AuditFinding::on(FindingKind::Missing, name, text));
+            }
+        }
+    }
+
     /// Returns whether the move of a ref before the `next` decision has a finding already.
     fn is_listed(&self, name: &RefName, next: Option<EntryId>) -> bool {
         self.findings
