@@ -64,7 +64,7 @@ class Accounts:
 
     def contents(self, value: str | None) -> set[str]:
         found: set[str] = set()
-        ahead = [self.peel(value)] if value else []
+        ahead = [self.peel(value)] if value and self.objects.read(self.peel(value))[0] == "commit" else []
         while ahead:
             commit = ahead.pop()
             if commit not in self.parents:

@@ -203,6 +203,21 @@ impl<'a> Books<'a> {
         Some(decided.proposal.id)
     }
 
+    /// Returns whether the last decision about a ref gives it this value.
+    pub fn is_last_decided(&self, name: &RefName, value: Oid) -> bool {
+        self.decisions(name)
+            .next()
+            .is_some_and(|it| it.change.to == Some(value))
+    }
+
+    /// Returns the ledger that has a proposal.
+    pub fn ledger_with(&self, proposal: EntryId) -> Option<&'a Tally> {
+        self.ledgers
+            .iter()
+            .map(|it| it.tally)
+            .find(|it| it.proposal(proposal).is_some())
+    }
+
     /// Returns the first value that a ref is known to have had after a ledger.
     pub fn value_after(&self, ledger: EntryId, name: &RefName) -> Option<Oid> {
         let later = self

@@ -7,7 +7,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::evidence::export::{Exported, export_with_merges};
+use crate::client::evidence::export::{ExportSummary, export_with_merges};
 use crate::client::session::published::fetch_published;
 use crate::quote;
 use crate::wording::counted;
@@ -41,7 +41,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Exported>();
+pub const DATA: Data = Data::of::<ExportSummary>();
 
 pub fn run(args: ExportArgs) -> CommandResult {
     let repo = shell::open_repo()?;
@@ -50,7 +50,8 @@ pub fn run(args: ExportArgs) -> CommandResult {
     reply(answer.notes(fetched.notes), exported_text, never)
 }
 
-fn exported_text(exported: &Exported) -> Text {
+fn exported_text(summary: &ExportSummary) -> Text {
+    let exported = &summary.exported;
     let decisions = counted(exported.decisions, "decision");
     let mut lines = vec![Text::from(format!(
         "{}: {} files about {decisions}\nSHA-256 of manifest.json: {}",
@@ -66,9 +67,9 @@ fn exported_text(exported: &Exported) -> Text {
         let line = format!("changes with an OVERRIDE: {count}; see report.html");
         lines.push(Text::of(Role::Pending, line));
     }
-    if exported.unexplained > 0 {
-        let count = exported.unexplained;
-        let line = format!("moves WITHOUT A DECISION: {count}; see report.html");
+    if !summary.unapproved.is_empty() {
+        let count = summary.unapproved.len();
+        let line = format!("findings about commits WITHOUT A DECISION: {count}; see report.html");
         lines.push(Text::of(Role::Bad, line));
     }
     Text::lines(lines)

@@ -94,10 +94,7 @@ impl Acceptance {
 
     pub(super) fn of(books: &Books<'_>, cause: &Cause) -> Option<Self> {
         let id = cause.accepted_in()?;
-        books
-            .ledgers
-            .iter()
-            .find_map(|it| Self::in_decision(it.tally, id))
+        Self::in_decision(books.ledger_with(id)?, id)
     }
 
     pub fn words(&self) -> String {

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::attest_merges::{AttestedMerges, attest_merges};
 use super::certificate::pem;
+use super::register::report_of;
 use super::values::audited_values;
 use super::violation::view_violation;
 use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
@@ -23,6 +24,7 @@ use crate::client::session::{Session, usual_remote};
 use crate::client::{Code, Context, NextStep, Note};
 use crate::consensus::{PAYLOAD_TYPE, Subject};
 use crate::id::{EntryId, Oid};
+use crate::quote;
 use crate::repo::{Repo, public_address};
 use crate::signer::AuditorKey;
 use crate::time::rfc3339;
@@ -94,8 +96,8 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
     if session.loaded.tally.period(&name).is_some() {
         return Err(no_summary(&name));
     }
+    let caveat = caveat(&session, &name, request.level)?.map(Note::ToDo);
     let view = write_summary(&session, context, request, &key, &name)?;
-    let caveat = movable_tags(&session, request.level)?.map(Note::ToDo);
     Ok(Answer::yes(view).notes(session.notes).notes(caveat))
 }
 
@@ -109,6 +111,7 @@ pub(crate) fn attest_any(
     let name = choose_ref(&session, Some(&request.name))?;
     let needs_summary =
         request.level > 1 || request.resource.is_some() || request.verifier.is_some();
+    let caveat = caveat(&session, &name, request.level)?;
     let attestation = match session.loaded.tally.period(&name) {
         Some(_) if needs_summary => return Err(no_summary(&name)),
         Some(period) => Attestation::Merges(attest_merges(&session, &period, &key, &request.file)?),
@@ -117,7 +120,7 @@ pub(crate) fn attest_any(
     let view = ForReaders {
         attestation,
         pem: pem(&key.public()),
-        caveat: movable_tags(&session, request.level)?,
+        caveat,
     };
     Ok(Answer::yes(view).notes(session.notes))
 }
@@ -129,6 +132,26 @@ fn open(repo: Repo, context: &Context, request: &Attest) -> Result<(Session, Aud
     let key = AuditorKey::from_file(&request.key, &context.passphrase)?;
     refuse_member(&session, &key, &request.key)?;
     Ok((session, key))
+}
+
+/// Says what speaks against a summary. The statement of a forge branch lists its gaps itself.
+fn caveat(session: &Session, name: &RefName, level: u8) -> Result<Option<String>> {
+    if session.loaded.tally.period(name).is_some() {
+        return Ok(None);
+    }
+    let mut reasons = Vec::new();
+    if let Some(worst) = report_of(session, Some(name))?
+        .examination
+        .unapproved()
+        .next()
+    {
+        reasons.push(format!(
+            "{} (see `git quorum audit`)",
+            quote::line(&worst.text)
+        ));
+    }
+    reasons.extend(movable_tags(session, level)?);
+    Ok((!reasons.is_empty()).then(|| reasons.join("; ")))
 }
 
 /// Says so if the charter lets tags move although the level forbids that. The server may have

@@ -47,6 +47,16 @@ pub(super) fn open_books<'a>(
     })
 }
 
+/// Returns where the protected refs of an `earlier` ledger stood before later ledgers moved them.
+pub(super) fn values_after(latest: &Session, earlier: &Session) -> Result<Values> {
+    let predecessors = Predecessor::all(latest)?;
+    let books = open_books(latest, &predecessors, earlier.protected_values()?)?;
+    let names = books.values.keys();
+    Ok(names
+        .filter_map(|name| Some((name.clone(), books.value_after(earlier.ledger(), name)?)))
+        .collect())
+}
+
 /// Returns the value that Git has fetched for a ref, because a sync fetches only protected ones.
 fn fetched_value(session: &Session, name: &RefName) -> Result<Option<Oid>> {
     let repo = &session.repo;

@@ -12,7 +12,7 @@ use super::records::history::Records;
 use super::records::record::{ChangeRecord, ChangeState};
 use super::unexplained::UnexplainedMove;
 use super::violation::{ViolationKind, ViolationView};
-use crate::audit::RefAudit;
+use crate::audit::{Backing, Location, RefAudit};
 use crate::consensus::Fault;
 use crate::id::EntryId;
 
@@ -132,6 +132,31 @@ impl Examination {
             !matches!(it.state, ChangeState::Missing | ChangeState::Unknown)
                 && !self.freshness.may_lack(it)
         })
+    }
+
+    /// Returns the findings that say that a ref has or had commits without a known approval.
+    pub fn unapproved(&self) -> impl Iterator<Item = &AuditFinding> {
+        self.conclusions
+            .findings
+            .iter()
+            .filter(|it| it.kind.is_about_unapproved_commits())
+    }
+
+    /// Returns whether there are refs in direct mode, and no ledger has decided about any of them.
+    pub fn lacks_decisions(&self) -> bool {
+        !self.values.is_empty()
+            && self
+                .values
+                .iter()
+                .all(|it| it.backing == Backing::NothingDecided)
+            && self.changes.records.is_empty()
+    }
+
+    /// Returns whether the value of `--at` or of a handover stands in for the present one.
+    pub fn is_about_named_value(&self) -> bool {
+        self.values
+            .iter()
+            .any(|it| matches!(it.place, Location::Named(_)))
     }
 
     pub fn has(&self, kind: FindingKind) -> bool {

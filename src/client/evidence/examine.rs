@@ -13,7 +13,7 @@ use super::selection::Selection;
 use super::unexplained::unexplained_moves;
 use super::violation::{ViolationKind, ViolationView, view_violation};
 use crate::audit::account::starts::Values;
-use crate::audit::account::{Account, Accountant, CommitStatus, Way};
+use crate::audit::account::{Account, Accountant, Books, CommitStatus, Way};
 use crate::audit::{Backing, Location, ObjectCheck, Verification};
 use crate::client::Result;
 use crate::client::session::published::Refresh;
@@ -24,6 +24,8 @@ use crate::repo::Ancestry;
 /// What a command has checked and walked.
 pub(super) struct Material<'a> {
     pub verification: &'a Verification,
+    /// The protected refs. The values of the verification and the walks take precedence.
+    pub values: Values,
     pub branches: Vec<BranchView>,
     pub fetched: &'a Refresh,
     /// Whether the caller has named a commit, which need not be on the ref.
@@ -36,7 +38,7 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
     let tally = &session.loaded.tally;
     let verification = material.verification;
     let predecessors = Predecessor::all(session)?;
-    let books = open_books(session, &predecessors, present_values(session, &material)?)?;
+    let books = open_books(session, &predecessors, present_values(&material))?;
     let records = read_records(
         session,
         &predecessors,
@@ -98,7 +100,7 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
     };
     if material.is_at_commit {
         for violation in &mut found.violations {
-            excuse_inner_commit(tally, &accounts, violation);
+            excuse_inner_commit(&books, &accounts, violation);
         }
         found
             .changes
@@ -152,8 +154,8 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
 
 /// Chooses one value for each protected ref. A clone's own branch can hold work that nobody has
 /// proposed, so the values of remotes count, and of those the one with the most to explain.
-fn present_values(session: &Session, material: &Material<'_>) -> Result<Values> {
-    let mut values = session.protected_values()?;
+fn present_values(material: &Material<'_>) -> Values {
+    let mut values = material.values.clone();
     let mut checked = Vec::from_iter(
         material
             .verification
@@ -174,7 +176,7 @@ fn present_values(session: &Session, material: &Material<'_>) -> Result<Values> 
             None => values.remove(name),
         };
     }
-    Ok(values)
+    values
 }
 
 /// Returns whether this repository is the home of the refs, or has synced with it.
@@ -204,14 +206,14 @@ fn doubt_false_decisions(tally: &Tally, verification: &Verification, accounts: &
 }
 
 /// Rewords the violation of a commit that a decision has brought, but that is not its last one.
-fn excuse_inner_commit(tally: &Tally, accounts: &[Account], violation: &mut ViolationView) {
+fn excuse_inner_commit(books: &Books<'_>, accounts: &[Account], violation: &mut ViolationView) {
     if violation.kind == ViolationKind::NotBacked
         && let Some((commit, cause)) = accounts.first().and_then(|it| it.commits.first())
         && cause.status == CommitStatus::Approved
         && cause.inherited_from.is_none()
-        && let Some(decision) = cause
-            .decision
-            .map(|id| tally.deciding_batch(id).unwrap_or(id))
+        && let Some(change) = cause.decision
+        && let Some(tally) = books.ledger_with(change)
+        && let decision = tally.deciding_batch(change).unwrap_or(change)
         && let Some(end) = tally.ref_change(decision).and_then(|it| it.to)
         && end != *commit
     {

@@ -92,7 +92,8 @@ impl<'a> Selection<'a> {
     /// Returns whether an undecided move to a commit can have lasted into the period.
     ///
     /// Nothing records the push. It came before the `next` decision, and after both the decision before
-    /// that and the time that its commit claims. So no claim hides it from the next decision's period.
+    /// that and the time that its commit claims, if that time is possible. So no claim hides it from
+    /// the next decision's period.
     pub fn has_move(&self, commit: Option<Oid>, next: Option<EntryId>) -> bool {
         let Some(next) = next.filter(|_| !self.has_all_times()) else {
             return true;
@@ -107,11 +108,18 @@ impl<'a> Selection<'a> {
         let base = tally
             .ref_change(next)
             .and_then(|it| self.moments.of_decision_or_entry(it.base));
-        let earliest = base
-            .map(|it| it.time)
-            .max(commit.and_then(|it| self.time_of(it)));
-        let time = earliest.unwrap_or(0).min(end.time);
-        self.period.overlaps(Moment { time, ..end }, end)
+        let claimed = commit
+            .and_then(|it| self.time_of(it))
+            .filter(|time| *time <= end.time);
+        let earliest = Moment {
+            place: base.map_or(0, |it| it.place + 1).min(end.place),
+            time: base
+                .map(|it| it.time)
+                .max(claimed)
+                .unwrap_or(0)
+                .min(end.time),
+        };
+        self.period.overlaps(earliest, end)
     }
 
     /// Gaps belong to every period.

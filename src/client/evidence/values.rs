@@ -1,5 +1,7 @@
 //! Finds the values of protected refs that a verification is about.
 
+use super::books::open_books;
+use super::earlier::Predecessor;
 use super::violation::last_decided;
 use crate::audit::{
     Backing, Holder, Location, ProtectedValue, RefAudit, audit_ref, known_values, set_back_from,
@@ -32,6 +34,33 @@ pub(super) fn audited_values(
         audit.set_back_from = set_back_from(&session.loaded, holder, audit)?;
     }
     Ok(refs)
+}
+
+/// Lets the decisions of an earlier ledger or an earlier protection back a commit that the caller
+/// has named, and a ref that has not moved since (`ledger-spec/accounts.md`, section 4).
+pub(super) fn back_by_earlier_decisions(session: &Session, refs: &mut [RefAudit]) -> Result<()> {
+    if refs.iter().all(|it| it.backing == Backing::Backed) {
+        return Ok(());
+    }
+    let predecessors = Predecessor::all(session)?;
+    let books = open_books(session, &predecessors, session.protected_values()?)?;
+    for audit in refs {
+        let Some((value, present)) = audit.value.zip(books.value(&audit.name)) else {
+            continue;
+        };
+        let may_be_backed = match (audit.backing, &audit.place) {
+            (Backing::Backed | Backing::AgreementBroken, _) => false,
+            // A commit that cannot be read is not in the ref.
+            (_, Location::Named(_)) => books.objects.is_ancestor(value, present).unwrap_or(false),
+            (Backing::NothingDecided, _) => books.is_last_decided(&audit.name, value),
+            _ => false,
+        };
+        if may_be_backed && let Some(decision) = books.decision_for(&audit.name, value) {
+            audit.backing = Backing::Backed;
+            audit.decision = Some(decision);
+        }
+    }
+    Ok(())
 }
 
 /// Marks branches of this clone that are older than all decisions, if a decision backs the remote's

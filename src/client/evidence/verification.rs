@@ -7,7 +7,7 @@ use super::finding::FindingKind;
 use super::merges::branch::{BranchView, walk_afresh};
 use super::merges::report::ForgeReport;
 use super::selection::Selection;
-use super::values::{audited_values, ref_of_remote, resolve};
+use super::values::{audited_values, back_by_earlier_decisions, ref_of_remote, resolve};
 use super::violation::{last_decided, note_on_published_copy, verify_with_progress};
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::{Backing, Location, Strictness, Verification, Violation};
@@ -70,7 +70,10 @@ pub(crate) fn check(
     session.check_complete()?;
     let tally = &session.loaded.tally;
     let kept = session.kept_remotes(&session.loaded.tips)?;
-    let values = audited_values(&session, &request.refs, request.at.as_deref(), &kept)?;
+    let mut values = audited_values(&session, &request.refs, request.at.as_deref(), &kept)?;
+    if request.at.is_some() || request.all_backed {
+        back_by_earlier_decisions(&session, &mut values)?;
+    }
     let present = verify_forge_branches(&session, request)?;
     let policy = Strictness {
         refs_named: !request.refs.is_empty(),
@@ -92,6 +95,7 @@ pub(crate) fn check(
     let found = verify_with_progress(&session, values, policy);
     let material = Material {
         verification: &found,
+        values: session.protected_values()?,
         branches: forge.forge_branches,
         fetched: &options.fetched,
         is_at_commit: request.at.is_some(),
@@ -183,7 +187,10 @@ fn advice(
         && pinned_ledger(&session.repo)?.is_none()
         && !examination.has(FindingKind::InsideChange)
     {
-        notes.extend(note_on_published_copy(violations, &examination.values));
+        notes.extend(note_on_published_copy(
+            violations,
+            examination.lacks_decisions(),
+        ));
     }
     for bypass in session.bypasses()? {
         if violations

@@ -223,20 +223,15 @@ pub(crate) fn require_evidence(failure: Option<&str>, violations: &[ViolationVie
 /// is complete.
 pub(super) fn note_on_published_copy(
     violations: &[ViolationView],
-    values: &[RefAudit],
+    lacks_decisions: bool,
 ) -> Option<Note> {
     let is_unbacked = violations
         .iter()
         .any(|it| it.kind == ViolationKind::NotBacked);
-    // Old tags have no decisions, so only a ledger without any is suspect.
-    let is_undecided = !values.is_empty()
-        && values
-            .iter()
-            .all(|it| it.backing == Backing::NothingDecided);
     let text = if is_unbacked {
         "This copy of the ledger may only lack the newest entries. Ask a member whether the \
          ledger is still published, before you conclude that somebody bypassed it."
-    } else if is_undecided {
+    } else if lacks_decisions {
         "This copy of the ledger has no decision about a protected ref, so it proves nothing \
          about that ref. If you expect decisions, somebody may have removed them: ask a member."
     } else {
@@ -276,26 +271,16 @@ mod tests {
         views.collect()
     }
 
-    fn note(kinds: &[ViolationKind], backing: Backing) -> Option<String> {
-        let value = RefAudit {
-            name: "refs/heads/main".parse().unwrap(),
-            place: Location::Here,
-            value: None,
-            backing,
-            decision: None,
-            landed: 0,
-            decided: 0,
-            set_back_from: None,
-        };
-        let note = note_on_published_copy(&violations(kinds), &[value]);
+    fn note(kinds: &[ViolationKind], lacks_decisions: bool) -> Option<String> {
+        let note = note_on_published_copy(&violations(kinds), lacks_decisions);
         note.map(|note| format!("{note:?}"))
     }
 
     #[test]
     fn an_auditor_is_told_when_her_copy_may_be_incomplete() {
-        let unbacked = note(&[ViolationKind::NotBacked], Backing::NotBacked).unwrap();
+        let unbacked = note(&[ViolationKind::NotBacked], false).unwrap();
         assert!(unbacked.contains("lack the newest entries"), "{unbacked}");
-        let emptied = note(&[], Backing::NothingDecided).unwrap();
+        let emptied = note(&[], true).unwrap();
         assert!(emptied.contains("proves nothing"), "{emptied}");
     }
 
@@ -312,7 +297,7 @@ mod tests {
 
     #[test]
     fn a_backed_value_or_a_proven_violation_gets_no_excuse() {
-        assert_eq!(note(&[], Backing::Backed), None);
-        assert_eq!(note(&[ViolationKind::SetBack], Backing::Backed), None);
+        assert_eq!(note(&[], false), None);
+        assert_eq!(note(&[ViolationKind::SetBack], false), None);
     }
 }

@@ -45,6 +45,17 @@ pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {
     Err(Error::new(Code::NotProtected, message).next(NextStep::ShowCharter))
 }
 
+/// The same for a question about the past, which may name a ref whose protection has ended.
+pub(crate) fn choose_audited_ref(session: &Session, asked: &str) -> Result<RefName> {
+    let (_, charter) = session.charter()?;
+    let tally = &session.loaded.tally;
+    let known = full_names(session, asked)
+        .iter()
+        .filter_map(|text| text.parse().ok())
+        .find(|name| charter.protects(name) || tally.proposed_refs().any(|it| it == name));
+    known.map_or_else(|| choose_ref(session, Some(asked)), Ok)
+}
+
 /// Returns the refs that a name can mean, the likeliest first.
 fn full_names(session: &Session, asked: &str) -> Vec<String> {
     let mut names = vec![

@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use super::database::Objects;
 use super::tree::Links;
 use crate::id::Oid;
-use crate::repo::RepoError;
+use crate::repo::{ObjectKind, RepoError};
 
 /// Caches the parents and times of commits, so that several queries read each commit only once.
 pub struct Ancestry<'a> {
@@ -162,7 +162,7 @@ impl<'a> Ancestry<'a> {
     }
 
     /// Returns the commits of a value, the latest first. Does not go on to the parents of a commit
-    /// that `is_last`, or that cannot be read.
+    /// that `is_last`, or that cannot be read. A tag of a blob or a tree has no commits.
     pub(crate) fn history(
         &mut self,
         value: Option<Oid>,
@@ -170,7 +170,10 @@ impl<'a> Ancestry<'a> {
     ) -> Vec<Oid> {
         let mut frontier = Frontier::default();
         if let Some(value) = value {
-            frontier.add(self.peel(value).unwrap_or(value), Reachable::FROM_START, 0);
+            match self.peel(value) {
+                Err(RepoError::Malformed { oid, .. }) if self.is_blob_or_tree(oid) => {}
+                peeled => frontier.add(peeled.unwrap_or(value), Reachable::FROM_START, 0),
+            }
         }
         let mut commits = Vec::new();
         while let Some((commit, from)) = frontier.next() {
@@ -184,6 +187,13 @@ impl<'a> Ancestry<'a> {
             }
         }
         commits
+    }
+
+    fn is_blob_or_tree(&self, oid: Oid) -> bool {
+        matches!(
+            self.objects.read_header(oid),
+            Ok(Some((ObjectKind::Blob | ObjectKind::Tree, _)))
+        )
     }
 
     pub(crate) fn objects(&self) -> &'a Objects {

@@ -185,6 +185,27 @@ impl Repo {
         Ok(parse_oids("rev-list", &output.stdout)?)
     }
 
+    /// Returns the commit that last changed a path. That can be a merge which has discarded the
+    /// changes of one parent, although Git's usual history of the path omits both.
+    pub(crate) fn last_change_of_path(
+        &self,
+        commit: Oid,
+        path: &str,
+    ) -> Result<Option<Oid>, RepoError> {
+        let Some(usual) = self.changes_of_path(commit, path, Some(1))?.pop() else {
+            return Ok(None);
+        };
+        // Without a lower end, this option reads the whole history.
+        let output = plain(self.git("rev-list"))
+            .without_work_tree()
+            .args(["--simplify-merges", "--max-count=1", &commit.to_string()])
+            .args(["--not", &format!("{usual}^@"), "--", path])
+            .run()?;
+        Ok(parse_oids("rev-list", &output.stdout)?
+            .pop()
+            .or(Some(usual)))
+    }
+
     /// The same as [`Repo::blame`], but skips the commits that `blame.ignoreRevsFile` lists. Fails
     /// if Git cannot read the list.
     pub(crate) fn blame_past_ignored(

@@ -186,7 +186,7 @@ fn old_commits_take_one_line_and_a_renamed_branch_keeps_its_approvals() {
         let text = alice.run(&["why", "a"]).out;
         let expected = format!(
             "a: 1 line from approved changes and 2 lines from before any approved change.\n\
-             a:1-2 was in {name} before this ledger approved any change (2 commits).\n\
+             a:1-2 was in {name} before this ledger approved any change there (2 commits).\n\
              a:3 came in with \"Count to three\""
         );
         assert!(text.starts_with(&expected), "{text}");

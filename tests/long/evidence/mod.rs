@@ -4,6 +4,7 @@
 mod attest;
 mod checkpoint;
 mod compare;
+mod earlier;
 #[path = "../../../examples/history/main.rs"]
 mod example;
 mod export;
@@ -15,3 +16,4 @@ mod seen;
 mod statuses;
 mod tampering;
 mod truth;
+mod unapproved;

@@ -7,13 +7,13 @@ use testutils::world::{Seat, Team, World, id};
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
 /// Audits the server from a new clone.
-fn audit(team: &Team, clone: &str) -> Value {
+pub(super) fn audit(team: &Team, clone: &str) -> Value {
     let ledger = team.seats[0].git(&["config", "quorum.ledger"]);
     let auditor = team.world.seat(clone, team.server.to_str().unwrap());
     auditor.ok(&["audit", "--genesis", &ledger])
 }
 
-fn kinds(report: &Value) -> Vec<&str> {
+pub(super) fn kinds(report: &Value) -> Vec<&str> {
     report["findings"]
         .as_array()
         .unwrap()
@@ -22,7 +22,7 @@ fn kinds(report: &Value) -> Vec<&str> {
         .collect()
 }
 
-fn on_server(team: &Team, args: &[&str]) -> String {
+pub(super) fn on_server(team: &Team, args: &[&str]) -> String {
     team.world.git(&team.server, args)
 }
 
@@ -173,7 +173,7 @@ fn a_ledger_that_the_server_has_dropped_is_a_finding() {
 }
 
 /// Creates a ledger whose only member is Alice, and returns its id.
-fn init(alice: &Seat, options: &[&str]) -> String {
+pub(super) fn init(alice: &Seat, options: &[&str]) -> String {
     let key = alice.world.key("alice").display().to_string();
     let member = format!("--member=alice={key}.pub");
     let args = [

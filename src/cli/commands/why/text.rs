@@ -217,7 +217,7 @@ impl<'a> Story<'a> {
                 };
                 (
                     Role::Plain,
-                    format!("was in {name} before this ledger approved any change{commits}"),
+                    format!("was in {name} before this ledger approved any change there{commits}"),
                 )
             }
             Some(CommitStatus::Bypass) => (

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::audit::{Backing, Location};
+use crate::audit::Backing;
 use crate::charter::RefName;
 use crate::cli::report::document::{Severity, Verdict};
 use crate::cli::style::Role;
@@ -186,11 +186,7 @@ fn has_new_commits(examined: &Examination, violation: &ViolationView) -> bool {
     if let Some(branch) = examined.branch_of(violation) {
         return branch.at.is_none();
     }
-    let is_named = examined
-        .values
-        .iter()
-        .any(|it| matches!(it.place, Location::Named(_)));
-    !is_named
+    !examined.is_about_named_value()
         && violation
             .content
             .as_ref()
@@ -243,6 +239,13 @@ pub fn not_checked(examined: &Examination) -> Option<String> {
             .map(|it| &it.name),
     );
     let mut undecided = BTreeSet::new();
+    let decided = BTreeSet::from_iter(
+        examined
+            .values
+            .iter()
+            .filter(|it| it.decided > 0)
+            .map(|it| &it.name),
+    );
     for value in &examined.values {
         if value.backing == Backing::NothingDecided {
             undecided.insert(&value.name);
@@ -264,6 +267,21 @@ pub fn not_checked(examined: &Examination) -> Option<String> {
         omitted.push(format!(
             "{}, for which nothing was approved yet",
             names(undecided)
+        ));
+    }
+    let mut without_start = BTreeSet::new();
+    for account in &examined.conclusions.accounts {
+        if account.start.is_some()
+            && account.start_recorded_by.is_none()
+            && decided.contains(&account.name)
+        {
+            without_start.insert(&account.name);
+        }
+    }
+    if !without_start.is_empty() {
+        omitted.push(format!(
+            "backdated commits on {}, whose start nobody signed",
+            names(without_start)
         ));
     }
     let ended = examined

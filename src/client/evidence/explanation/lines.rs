@@ -122,7 +122,7 @@ impl<'a> Lines<'a> {
         }
         let mut others = Vec::new();
         if self.is_whole_file && self.lacking.is_none() {
-            others.extend(repo.changes_of_path(value, path, Some(1))?);
+            others.extend(repo.last_change_of_path(value, path)?);
         }
         if found.iter().any(|it| it.moved_from.is_some()) {
             others.extend(repo.changes_of_path(value, path, None)?.pop());

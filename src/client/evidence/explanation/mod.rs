@@ -20,7 +20,7 @@ use super::records::search::Search;
 use crate::audit::account::CommitStatus;
 use crate::audit::{RefHistory, known_values};
 use crate::charter::{RefName, RefPattern};
-use crate::client::session::ref_choice::choose_ref;
+use crate::client::session::ref_choice::choose_audited_ref;
 use crate::client::session::{Session, check_whole, usual_remote};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, SHOWN};
 use crate::id::{EntryId, Oid};
@@ -347,7 +347,7 @@ fn asked_ref(session: &Session, request: &Why) -> Result<(RefName, Oid)> {
             _ => return first_ref(session),
         },
     };
-    let name = choose_ref(session, Some(&asked))?;
+    let name = choose_audited_ref(session, &asked)?;
     let value = existing_value(session, &name)?;
     Ok((name, value))
 }

@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::certificate::certificate_text;
 use super::compat::audit::report::Report;
+use super::finding::AuditFinding;
 use super::merges::report::ForgeReport;
 use super::register::model::{CharterPeriod, Question, Register};
 use super::register::{Audited, report_of};
@@ -84,6 +85,17 @@ pub struct Exported {
     pub overridden: Option<usize>,
 }
 
+/// A directory that was written.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct ExportSummary {
+    #[serde(flatten)]
+    pub exported: Exported,
+    /// The findings about commits without a known approval, besides violations. Absent if there are
+    /// none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unapproved: Vec<AuditFinding>,
+}
+
 /// The file that lists the exported refs and the digests of all other files.
 #[derive(Serialize)]
 struct Manifest<'a> {
@@ -91,6 +103,8 @@ struct Manifest<'a> {
     ledger: EntryId,
     refs: &'a BTreeMap<String, Oid>,
     files: &'a BTreeMap<String, FileDigest>,
+    /// Certificates alone do not show most of these findings, so `verify.sh` repeats them.
+    unapproved: &'a [AuditFinding],
 }
 
 /// Writes everything that this clone knows of its ledger to a new directory. Checks every signature
@@ -105,7 +119,7 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
             charters: charters.to_vec(),
         })
     };
-    export_with_merges(repo, context, &request.folder, documents)
+    Ok(export_with_merges(repo, context, &request.folder, documents)?.map(|it| it.exported))
 }
 
 /// The same as [`export`]. The files for people can also show what a forge has merged.
@@ -114,11 +128,11 @@ pub(crate) fn export_with_merges(
     context: &Context,
     directory: &Path,
     documents: impl Fn(&Audited, &[CharterRecord]) -> Result<Vec<Document>>,
-) -> Result<Answer<Exported>> {
+) -> Result<Answer<ExportSummary>> {
     check_whole(&repo)?;
     let mut folder = NewDirectory::begin(directory)?;
     let session = Session::open_afresh(repo, context, None)?;
-    let audited = report_of(&session)?;
+    let audited = report_of(&session, None)?;
     let register = &audited.register;
     let mut refs = refs_of(&session, register)?;
     add_forge_refs(&session, &audited.forge, &mut refs)?;
@@ -139,11 +153,13 @@ pub(crate) fn export_with_merges(
     })?;
     folder.write("README.txt", README.as_bytes())?;
     folder.write("verify.sh", VERIFY.as_bytes())?;
+    let unapproved = Vec::from_iter(audited.examination.unapproved().cloned());
     let contents = Manifest {
         about: "git-quorum evidence v1",
         ledger: session.ledger(),
         refs: &refs,
         files: folder.files(),
+        unapproved: &unapproved,
     };
     let mut manifest = serde_json::to_string_pretty(&contents)
         .map_err(|error| Error::internal(error.to_string()))?;
@@ -153,7 +169,7 @@ pub(crate) fn export_with_merges(
     let overridden = rows
         .filter(|row| row.exceptions.contains(&Question::Overridden))
         .count();
-    let view = Exported {
+    let exported = Exported {
         overridden: (overridden > 0).then_some(overridden),
         folder: directory.to_owned(),
         ledger: session.ledger(),
@@ -165,8 +181,12 @@ pub(crate) fn export_with_merges(
     };
     folder.finish()?;
     let next = NextStep::CheckEvidence {
-        folder: view.folder.clone(),
-        ledger: view.ledger,
+        folder: exported.folder.clone(),
+        ledger: exported.ledger,
+    };
+    let view = ExportSummary {
+        exported,
+        unapproved,
     };
     Ok(Answer::yes(view).next(next).notes(session.notes))
 }

@@ -110,9 +110,9 @@ impl RefFinder<'_> {
 
     /// Returns whether the move of a ref before the `next` decision has a finding already.
     fn is_listed(&self, name: &RefName, next: Option<EntryId>) -> bool {
-        self.findings
-            .iter()
-            .any(|it| it.name.as_ref() == Some(name) && it.proposal == next)
+        self.findings.iter().any(|it| {
+            it.name.as_ref() == Some(name) && it.proposal == next && it.kind != FindingKind::Missing
+        })
     }
 
     fn of_commits(&self, name: &RefName, cause: &Cause, commits: Vec<Oid>) -> AuditFinding {
@@ -146,7 +146,7 @@ impl RefFinder<'_> {
         if is_open {
             details.push(words::OPEN.to_owned());
         }
-        if is_open && let Some(Some(start)) = self.books.starts(name).pop() {
+        if is_open && let [Some(start)] = self.books.starts(name).as_slice() {
             details.push(format!(
                 "when its protection began, {} saw it {}",
                 start.source,
@@ -244,6 +244,7 @@ impl RefFinder<'_> {
             && name.as_str().starts_with("refs/heads/");
         if first == start.value
             || is_unpushed
+            || first.is_some_and(|it| self.found.freshness.may_precede(name, it))
             || self.is_late_landing(name, start.value, first)
             || self.is_listed(name, proposal)
             || !self.selection.has_move(None, proposal)
@@ -324,7 +325,9 @@ impl RefFinder<'_> {
                     };
                     let readable = sighted.commits(&ledger.loaded.tally, self.books.objects);
                     let mut details = self.commit_lines(&readable);
-                    details.extend(commits.first().map(|it| self.fate_of(name, *it)));
+                    if !self.found.is_about_named_value() {
+                        details.extend(commits.first().map(|it| self.fate_of(name, *it)));
+                    }
                     let commits = if readable.is_empty() || !sighted.is_established {
                         commits
                     } else {

@@ -10,6 +10,7 @@ pub(crate) mod table;
 
 use std::collections::{BTreeSet, HashMap};
 
+use super::books::values_after;
 use super::earlier::Predecessor;
 use super::examination::Examination;
 use super::examine::{Material, examine};
@@ -23,12 +24,12 @@ use crate::analysis::reviewers::reviewers;
 use crate::audit::Strictness;
 use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
-use crate::charter::MemberKind;
+use crate::charter::{MemberKind, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::proposal::ProposalState;
 use crate::client::error::Result;
 use crate::client::session::published::Refresh;
-use crate::client::session::ref_choice::choose_ref;
+use crate::client::session::ref_choice::choose_audited_ref;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Context, NextStep, Note};
 use crate::consensus::{Subject, Tally};
@@ -127,7 +128,7 @@ pub(crate) fn audit_with_merges(
     let name = request
         .name
         .as_deref()
-        .map(|it| choose_ref(session, Some(it)))
+        .map(|it| choose_audited_ref(session, it))
         .transpose()?;
     let selection = Selection::new(
         session,
@@ -149,7 +150,10 @@ pub(crate) fn audit_with_merges(
     }
     let mut verify = NextStep::Verify;
     if scope.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
-        notes.extend(note_on_published_copy(violations, &view.examination.values));
+        notes.extend(note_on_published_copy(
+            violations,
+            view.examination.lacks_decisions(),
+        ));
         verify = NextStep::VerifyGenesis(latest.ledger());
     }
     let next = view.forge.next_step();
@@ -168,9 +172,9 @@ fn add_reviewers(selection: &Selection<'_>, register: &mut Register) {
     register.not_shown.push(REVIEWERS_NOT_SHOWN);
 }
 
-/// Makes the whole report of a ledger that was read afresh.
-pub(crate) fn report_of(session: &Session) -> Result<Audited> {
-    let selection = Selection::new(session, BTreeSet::new(), None, None)?;
+/// Makes the report on one ref, or on all, for the whole time of a ledger.
+pub(crate) fn report_of(session: &Session, name: Option<&RefName>) -> Result<Audited> {
+    let selection = Selection::new(session, BTreeSet::from_iter(name.cloned()), None, None)?;
     report_on(
         session,
         None,
@@ -214,6 +218,10 @@ fn report_on(
     };
     let material = Material {
         verification: &verified,
+        values: match earlier {
+            Some(earlier) => values_after(latest, &earlier.session)?,
+            None => session.protected_values()?,
+        },
         branches: walked.forge_branches,
         fetched: &fetched,
         is_at_commit: false,
