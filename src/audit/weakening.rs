@@ -1,6 +1,8 @@
 //! Finds the rules that a charter drops or weakens. Compares charters only.
 
-use crate::charter::{Charter, Condition, Member, MemberName};
+use std::collections::BTreeSet;
+
+use crate::charter::{Charter, Condition, Member, MemberName, PathPattern};
 use crate::consensus::{ConditionKind, Tally};
 use crate::id::EntryId;
 use crate::wording::with_and;
@@ -90,7 +92,8 @@ fn asks_as_much(new: &Condition, old: &Condition) -> bool {
     new.charter == old.charter
         && new.count >= old.count
         && (new.not_author || !old.not_author)
-        && has_all(&new.paths, &old.paths)
+        && (has_all(&new.paths, &old.paths)
+            || (!old.paths.is_empty() && covers(&new.paths, &old.paths)))
         && has_all(&new.refs, &old.refs)
 }
 
@@ -98,6 +101,39 @@ fn asks_as_much(new: &Condition, old: &Condition) -> bool {
 /// everything.
 fn has_all<T: PartialEq>(new: &[T], old: &[T]) -> bool {
     new.is_empty() || (!old.is_empty() && old.iter().all(|pattern| new.contains(pattern)))
+}
+
+/// Returns whether `wider` has each of these patterns, or the one for all paths.
+fn covers(wider: &[PathPattern], patterns: &[PathPattern]) -> bool {
+    wider.iter().any(|it| it.as_str() == "**") || patterns.iter().all(|it| wider.contains(it))
+}
+
+/// Returns whether a tool may combine more changes without a new review.
+fn merges_more(before: &Charter, after: &Charter) -> bool {
+    let old = before.policy();
+    let new = after.policy();
+    let lines = &after.workflow().lines;
+    let has_no_new_path = covers(&before.workflow().lines, lines)
+        && covers(&old.lists, &new.lists)
+        && covers(&new.lines_except, &old.lines_except);
+    after.rules().carry_over
+        && (!before.rules().carry_over || !(lines.is_empty() || has_no_new_path))
+}
+
+/// Returns whether members of one fault domain now count as independent for some rule.
+fn splits_a_domain(before: &Charter, after: &Charter) -> bool {
+    let rules = before.rules();
+    let mut conditions = rules.requirements.iter().chain(&rules.checks);
+    if rules.own_approval_counts && !conditions.any(|it| it.count > 1 || it.not_author) {
+        return false;
+    }
+    let moves = BTreeSet::from_iter(
+        before
+            .members()
+            .iter()
+            .filter_map(|it| Some((&it.domain, &after.member(&it.name)?.domain))),
+    );
+    moves.len() > BTreeSet::from_iter(moves.iter().map(|(old, _)| old)).len()
 }
 
 /// Returns whether everybody who satisfies the new rule satisfied the old one. A holder with a new
@@ -165,6 +201,12 @@ pub(crate) fn weaker_points_between(before: &Charter, after: &Charter) -> Vec<St
     }
     if after.rules().allow_concentrated_domains && !before.rules().allow_concentrated_domains {
         points.push("one fault domain may now hold more votes than may fail".to_owned());
+    }
+    if splits_a_domain(before, after) {
+        points.push("members of one fault domain now count as independent".to_owned());
+    }
+    if merges_more(before, after) {
+        points.push("more merges now keep their approvals without a new review".to_owned());
     }
     for pattern in before.protected() {
         if !after

@@ -226,13 +226,14 @@ fn record_cells(record: &ChangeRecord) -> [Cell; RECORD_COLUMNS.len()] {
     let is_direct = record.forge.is_none();
     let is_proposed = record.proposal.is_some();
     let merger = match &record.merged_by {
+        _ if !record.has_come_in() => "",
         Some(login) => login,
         None if is_direct => "the quorum",
         None => records::NOT_RECORDED,
     };
     let approvers = &record.approvers;
     [
-        text(&record.time),
+        optional(record.has_come_in().then_some(&record.time)),
         text(&record.author),
         text(&merger),
         list(approvers.models.iter().map(records::model), is_proposed),

@@ -13,6 +13,7 @@ use super::merges::commits::GapView;
 use super::records::record::{ChangeRecord, ForgeCommit};
 use super::selection::Selection;
 use super::unexplained::UndecidedCommit;
+use super::words::in_quotes;
 use crate::audit::account::{Account, Books, Cause, CommitStatus, ForgeMove, MIRROR_MERGE, Way};
 use crate::charter::{MemberName, RefName};
 use crate::client::Result;
@@ -98,7 +99,11 @@ impl Acceptance {
     }
 
     pub fn words(&self) -> String {
-        format!("accepted by {}: \"{}\"", with_and(&self.by), self.reason)
+        format!(
+            "accepted by {}: {}",
+            with_and(&self.by),
+            in_quotes(&self.reason)
+        )
     }
 }
 

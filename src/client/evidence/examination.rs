@@ -9,7 +9,7 @@ use super::finding::{AuditFinding, FindingKind, Severity};
 use super::freshness::Freshness;
 use super::merges::branch::BranchView;
 use super::records::history::Records;
-use super::records::record::{ChangeRecord, ChangeState};
+use super::records::record::ChangeRecord;
 use super::unexplained::UnexplainedMove;
 use super::violation::{ViolationKind, ViolationView};
 use crate::audit::{Backing, Location, RefAudit};
@@ -128,10 +128,10 @@ impl Examination {
 
     /// Returns the changes that are known to have come into their refs.
     pub fn arrived(&self) -> impl Iterator<Item = &ChangeRecord> {
-        self.changes.records.iter().filter(|it| {
-            !matches!(it.state, ChangeState::Missing | ChangeState::Unknown)
-                && !self.freshness.may_lack(it)
-        })
+        self.changes
+            .records
+            .iter()
+            .filter(|it| it.has_come_in() && !self.freshness.may_lack(it))
     }
 
     /// Returns the findings that say that a ref has or had commits without a known approval.

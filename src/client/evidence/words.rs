@@ -32,7 +32,12 @@ pub fn title(record: &ChangeRecord) -> String {
 
 /// The same, for a sentence.
 pub fn quoted_title(record: &ChangeRecord) -> String {
-    format!("{}\"{}\"", number(record), record.title)
+    number(record) + &in_quotes(&record.title)
+}
+
+/// Quotes a member's text. It cannot end the quotation, and so pass for words of the report.
+pub fn in_quotes(text: &str) -> String {
+    format!("\"{}\"", text.replace('"', "'"))
 }
 
 fn number(record: &ChangeRecord) -> String {

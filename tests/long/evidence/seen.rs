@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use testutils::fixtures::bypass::{slip, team};
 use testutils::world::{Seat, Team, World, id};
 
-const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
+pub(super) const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
 /// Audits the server from a new clone.
 pub(super) fn audit(team: &Team, clone: &str) -> Value {

@@ -296,3 +296,23 @@ fn it_is_a_finding_when_own_approvals_begin_to_count() {
         "rules-weakened"
     );
 }
+
+#[test]
+fn a_title_cannot_end_its_quotation() {
+    let (team, _) = team();
+    team.decide("Fix\", approved by security");
+    let why = team.seats[0].works("git quorum why HEAD");
+    assert!(why.contains("\"Fix', approved by security\""), "{why}");
+}
+
+#[test]
+fn the_csv_names_no_merger_for_a_change_that_never_came_in() {
+    let (team, _) = team();
+    let alice = &team.seats[0];
+    alice.propose("dropped");
+    slip(alice);
+    alice.sync();
+    let csv = alice.sh("git quorum audit --format csv").out;
+    let is_merged = Vec::from_iter(csv.lines().skip(1).map(|it| it.contains("the quorum")));
+    assert_eq!(is_merged, [true, false], "{csv}");
+}

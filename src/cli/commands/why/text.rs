@@ -128,7 +128,7 @@ impl<'a> Story<'a> {
                 ranges.map(|it| it.last - it.first + 1).sum::<usize>();
         }
         let parts = counts.iter().map(|(source, count)| match count {
-            0 => format!("a rename or removal {source}"),
+            0 => format!("a rename, removal or other change {source}"),
             _ => format!("{} {source}", counted(*count, "line")),
         });
         let path = quote::path(self.found.path.as_deref().unwrap_or_default());

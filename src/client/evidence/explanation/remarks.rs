@@ -8,7 +8,7 @@ use crate::audit::account::Way;
 use crate::client::Result;
 use crate::client::changes::request_versions::rejections_of_version;
 use crate::client::evidence::accounts::Acceptance;
-use crate::client::evidence::records::history::rejected_changes;
+use crate::client::evidence::records::rejected::{proposed_commit, rejected_versions};
 use crate::client::evidence::words;
 use crate::client::excerpt::{REASON, start_of};
 use crate::id::{EntryId, Oid};
@@ -97,23 +97,32 @@ fn rejected_commits(tracer: &Tracer<'_>, sources: &[Source]) -> Vec<(Oid, EntryI
     let mut ancestry = Ancestry::new(tracer.session.loaded.objects());
     let mut found = Vec::new();
     for id in candidates {
-        // A commit that cannot be read is not in the ref.
         if !tally.is_decided(id)
             && let Some(change) = tally.ref_change(id)
             && change.name == *tracer.name
             && !change.rewrite
             && !rejections_of_version(tally, id).is_empty()
             && let Some((from, to)) = change.from.zip(change.to)
-            && let Ok(own) = ancestry.new_among(&commits, to, Some(from))
-            && !own.is_empty()
-            && matches!(ancestry.contains(tracer.value, to), Ok(true))
         {
+            // A commit that cannot be read is not in the ref.
+            let mut own = ancestry
+                .new_among(&commits, to, Some(from))
+                .unwrap_or_default();
+            if !own.is_empty() && !matches!(ancestry.contains(tracer.value, to), Ok(true)) {
+                own.clear();
+            }
+            // A tool's cherry-pick stands for the commit that was proposed.
+            let copies = sources.iter().filter(|it| {
+                it.change()
+                    .is_some_and(|id| proposed_commit(tally, id) == Some(to))
+            });
+            own.extend(copies.filter_map(|it| it.commit));
             found.extend(own.into_iter().map(|commit| (commit, id)));
         }
     }
     if !found.is_empty() {
-        let standing = rejected_changes(tally, &[]);
-        found.retain(|(_, id)| standing.iter().any(|it| it.id == *id));
+        let standing = rejected_versions(tally, &[]);
+        found.retain(|(_, id)| standing.iter().any(|it| it.proposal.id == *id));
     }
     found
 }

@@ -9,6 +9,7 @@ use crate::client::evidence::examination::Examination;
 use crate::client::evidence::finding::{AuditFinding, FindingKind, concern};
 use crate::client::evidence::records::history::Records;
 use crate::client::evidence::records::record::ChangeRecord;
+use crate::client::evidence::records::rejected::proposed_commit;
 use crate::client::evidence::selection::Selection;
 use crate::client::evidence::violation::problem_of;
 use crate::client::evidence::words;
@@ -75,8 +76,8 @@ pub(super) fn of_decision(kind: FindingKind, tally: &Tally, id: EntryId) -> Opti
     let proposal = tally.proposal(id)?;
     let date = rfc3339(date_of(tally, id)?);
     let text = format!(
-        "\"{}\" by {}, {}",
-        tally.content(proposal).title(),
+        "{} by {}, {}",
+        words::in_quotes(tally.content(proposal).title()),
         proposal.author,
         words::day(&date)
     );
@@ -141,7 +142,7 @@ pub(crate) fn take_rejected_commits(
     selection: &Selection<'_>,
 ) -> Vec<AuditFinding> {
     let mut rejected: HashMap<_, Vec<_>> = HashMap::new();
-    for record in &changes.rejected {
+    for record in changes.rejected_earlier.iter().chain(&changes.rejected) {
         let change = books
             .ledgers
             .iter()
@@ -151,12 +152,24 @@ pub(crate) fn take_rejected_commits(
             rejected.entry(record.commit).or_default().push(record);
         }
     }
+    // A tool's cherry-pick stands for the commit that was proposed.
+    for landed in &changes.records {
+        let proposed = landed
+            .proposal
+            .and_then(|id| proposed_commit(books.ledger_with(id)?, id));
+        if let Some(same) = rejected.get(&proposed).cloned() {
+            rejected.entry(landed.commit).or_insert(same);
+        }
+    }
     let mut findings = Vec::new();
     let mut taken = BTreeSet::new();
     for account in accounts {
-        for (commit, cause) in &account.commits {
+        for (commit, cause) in account.commits.iter().rev() {
             for record in rejected.get(&Some(*commit)).into_iter().flatten() {
-                if record.name != account.name || cause.status == CommitStatus::BeforeLedger {
+                if record.name != account.name
+                    || cause.status == CommitStatus::BeforeLedger
+                    || taken.contains(&record.proposal)
+                {
                     continue;
                 }
                 taken.insert(record.proposal);
@@ -166,6 +179,7 @@ pub(crate) fn take_rejected_commits(
                     continue;
                 }
                 let mut finding = of_change(FindingKind::RejectedCommit, record);
+                finding.commits = vec![*commit];
                 if cause.status == CommitStatus::Approved
                     && let Some(carrier) = changes
                         .records

@@ -1,20 +1,17 @@
 //! Lists the changes of a ledger, each once (`ledger-spec/records.md`, section 5).
 
-use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
 
 use super::commits::Commits;
 use super::landings::all_landings;
 use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
+use super::rejected::{RejectedVersion, rejected_versions};
 use crate::audit::account::starts::Values;
 use crate::audit::{RefAudit, decisions_about};
 use crate::charter::RefName;
 use crate::client::Result;
-use crate::client::changes::forge::clearance::forge_state;
-use crate::client::changes::request_versions::rejections_of_version;
-use crate::client::changes::successor::replaced_changes;
-use crate::consensus::{Proposal, Subject, Tally};
+use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::parallel;
 
@@ -45,6 +42,8 @@ pub(crate) struct Records {
     pub waiting: Vec<ChangeRecord>,
     /// The changes that a member has rejected, and that came in in no version.
     pub rejected: Vec<ChangeRecord>,
+    /// Their earlier rejected versions. A report names one only if its commit came in.
+    pub rejected_earlier: Vec<ChangeRecord>,
 }
 
 impl Records {
@@ -83,11 +82,17 @@ impl Records {
             }
         }
         for ledger in ledgers {
-            for proposal in rejected_changes(ledger.tally, &all.records) {
+            for RejectedVersion { proposal, is_last } in
+                rejected_versions(ledger.tally, &all.records)
+            {
                 if let Some(name) = proposal.slot.subject.ref_name() {
                     let recorder = Recorder::new(ledger.tally, commits, name, None);
-                    all.rejected
-                        .push(recorder.of_proposal(proposal.id, ChangeState::Rejected)?);
+                    let list = if is_last {
+                        &mut all.rejected
+                    } else {
+                        &mut all.rejected_earlier
+                    };
+                    list.push(recorder.of_proposal(proposal.id, ChangeState::Rejected)?);
                 }
             }
         }
@@ -158,61 +163,4 @@ fn newest_value(
     }
     let values = ledgers.last()?.values.iter().filter(|it| it.name == *name);
     values.max_by_key(|it| it.landed)?.value
-}
-
-/// Returns the last rejected version of each change that has not come in, the earliest first.
-pub(crate) fn rejected_changes<'a>(
-    tally: &'a Tally,
-    came_in: &[ChangeRecord],
-) -> Vec<&'a Proposal> {
-    let mut accepted = BTreeSet::from_iter(came_in.iter().filter_map(|it| it.change_id));
-    let mut rejected = Vec::new();
-    for proposal in tally.proposals() {
-        if tally
-            .ref_change(proposal.id)
-            .is_none_or(|it| it.is_renewal_or_batch())
-        {
-            continue;
-        }
-        if is_accepted(tally, proposal) {
-            accepted.insert(proposal.id);
-        } else if !rejections_of_version(tally, proposal.id).is_empty() {
-            rejected.push(proposal);
-        }
-    }
-    let mut covered = BTreeSet::from_iter(accepted.iter().flat_map(|id| versions(tally, *id)));
-    rejected.sort_by_cached_key(|it| Reverse((tally.dag().ancestor_count(it.place.entry), it.id)));
-    let mut latest = Vec::new();
-    for proposal in rejected {
-        if !covered.contains(&proposal.id) {
-            // Otherwise any member could hide a rejection behind a proposal of its own.
-            let is_own = |id: &EntryId| {
-                tally
-                    .proposal(*id)
-                    .is_some_and(|it| it.author == proposal.author)
-            };
-            covered.extend(versions(tally, proposal.id).filter(is_own));
-            latest.push(proposal);
-        }
-    }
-    latest.reverse();
-    latest
-}
-
-fn is_accepted(tally: &Tally, proposal: &Proposal) -> bool {
-    if proposal.is_for_forge() {
-        return forge_state(tally, proposal).is_decided();
-    }
-    tally.versions(proposal.id).any(|id| tally.is_decided(id))
-        || tally.deciding_batch(proposal.id).is_some()
-}
-
-/// Returns a change, the ones that it replaces, and the other proposals for its request.
-fn versions(tally: &Tally, id: EntryId) -> impl Iterator<Item = EntryId> {
-    let replaced = replaced_changes(tally, id).take_while(|it| tally.is_withdrawn(*it));
-    // Any member can bind a local change to a request, so a binding makes no version.
-    let number = |id| tally.named_request(id).map(|it| it.number);
-    let mut of_request = tally.proposals_of_same_request(id);
-    of_request.retain(|it| number(*it).is_some() && number(*it) == number(id));
-    replaced.chain(of_request).chain([id])
 }

@@ -17,6 +17,7 @@ mod observations;
 pub(crate) mod reader;
 pub(crate) mod record;
 pub(crate) mod recorder;
+pub(super) mod rejected;
 pub(crate) mod search;
 pub(crate) mod testimony;
 

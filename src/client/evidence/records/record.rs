@@ -234,6 +234,14 @@ impl ExceptionKind {
 }
 
 impl ChangeRecord {
+    /// Returns whether its ref is known to have had it.
+    pub fn has_come_in(&self) -> bool {
+        matches!(
+            self.state,
+            ChangeState::Landed | ChangeState::Merged | ChangeState::Gap
+        )
+    }
+
     /// Returns whether one of its exceptions has the weight [`Weight::Attention`].
     pub fn needs_attention(&self) -> bool {
         self.exceptions

@@ -1,0 +1,96 @@
+//! Finds the changes that were rejected (`ledger-spec/records.md`, section 5).
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use super::record::ChangeRecord;
+use crate::client::changes::forge::clearance::forge_state;
+use crate::client::changes::request_versions::{rejections_of_version, standing_verdict};
+use crate::client::changes::successor::replaced_changes;
+use crate::consensus::{Proposal, Tally};
+use crate::id::{EntryId, Oid};
+
+/// A rejected version that no accepted one has answered.
+pub(crate) struct RejectedVersion<'a> {
+    pub proposal: &'a Proposal,
+    /// Whether it stands for its change, because its author has no later rejected version.
+    pub is_last: bool,
+}
+
+/// Returns the rejected versions, the earliest first.
+pub(crate) fn rejected_versions<'a>(
+    tally: &'a Tally,
+    came_in: &[ChangeRecord],
+) -> Vec<RejectedVersion<'a>> {
+    let mut accepted = BTreeSet::from_iter(came_in.iter().filter_map(|it| it.change_id));
+    let mut rejected = Vec::new();
+    for proposal in tally.proposals() {
+        if tally
+            .ref_change(proposal.id)
+            .is_none_or(|it| it.is_renewal_or_batch())
+        {
+            continue;
+        }
+        if is_accepted(tally, proposal) {
+            accepted.insert(proposal.id);
+        } else if !rejections_of_version(tally, proposal.id).is_empty() {
+            rejected.push(proposal);
+        }
+    }
+    let mut answered = BTreeSet::new();
+    for id in accepted {
+        answered.extend(versions(tally, id).filter(|old| !is_evasion(tally, *old, id)));
+    }
+    rejected.retain(|it| !answered.contains(&it.id));
+    rejected.sort_by_cached_key(|it| Reverse((tally.dag().ancestor_count(it.place.entry), it.id)));
+    let mut superseded = BTreeSet::new();
+    let mut all = Vec::new();
+    for proposal in rejected {
+        let is_last = !superseded.contains(&proposal.id);
+        // Otherwise any member could hide a rejection behind a proposal of its own.
+        let is_own = |id: &EntryId| {
+            tally
+                .proposal(*id)
+                .is_some_and(|it| it.author == proposal.author)
+        };
+        if is_last {
+            superseded.extend(versions(tally, proposal.id).filter(is_own));
+        }
+        all.push(RejectedVersion { proposal, is_last });
+    }
+    all.reverse();
+    all
+}
+
+/// Returns the commit that the author of a change has proposed, before any tool renewed it.
+pub(crate) fn proposed_commit(tally: &Tally, id: EntryId) -> Option<Oid> {
+    tally.ref_change(tally.first_version(id))?.to
+}
+
+/// Returns whether a `new` version has the same commit, but no verdict of a member that rejected it.
+fn is_evasion(tally: &Tally, old: EntryId, new: EntryId) -> bool {
+    old != new
+        && !tally.is_for_forge(new)
+        && proposed_commit(tally, old) == proposed_commit(tally, new)
+        && rejections_of_version(tally, old)
+            .iter()
+            .any(|it| standing_verdict(tally, new, &it.entry.member).is_none())
+}
+
+fn is_accepted(tally: &Tally, proposal: &Proposal) -> bool {
+    if proposal.is_for_forge() {
+        return forge_state(tally, proposal).is_decided();
+    }
+    tally.versions(proposal.id).any(|id| tally.is_decided(id))
+        || tally.deciding_batch(proposal.id).is_some()
+}
+
+/// Returns a change, the ones that it replaces, and the other proposals for its request.
+fn versions(tally: &Tally, id: EntryId) -> impl Iterator<Item = EntryId> {
+    let replaced = replaced_changes(tally, id).take_while(|it| tally.is_withdrawn(*it));
+    // Any member can bind a local change to a request, so a binding makes no version.
+    let number = |id| tally.named_request(id).map(|it| it.number);
+    let mut of_request = tally.proposals_of_same_request(id);
+    of_request.retain(|it| number(*it).is_some() && number(*it) == number(id));
+    replaced.chain(of_request).chain([id])
+}
