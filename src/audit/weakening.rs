@@ -110,14 +110,16 @@ fn covers(wider: &[PathPattern], patterns: &[PathPattern]) -> bool {
 
 /// Returns whether a tool may combine more changes without a new review.
 fn merges_more(before: &Charter, after: &Charter) -> bool {
+    if !before.rules().carry_over {
+        return after.rules().carry_over;
+    }
     let old = before.policy();
     let new = after.policy();
     let lines = &after.workflow().lines;
     let has_no_new_path = covers(&before.workflow().lines, lines)
         && covers(&old.lists, &new.lists)
         && covers(&new.lines_except, &old.lines_except);
-    after.rules().carry_over
-        && (!before.rules().carry_over || !(lines.is_empty() || has_no_new_path))
+    !lines.is_empty() && !has_no_new_path
 }
 
 /// Returns whether members of one fault domain now count as independent for some rule.

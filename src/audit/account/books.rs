@@ -210,6 +210,20 @@ impl<'a> Books<'a> {
             .is_some_and(|it| it.change.to == Some(value))
     }
 
+    /// Returns whether the latest ledger vouches for a decided value: it has the decision, or the
+    /// handover of the ledger that has it contains the value. Stolen keys can change neither.
+    pub fn vouches_for(&self, name: &RefName, decision: EntryId, value: Oid) -> bool {
+        let successor = self
+            .ledgers
+            .iter()
+            .skip_while(|it| !it.tally.is_decided(decision))
+            .nth(1);
+        successor.is_none_or(|book| {
+            let last = book.handover(name).and_then(|it| it.value);
+            last.is_some_and(|it| matches!(self.objects.is_ancestor(value, it), Ok(true)))
+        })
+    }
+
     /// Returns the ledger that has a proposal.
     pub fn ledger_with(&self, proposal: EntryId) -> Option<&'a Tally> {
         self.ledgers

@@ -69,7 +69,8 @@ fn exported_text(summary: &ExportSummary) -> Text {
     }
     if !summary.unapproved.is_empty() {
         let count = summary.unapproved.len();
-        let line = format!("findings about commits WITHOUT A DECISION: {count}; see report.html");
+        let line =
+            format!("findings about commits WITHOUT A KNOWN DECISION: {count}; see report.html");
         lines.push(Text::of(Role::Bad, line));
     }
     Text::lines(lines)

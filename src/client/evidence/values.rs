@@ -55,7 +55,10 @@ pub(super) fn back_by_earlier_decisions(session: &Session, refs: &mut [RefAudit]
             (Backing::NothingDecided, _) => books.is_last_decided(&audit.name, value),
             _ => false,
         };
-        if may_be_backed && let Some(decision) = books.decision_for(&audit.name, value) {
+        if may_be_backed
+            && let Some(decision) = books.decision_for(&audit.name, value)
+            && books.vouches_for(&audit.name, decision, value)
+        {
             audit.backing = Backing::Backed;
             audit.decision = Some(decision);
         }

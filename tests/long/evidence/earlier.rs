@@ -1,9 +1,52 @@
 //! What was approved under an earlier ledger or an earlier protection stays approved.
 
 use testutils::fixtures::bypass::team;
-use testutils::world::{Team, id};
+use testutils::world::{Seat, Team, id};
 
 use super::seen::{init, kinds, on_server};
+
+/// Lets Alice go on alone. Returns her clone and the new ledger.
+fn succeed(team: &Team) -> (Seat, String) {
+    let old = team.seats[0].git(&["config", "quorum.ledger"]);
+    let alice = team.world.seat("alice", team.server.to_str().unwrap());
+    alice.ok(&["join", "--genesis", &old]);
+    let new = init(
+        &alice,
+        &["--succeeds=Bob has left.", "--protect=refs/tags/*"],
+    );
+    alice.ok(&["switch-ledger", &new, "--accept"]);
+    alice.join("alice");
+    (alice, new)
+}
+
+#[test]
+fn a_stolen_key_backs_nothing_even_if_the_server_hides_the_handover() {
+    let team = Team::new(&["bob"]);
+    team.decide("first");
+    let thief = team.seats[0].elsewhere("thief", &team.server, false);
+    thief.join("bob");
+    let backup = on_server(
+        &team,
+        &["for-each-ref", "--format=update %(refname) %(objectname)"],
+    ) + "\n";
+    team.decide("second");
+    let (_, new) = succeed(&team);
+    team.world
+        .git_with(&team.server, &["update-ref", "--stdin"], backup.as_bytes());
+    thief.ok(&["land", &thief.propose("evil")]);
+
+    let auditor = team.world.seat("auditor", team.server.to_str().unwrap());
+    let verify = [
+        "verify",
+        "--genesis",
+        &new,
+        "--backed",
+        "main",
+        "--at",
+        "HEAD",
+    ];
+    auditor.no(7, "VERIFICATION_FAILED", &verify);
+}
 
 #[test]
 fn a_successor_and_the_ledger_before_it_accept_each_others_decisions() {
@@ -15,14 +58,7 @@ fn a_successor_and_the_ledger_before_it_accept_each_others_decisions() {
     team.decide("second");
     let old = bob.git(&["config", "quorum.ledger"]);
 
-    let alice = team.world.seat("alice", team.server.to_str().unwrap());
-    alice.ok(&["join", "--genesis", &old]);
-    let new = init(
-        &alice,
-        &["--succeeds=Bob has left.", "--protect=refs/tags/*"],
-    );
-    alice.ok(&["switch-ledger", &new, "--accept"]);
-    alice.join("alice");
+    let (alice, new) = succeed(&team);
     alice.ok(&["verify", "--backed", "origin/main"]);
 
     alice.ok(&["land", &alice.propose("third")]);

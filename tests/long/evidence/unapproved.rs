@@ -19,7 +19,7 @@ fn an_export_and_its_script_mention_an_early_bypass() {
     let team = with_early_bypass();
     let alice = &team.seats[0];
     let printed = alice.works("git quorum export ../evidence");
-    assert!(printed.contains("WITHOUT A DECISION: 1"), "{printed}");
+    assert!(printed.contains("WITHOUT A KNOWN DECISION: 1"), "{printed}");
     let checked = alice.works("sh ../evidence/verify.sh $(git config quorum.ledger)");
     assert!(checked.contains("except what is said above"), "{checked}");
 }

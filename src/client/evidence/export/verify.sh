@@ -267,7 +267,7 @@ def check(asked):
     for name in absent_refs(refs, agreed):
         say(f"{name} is absent: it was deleted, has not landed, or is no longer protected")
         undecided.add(name)
-    for finding in manifest["unapproved"]:
+    for finding in manifest.get("unapproved", []):
         say(f"according to the report: {finding['text']}")
         undecided.add(finding["ref"] or "the ledger")
     return ledger, sorted(undecided)

@@ -14,7 +14,7 @@ use crate::client::evidence::selection::Selection;
 use crate::client::evidence::violation::problem_of;
 use crate::client::evidence::words;
 use crate::consensus::Tally;
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::time::rfc3339;
 use crate::wording::counted;
 
@@ -141,31 +141,12 @@ pub(crate) fn take_rejected_commits(
     books: &Books<'_>,
     selection: &Selection<'_>,
 ) -> Vec<AuditFinding> {
-    let mut rejected: HashMap<_, Vec<_>> = HashMap::new();
-    for record in changes.rejected_earlier.iter().chain(&changes.rejected) {
-        let change = books
-            .ledgers
-            .iter()
-            .find_map(|it| it.tally.ref_change(record.proposal?));
-        // Whoever rejects a rollback or a tag has said nothing against its commit.
-        if change.is_some_and(|it| !it.rewrite && it.from.is_some()) {
-            rejected.entry(record.commit).or_default().push(record);
-        }
-    }
-    // A tool's cherry-pick stands for the commit that was proposed.
-    for landed in &changes.records {
-        let proposed = landed
-            .proposal
-            .and_then(|id| proposed_commit(books.ledger_with(id)?, id));
-        if let Some(same) = rejected.get(&proposed).cloned() {
-            rejected.entry(landed.commit).or_insert(same);
-        }
-    }
+    let rejected = rejected_by_commit(changes, books);
     let mut findings = Vec::new();
     let mut taken = BTreeSet::new();
     for account in accounts {
         for (commit, cause) in account.commits.iter().rev() {
-            for record in rejected.get(&Some(*commit)).into_iter().flatten() {
+            for record in rejected.get(commit).into_iter().flatten() {
                 if record.name != account.name
                     || cause.status == CommitStatus::BeforeLedger
                     || taken.contains(&record.proposal)
@@ -198,4 +179,32 @@ pub(crate) fn take_rejected_commits(
     }
     changes.rejected.retain(|it| !taken.contains(&it.proposal));
     findings
+}
+
+/// Returns the rejected versions by their commits, and by a tool's cherry-picks of those.
+fn rejected_by_commit<'a>(
+    changes: &'a Records,
+    books: &Books<'_>,
+) -> HashMap<Oid, Vec<&'a ChangeRecord>> {
+    let mut rejected: HashMap<_, Vec<_>> = HashMap::new();
+    for record in changes.rejected_earlier.iter().chain(&changes.rejected) {
+        let change = record
+            .proposal
+            .and_then(|id| books.ledger_with(id)?.ref_change(id));
+        // Whoever rejects a rollback or a tag has said nothing against its commit.
+        if change.is_some_and(|it| !it.rewrite && it.from.is_some())
+            && let Some(commit) = record.commit
+        {
+            rejected.entry(commit).or_default().push(record);
+        }
+    }
+    for landed in &changes.records {
+        if let Some((id, commit)) = landed.proposal.zip(landed.commit)
+            && let Some(proposed) = books.ledger_with(id).and_then(|it| proposed_commit(it, id))
+            && let Some(same) = rejected.get(&proposed).cloned()
+        {
+            rejected.entry(commit).or_insert(same);
+        }
+    }
+    rejected
 }
