@@ -98,6 +98,11 @@ class Accounts:
             chain = [book.ledger.proposals[each["proposal"]] for each in book.chains.get(ref, [])]
             if successor and ref not in successor.handovers:
                 chain = [at for at in chain if at.root != book.charters[-1].root(ref)]
+            elif successor and all(at.entry.id != successor.handovers[ref]["decision"] for at in chain):
+                last = successor.handovers[ref]["value"]
+                held = set() if self.is_missing(last) else self.contents(last)
+                readable = [at for at in chain if at.said["to"] and not self.is_missing(at.said["to"])]
+                chain = [at for at in readable if self.peel(at.said["to"]) in held]
             for at in chain:
                 found.append(Decision(book, at, at.said["from"], at.said["to"]))
                 if successor and successor.handovers.get(ref, {}).get("decision") == at.entry.id:

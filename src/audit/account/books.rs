@@ -174,7 +174,8 @@ impl<'a> Books<'a> {
         for (index, book) in self.ledgers.iter().enumerate() {
             let tally = book.tally;
             let mut own: Decisions<'a> = Box::new(latest_first(tally, name));
-            if tally.broken_slots().next().is_some() {
+            let is_broken = tally.broken_slots().next().is_some();
+            if is_broken {
                 // A chain ends before a slot with two decisions, but the ref may have gone on.
                 let mut sorted = Vec::from_iter(own);
                 sorted.sort_by_key(DecidedMove::position);
@@ -189,10 +190,27 @@ impl<'a> Books<'a> {
                     Some(last) => tally.is_decided(last) && it.proposal.id != last,
                     None => Some(it.proposal.root) == root,
                 }));
+                // Stolen keys may have continued what is left of the chain.
+                if let Some(handover) = successor.handover(name)
+                    && (is_broken || !tally.is_decided(handover.decision))
+                {
+                    own = self.contained_in(own, handover.value);
+                }
             }
             all = Box::new(own.chain(all));
         }
         all
+    }
+
+    /// Keeps the decisions whose commits a value is known to contain.
+    fn contained_in(&self, decisions: Decisions<'a>, value: Option<Oid>) -> Decisions<'a> {
+        let mut ancestry = Ancestry::new(self.objects);
+        let commits = BTreeSet::from_iter(ancestry.history(value, |_| false));
+        Box::new(decisions.filter(move |it| {
+            it.change
+                .to
+                .is_some_and(|to| commits.contains(&ancestry.peel(to).unwrap_or(to)))
+        }))
     }
 
     /// Returns the last decision that gives a ref this value.

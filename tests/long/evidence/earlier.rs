@@ -46,6 +46,9 @@ fn a_stolen_key_backs_nothing_even_if_the_server_hides_the_handover() {
         "HEAD",
     ];
     auditor.no(7, "VERIFICATION_FAILED", &verify);
+    let report = auditor.ok(&["audit", "--commits", "--genesis", &new]);
+    assert_eq!(report["commits"][0]["title"], "evil");
+    assert_ne!(report["commits"][0]["status"], "approved");
 }
 
 #[test]
