@@ -11,7 +11,7 @@ use std::sync::{Mutex, PoisonError};
 use super::reading::{ReadEntry, read_and_parse};
 use crate::id::{Digest, Oid};
 use crate::parallel::processors;
-use crate::repo::Objects;
+use crate::repo::{Objects, Repo};
 
 /// How many entries a thread reads at a time.
 const BLOCK: usize = if cfg!(test) { 2 } else { 16 };
@@ -28,7 +28,7 @@ type Job = (Vec<Oid>, SyncSender<Vec<Option<ReadEntry>>>);
 ///
 /// `verified` are the digests of entries that were checked in earlier runs, if those are trusted.
 pub(super) fn read_in_order(
-    objects: &Objects,
+    repo: &Repo,
     commits: &[Oid],
     verified: Option<&HashSet<Digest>>,
     mut take: impl FnMut(Vec<Option<ReadEntry>>) -> bool,
@@ -39,7 +39,12 @@ pub(super) fn read_in_order(
         // The threads end when this sender is dropped, also if the stack unwinds.
         let jobs = jobs;
         for _ in 0..processors() {
-            scope.spawn(|| work(objects, verified, &queue));
+            // libgit2 locks a database while it unpacks an object, so each thread has its own.
+            let Ok(objects) = repo.objects() else {
+                return false;
+            };
+            let queue = &queue;
+            scope.spawn(move || work(&objects, verified, queue));
         }
         let mut blocks = commits.chunks(BLOCK);
         let mut ahead = VecDeque::new();

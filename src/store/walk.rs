@@ -298,10 +298,7 @@ impl Loaded {
         let (mut added, mut left_out) = (0, 0);
         for stretch in commits.chunks(STRETCH) {
             self.objects.close();
-            let Ok(objects) = repo.objects() else {
-                return;
-            };
-            let goes_on = read_in_order(&objects, stretch, verified.as_ref(), |entries| {
+            let goes_on = read_in_order(&repo, stretch, verified.as_ref(), |entries| {
                 for read in entries {
                     match read {
                         Some(read) if self.has_parents_of(&read.entry) => {
