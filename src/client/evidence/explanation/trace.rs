@@ -12,6 +12,7 @@ use crate::client::evidence::accounts::status_of_gap;
 use crate::client::evidence::books::open_books;
 use crate::client::evidence::earlier::Predecessor;
 use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
+use crate::client::evidence::records::rejected::proposed_commit;
 use crate::client::session::Session;
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
@@ -214,9 +215,7 @@ fn decided_cherry_pick(
     for decided in decisions.into_iter().rev() {
         for id in tally.parts_or_itself(decided) {
             let first = tally.first_version(id);
-            if tally
-                .ref_change(first)
-                .is_some_and(|change| change.to == Some(commit))
+            if proposed_commit(tally, id) == Some(commit)
                 && let Some(pick) = cherry_picks(tally, objects, decided).get(&first)
             {
                 return Some((id, pick.commit));

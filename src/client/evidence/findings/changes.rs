@@ -198,6 +198,9 @@ fn rejected_by_commit<'a>(
             rejected.entry(commit).or_default().push(record);
         }
     }
+    if rejected.is_empty() {
+        return rejected;
+    }
     for landed in &changes.records {
         if let Some((id, commit)) = landed.proposal.zip(landed.commit)
             && let Some(proposed) = books.ledger_with(id).and_then(|it| proposed_commit(it, id))

@@ -47,14 +47,16 @@ pub(crate) fn rejected_versions<'a>(
     let mut all = Vec::new();
     for proposal in rejected {
         let is_last = !superseded.contains(&proposal.id);
-        // Otherwise any member could hide a rejection behind a proposal of its own.
-        let is_own = |id: &EntryId| {
-            tally
-                .proposal(*id)
-                .is_some_and(|it| it.author == proposal.author)
-        };
         if is_last {
-            superseded.extend(versions(tally, proposal.id).filter(is_own));
+            for id in versions(tally, proposal.id) {
+                // Otherwise any member could hide a rejection behind a proposal of its own.
+                if tally
+                    .proposal(id)
+                    .is_some_and(|it| it.author == proposal.author)
+                {
+                    superseded.insert(id);
+                }
+            }
         }
         all.push(RejectedVersion { proposal, is_last });
     }
