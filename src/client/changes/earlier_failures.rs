@@ -1,10 +1,8 @@
 //! The checks that earlier versions of a change failed, and the edits of tests that followed
 //! (`ledger-spec/steps.md`, "Earlier failures").
 
-use std::cmp::Reverse;
-
 use super::objection::signed_report;
-use super::successor::replaced_changes;
+use super::successor::earlier_versions;
 use super::test_edits::test_edits;
 use crate::client::session::witnesses::Witnesses;
 use crate::consensus::{CheckResult, Tally};
@@ -46,20 +44,6 @@ pub(crate) fn earlier_failures(tally: &Tally, id: EntryId) -> Vec<EarlierFailure
         }));
     }
     failures
-}
-
-/// A request that was reopened, or that another machine proposes, replaces nothing.
-fn earlier_versions(tally: &Tally, first: EntryId) -> Vec<EntryId> {
-    let dag = tally.dag();
-    let mut versions = tally.proposals_of_same_request(first);
-    versions.retain(|old| match (dag.find(first), dag.find(*old)) {
-        (Some(new), Some(old)) => new != old && dag.reaches(old, new),
-        _ => false,
-    });
-    versions.extend(replaced_changes(tally, first));
-    versions.sort_by_key(|it| Reverse(dag.find(*it)));
-    versions.dedup();
-    versions
 }
 
 fn failed_reports(tally: &Tally, version: EntryId) -> Vec<&CheckReport> {

@@ -7,6 +7,7 @@ pub use super::overruling::ReviewOptions;
 use super::overruling::amendments;
 use super::response::ProposalAnswer;
 use super::show::charter_difference;
+use super::shown_rejections::ShownRejections;
 use super::withdrawn::check_not_withdrawn;
 use crate::charter::ProposedCharter;
 use crate::client::answer::Answer;
@@ -62,7 +63,7 @@ pub fn review_anyway(
 /// The same as [`review()`], and an approval can overrule objections or override the quorum.
 pub fn review_with(
     writer: &mut Writer,
-    review: Review,
+    mut review: Review,
     options: &ReviewOptions,
 ) -> Result<Answer<ProposalAnswer>> {
     let id = review.proposal;
@@ -74,6 +75,9 @@ pub fn review_with(
         }
         check_may_still_count(writer, id, None)?;
         statements = amendments(writer, &review, options)?;
+        let session = writer.session();
+        ShownRejections::to(writer.member(), &session.repo)
+            .name_in(&mut review, session.change_id(id));
     }
     if !statements.is_empty() || !repeats_latest_review(writer, &review)? {
         statements.insert(0, Statement::Review(review.clone()));

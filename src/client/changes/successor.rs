@@ -1,5 +1,7 @@
 //! Finds the proposal that an author made in place of another one.
 
+use std::cmp::Reverse;
+
 use crate::client::session::Session;
 use crate::consensus::{Proposal, Tally};
 use crate::id::EntryId;
@@ -73,6 +75,21 @@ pub(crate) fn replaced_changes(tally: &Tally, change: EntryId) -> impl Iterator<
         Some(tally.first_version(old))
     });
     chain.skip(1).take(REPLACEMENTS)
+}
+
+/// Returns the changes that a first version replaces, and the earlier proposals for its request, the
+/// newest first. A request that was reopened, or that another machine proposes, replaces nothing.
+pub(super) fn earlier_versions(tally: &Tally, first: EntryId) -> Vec<EntryId> {
+    let dag = tally.dag();
+    let mut versions = tally.proposals_of_same_request(first);
+    versions.retain(|old| match (dag.find(first), dag.find(*old)) {
+        (Some(new), Some(old)) => new != old && dag.reaches(old, new),
+        _ => false,
+    });
+    versions.extend(replaced_changes(tally, first));
+    versions.sort_by_key(|it| Reverse(dag.find(*it)));
+    versions.dedup();
+    versions
 }
 
 /// Returns the changes that replace a change, directly or through others, the newest first.

@@ -15,6 +15,7 @@ pub(super) mod compare;
 mod conflict_markers;
 mod database;
 pub(super) mod export;
+mod fingerprint;
 mod git_conflicts;
 pub(super) mod graph;
 pub(crate) mod history;

@@ -10,48 +10,17 @@ use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Statement, Verdict};
-use crate::repo::{ObjectKind, Objects, TreeFile};
 
-/// The largest file that is read, in bytes. The id of a larger one stands for its content.
-const FILE_BYTES: u64 = 1 << 23;
-
-/// Returns what a change does, whatever its base and its white space: for each file, how many more
-/// of each other byte it has. `None` if it changes only white space, or no files.
+/// Returns what a change does, whatever its base and its white space. `None` if it changes only white
+/// space, or no files.
 pub(super) fn fingerprint(session: &Session, change: EntryId) -> Result<Option<Digest>> {
-    let (objects, mut bytes) = (session.loaded.objects(), Vec::new());
     let Some(change) = session.loaded.tally.ref_change(change) else {
         return Ok(None);
     };
-    for file in objects.changed_files(change.from, change.to)? {
-        let (old, new) = (essence(objects, file.old)?, essence(objects, file.new)?);
-        if old == new {
-            continue;
-        }
-        let mut counts = [0_i64; 256];
-        for (text, step) in [(old, -1), (new, 1)] {
-            for byte in text {
-                if let Some(count) = counts.get_mut(usize::from(byte)) {
-                    *count += step;
-                }
-            }
-        }
-        bytes.extend(Digest::of(&file.path).bytes());
-        bytes.extend(Digest::of(counts.map(i64::to_le_bytes).as_flattened()).bytes());
-    }
-    Ok((!bytes.is_empty()).then(|| Digest::of(&bytes)))
-}
-
-/// Returns the bytes of a file without white space.
-fn essence(objects: &Objects, file: Option<TreeFile>) -> Result<Vec<u8>> {
-    let Some(file) = file else {
-        return Ok(Vec::new());
-    };
-    if file.is_submodule() || objects.size_of(file.oid)? > FILE_BYTES {
-        return Ok(file.oid.bytes().to_vec());
-    }
-    let mut bytes = objects.expect(file.oid, ObjectKind::Blob)?;
-    bytes.retain(|byte| !byte.is_ascii_whitespace());
-    Ok(bytes)
+    Ok(session
+        .loaded
+        .objects()
+        .fingerprint(change.from, change.to)?)
 }
 
 /// Returns the changes that an owner rejects, and their revisions that she has not approved.

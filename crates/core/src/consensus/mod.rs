@@ -28,6 +28,7 @@ mod overrides;
 mod parents;
 mod question;
 mod queue;
+mod rejection_index;
 mod relay;
 mod renewal;
 mod report;

@@ -9,6 +9,7 @@ mod items;
 mod proposals;
 mod record;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::casts::Casts;
@@ -93,6 +94,12 @@ tally! {
     pub(super) reviews: LazyMap<EntryId, BTreeMap<MemberName, Stances<Verdict>>>,
     /// The first versions that a member has rejected, by their change and ref.
     pub(super) rejected: LazyMap<(Digest, RefName), BTreeSet<EntryId>>,
+    /// The same by their change alone.
+    pub(super) rejected_changes: LazyMap<Digest, BTreeSet<EntryId>>,
+    /// The same by their value, and by the values of their rejected renewals.
+    pub(super) rejected_commits: LazyMap<Oid, BTreeSet<EntryId>>,
+    /// The same by how many ancestors their entries have, the latest first.
+    pub(super) rejected_in_order: LazyMap<(Reverse<u64>, EntryId), ()>,
     /// The valid overrides of each proposal, by its first version, in the order of insertion.
     pub(super) overrides: LazyMap<EntryId, Vec<Place>>,
     /// The same for overrulings.

@@ -203,6 +203,9 @@ impl Tally {
         let proposal = review.proposal;
         self.judge_review(proposal, place)?;
         self.record_stance(review, place);
+        if review.verdict == Verdict::Reject {
+            self.index_rejected(proposal);
+        }
         if review.verdict == Verdict::Reject
             && let Some(change) = self.key_of_change(proposal)
         {
