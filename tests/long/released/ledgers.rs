@@ -149,6 +149,12 @@ fn the_teams_of_0_6_0_go_on() {
 }
 
 #[test]
+fn the_teams_of_0_7_0_go_on() {
+    run_check_and_land(&unpack("c6f0bcb9", "team"), "later");
+    decide_open_proposal(&unpack("c6f0bcb9", "sha256"));
+}
+
+#[test]
 fn every_older_ledger_goes_on_in_format_3() {
     for release in ["64ee9b3", "0efa4c36"] {
         let text = std::fs::read_to_string(released(release, "decisions.json")).unwrap();

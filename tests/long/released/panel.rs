@@ -178,6 +178,12 @@ fn a_panel_of_0_6_0_goes_on_in_direct_mode() {
     in_namespaces(|| go_on_in_direct_mode("adc4772c"));
 }
 
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn a_panel_of_0_7_0_goes_on_in_direct_mode() {
+    in_namespaces(|| go_on_in_direct_mode("c6f0bcb9"));
+}
+
 fn go_on_in_direct_mode(release: &str) {
     let solo = unpack(release, "panel.tgz");
     start_and_land(&solo, release);

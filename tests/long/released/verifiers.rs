@@ -15,3 +15,9 @@ fn both_verifiers_find_the_decisions_and_the_merge_of_0_6_0() {
     assert_recorded_decisions("adc4772c");
     assert_recorded_merge("adc4772c");
 }
+
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
+fn both_verifiers_find_the_decisions_of_0_7_0() {
+    assert_recorded_decisions("c6f0bcb9");
+}

@@ -198,8 +198,13 @@ def record_commands():
     )
 
 
-os.mkdir(ENVIRONMENT["HOME"])
-for setting in ["user.name=Test", "user.email=test@example.org", "init.defaultBranch=main"]:
-    git(ROOT, "config", "--global", *setting.split("="))
-record_commands()
-record_ledgers()
+def create_home():
+    os.mkdir(ENVIRONMENT["HOME"])
+    for setting in ["user.name=Test", "user.email=test@example.org", "init.defaultBranch=main"]:
+        git(ROOT, "config", "--global", *setting.split("="))
+
+
+if __name__ == "__main__":
+    create_home()
+    record_commands()
+    record_ledgers()
