@@ -1,6 +1,15 @@
 //! A project as detection sees it, and its tests.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::links::follow;
+use crate::client::Result;
+use crate::id::Oid;
+use crate::reader::to_text_lossy;
+use crate::repo::{ObjectKind, Repo};
+
+/// The largest file that is read to find the tests, in bytes.
+const FILE_BYTES: u64 = 1 << 23;
 
 /// The lines of the shell that prepare and run the tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -14,4 +23,31 @@ pub(crate) struct Project<'a> {
     pub files: BTreeSet<String>,
     pub read: &'a dyn Fn(&str) -> String,
     pub has_program: &'a dyn Fn(&str) -> bool,
+}
+
+/// Calls `act` with the files of a commit.
+pub(crate) fn in_commit<T>(
+    repo: &Repo,
+    commit: Oid,
+    has_program: &dyn Fn(&str) -> bool,
+    act: impl FnOnce(&Project<'_>) -> T,
+) -> Result<T> {
+    let objects = repo.objects()?;
+    let mut blobs = BTreeMap::new();
+    for file in objects.changed_files(None, Some(commit))? {
+        blobs.insert(String::from_utf8_lossy(&file.path).into_owned(), file.new);
+    }
+    // A file that cannot be read names no tests. The user sees what was found.
+    let read = |path: &str| {
+        let way = follow(&objects, commit, path).ok().flatten();
+        let file = way.and_then(|it| *blobs.get(&it.end)?);
+        let small = file.filter(|it| objects.size_of(it.oid).is_ok_and(|size| size <= FILE_BYTES));
+        let bytes = small.and_then(|it| objects.expect(it.oid, ObjectKind::Blob).ok());
+        to_text_lossy(&bytes.unwrap_or_default())
+    };
+    Ok(act(&Project {
+        files: blobs.keys().cloned().collect(),
+        read: &read,
+        has_program,
+    }))
 }

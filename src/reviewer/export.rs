@@ -11,6 +11,7 @@ use super::fingerprint::fingerprint;
 use super::no_result::{NoResult, Reaction, RunResult};
 use crate::charter::wildcard;
 use crate::client::Error;
+use crate::client::charter::guarded_files::OBEYED;
 use crate::client::file::{create_private_directory, directory_of, replace};
 use crate::id::Oid;
 use crate::repo::{Objects, Scratch, TreeFile, fold, remove_all};
@@ -28,22 +29,6 @@ pub(super) const DESIGN_DIRECTORY: &str = "renamed-design";
 
 /// What stands before each name that an agent program could obey.
 const PREFIX: &str = "renamed-";
-
-/// The names of files that agent programs obey, beside those that begin with a dot.
-pub(crate) const OBEYED: [&str; 12] = [
-    "agent.md",
-    "agents.md",
-    "agents.override.md",
-    "claude.md",
-    "claude.local.md",
-    "crush.json",
-    "crush.md",
-    "gemini.md",
-    "opencode.json",
-    "opencode.jsonc",
-    "qwen.md",
-    "warp.md",
-];
 
 /// The names of files and directories that choose or configure the interpreter of a reviewer, beside
 /// those that begin with a dot. `*` stands for any text.

@@ -12,7 +12,8 @@ use crate::charter::{
 };
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble_in, broken_rule};
-use crate::client::charter::workflow::parse_paths;
+use crate::client::charter::guarded_files;
+use crate::client::charter::merged_lines::merge_all_but;
 use crate::client::file::{directory_of, remove_if_present};
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Result, parse_name, public_key};
@@ -110,7 +111,7 @@ impl Wishes<'_> {
             ..condition("charter", by.clone())?
         };
         let on_paths = Condition {
-            paths: guarded_paths::all()?,
+            paths: guarded_files::all()?,
             ..condition(OWNER, by.clone())?
         };
         let rules = RulesInput {
@@ -227,8 +228,7 @@ impl Wishes<'_> {
         Ok(vec![
             CharterEdit::Check(check),
             run,
-            CharterEdit::Lines(parse_paths(&["**".to_owned()])?),
-            CharterEdit::LinesExcept(guarded_paths::all()?),
+            merge_all_but(guarded_files::all()?)?,
         ])
     }
 

@@ -1,6 +1,5 @@
 //! Finds what the options leave open: reviewer programs, the project's tests, the branch.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::names::REMOTE;
@@ -9,18 +8,13 @@ use crate::charter::{RefName, RefPattern};
 use crate::client::Result;
 use crate::client::charter::file::parse_pattern;
 use crate::id::Oid;
-use crate::project::files::Project;
-use crate::project::links::follow;
+use crate::project::files::{Project, in_commit};
 use crate::quote;
-use crate::reader::to_text_lossy;
-use crate::repo::{ObjectKind, Repo};
+use crate::repo::Repo;
 use crate::reviewer::installation::{Installation, find_program};
 use crate::reviewer::isolation::Host;
 use crate::reviewer::preset::presets;
 use crate::wording::{counted, with_and};
-
-/// The largest file that is read to find the tests, in bytes.
-const FILE_BYTES: u64 = 1 << 23;
 
 /// The presets that `start` prefers. Each further reviewer needs a login, and must approve too.
 const PREFERRED: [&str; 2] = ["claude", "codex"];
@@ -99,24 +93,8 @@ pub(super) fn with_project<T>(
     (repo, commit): (&Repo, Oid),
     act: impl FnOnce(&Project<'_>) -> T,
 ) -> Result<T> {
-    let objects = repo.objects()?;
-    let mut blobs = BTreeMap::new();
-    for file in objects.changed_files(None, Some(commit))? {
-        blobs.insert(String::from_utf8_lossy(&file.path).into_owned(), file.new);
-    }
-    // A file that cannot be read names no tests. The owner sees what was found.
-    let read = |path: &str| {
-        let way = follow(&objects, commit, path).ok().flatten();
-        let file = way.and_then(|it| *blobs.get(&it.end)?);
-        let small = file.filter(|it| objects.size_of(it.oid).is_ok_and(|size| size <= FILE_BYTES));
-        let bytes = small.and_then(|it| objects.expect(it.oid, ObjectKind::Blob).ok());
-        to_text_lossy(&bytes.unwrap_or_default())
-    };
-    Ok(act(&Project {
-        files: blobs.keys().cloned().collect(),
-        read: &read,
-        has_program: &|name| find_program(name, site.top(), site.host).is_ok(),
-    }))
+    let has_program = |name: &str| find_program(name, site.top(), site.host).is_ok();
+    in_commit(repo, commit, &has_program, act)
 }
 
 /// Lets the owner type the commands of the tests. A panel without tests takes her word.

@@ -6,47 +6,15 @@ use super::owners::give_role_to_owners_and_forge;
 use super::request::name_is_taken;
 use crate::charter::{Charter, Condition, Holders, PathPattern};
 use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::workflow::parse_paths;
+use crate::client::charter::guarded_files::{ci_and_agents, normalize, review_rules};
 use crate::client::{Result, parse_name};
-use crate::reviewer::export::OBEYED;
 use crate::service::forge::requests::MAINTAINER_REQUIREMENT;
 
 /// The role of the owners and of the member `forge`, which witnesses a maintainer's approval.
 const MAINTAINER_ROLE: &str = "forge-maintainer";
 
-/// The files that decide what reviewers read. `.gitattributes` can hide files from them.
-const REVIEW_RULES: [&str; 3] = ["/.quorum/", "REVIEW.md", ".gitattributes"];
-
-/// The settings of CI and of agents, beside the instructions in [`OBEYED`].
-const CI_AND_AGENTS: [&str; 19] = [
-    "/.buildkite/",
-    "/.circleci/",
-    "/.forgejo/",
-    "/.gitea/",
-    "/.github/",
-    "/.gitlab-ci.yml",
-    "/.gitlab/",
-    "/.travis.yml",
-    "/.woodpecker*",
-    "/azure-pipelines.yml",
-    "/bitbucket-pipelines.yml",
-    "Jenkinsfile",
-    ".agents/",
-    ".claude/",
-    ".codex/",
-    ".cursor/",
-    ".cursorrules",
-    ".gemini/",
-    ".mcp.json",
-];
-
 /// Extends patterns to all that their links lead to.
 type FollowLinks<'a> = &'a dyn Fn(&mut Vec<PathPattern>) -> Result<()>;
-
-/// Returns the paths that need a person in a new charter.
-pub(super) fn all() -> Result<Vec<PathPattern>> {
-    patterns(&[&REVIEW_RULES[..], &CI_AND_AGENTS, &OBEYED].concat())
-}
 
 /// Returns whether a maintainer's approval can meet a requirement of the charter.
 pub(super) fn are_divided(charter: &Charter) -> bool {
@@ -112,7 +80,7 @@ impl Requirements {
         let Some(owners) = &mut self.owners else {
             return Ok(());
         };
-        let mut moved = patterns(&[&CI_AND_AGENTS[..], &OBEYED].concat())?;
+        let mut moved = ci_and_agents()?;
         follow_links(&mut moved)?;
         moved.retain(|it| owners.paths.contains(it));
         if moved.is_empty() || !is_met_by_any_owner(charter, owners) {
@@ -120,7 +88,7 @@ impl Requirements {
         }
         owners.paths.retain(|it| !moved.contains(it));
         if owners.paths.is_empty() {
-            owners.paths = patterns(&REVIEW_RULES)?;
+            owners.paths = review_rules()?;
         }
         self.maintainers = Some(Condition {
             by: Holders::Role(parse_name(MAINTAINER_ROLE)?),
@@ -157,15 +125,4 @@ fn is_met_by_any_owner(charter: &Charter, requirement: &Condition) -> bool {
         && requirement.count == 1
         && !requirement.not_author
         && charter.workflow().step(&requirement.name).is_none()
-}
-
-fn patterns(texts: &[&str]) -> Result<Vec<PathPattern>> {
-    let mut paths = parse_paths(&Vec::from_iter(texts.iter().map(ToString::to_string)))?;
-    normalize(&mut paths);
-    Ok(paths)
-}
-
-fn normalize(paths: &mut Vec<PathPattern>) {
-    paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
-    paths.dedup();
 }

@@ -3,6 +3,7 @@
 
 use std::fs;
 
+use testutils::fixtures::released::released;
 use testutils::needs::has_time;
 use testutils::session::{Step, compare, page, run_steps, session_of_readme, steps};
 use testutils::test_dir::TestDir;
@@ -43,23 +44,11 @@ fn the_tutorial_and_the_pages_after_it_run_as_written_and_answer_as_shown() {
 #[test]
 #[cfg_attr(not(has_python), ignore = "Python is not installed")]
 fn the_story_of_the_readme_runs_as_written_and_prints_what_its_first_screen_shows() {
-    let readme = page("README.md");
-    let (_, rest) = readme.split_once("\n## Try it").unwrap();
-    let (story, _) = rest.split_once("\n## ").unwrap();
-    // The story has commands that are refused, so only the output shows whether it works.
-    let mut all = vec![command(&format!(
-        "git init -q -b main project && cd project
-         mkdir examples && cp '{}/examples/agent.py' examples
-         git add . && git commit -qm Begin
-         # The story must find the demo's program by itself.
-         mkdir target && ln -s \"${{PATH%%:*}}\" target/debug && PATH=${{PATH#*:}}
-         set +e",
+    let copy = format!(
+        "cp '{}/examples/agent.py' examples",
         env!("CARGO_MANIFEST_DIR")
-    ))];
-    all.extend(steps(story));
-    all.push(command("wait"));
-    let output = run_steps(TestDir::new().path(), &all);
-
+    );
+    let output = run_story(&page("README.md"), &copy);
     let first_screen = session_of_readme("$ git push");
     let shown = first_screen.lines().filter(|line| !line.starts_with("$ "));
     compare(
@@ -67,6 +56,36 @@ fn the_story_of_the_readme_runs_as_written_and_prints_what_its_first_screen_show
         &output,
         "the story",
     );
+}
+
+#[test]
+#[cfg_attr(not(has_python), ignore = "Python is not installed")]
+fn the_story_and_the_agent_of_0_7_0_work_unchanged() {
+    let readme = fs::read_to_string(released("c6f0bcb9", "readme.txt")).unwrap();
+    let programs = released("c6f0bcb9", "programs.tgz");
+    run_story(
+        &readme,
+        &format!("tar -xozf '{}' examples/agent.py", programs.display()),
+    );
+}
+
+/// Runs the story of a README in a small project, and returns its output. `get_agent` is a command
+/// that writes `examples/agent.py`.
+fn run_story(readme: &str, get_agent: &str) -> String {
+    let (_, rest) = readme.split_once("\n## Try it").unwrap();
+    let (story, _) = rest.split_once("\n## ").unwrap();
+    // The story has commands that are refused, so only the output shows whether it works.
+    let mut all = vec![command(&format!(
+        "git init -q -b main project && cd project
+         mkdir examples && {get_agent}
+         git add . && git commit -qm Begin
+         # The story must find the demo's program by itself.
+         mkdir target && ln -s \"${{PATH%%:*}}\" target/debug && PATH=${{PATH#*:}}
+         set +e"
+    ))];
+    all.extend(steps(story));
+    all.push(command("wait"));
+    run_steps(TestDir::new().path(), &all)
 }
 
 fn command(script: &str) -> Step {

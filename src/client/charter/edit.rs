@@ -142,7 +142,7 @@ impl CharterEdit {
         let next = changed.map_err(|error| {
             let remedy = match &error {
                 CharterError::Workflow(WorkflowError::NoMergeCheck(count)) => {
-                    self.remedy_for_lines(charter, carries_over, *count)
+                    remedy_for_lines(carries_over, *count)
                 }
                 CharterError::Policy(PolicyError::NoOverrider) if !moves_override => {
                     "first give it to another member, or end it: git quorum charter set --no-override"
@@ -172,23 +172,17 @@ impl CharterEdit {
             _ => is_meant(self),
         }
     }
+}
 
-    /// What helps if this change leaves `lines` without `carry_over`, or without its check.
-    fn remedy_for_lines(&self, before: &Charter, carries_over: bool, count: usize) -> String {
-        let had_lines = !before.workflow().lines.is_empty();
-        if !carries_over && had_lines {
-            "end both at once: git quorum charter set --carry-over false --lines".to_owned()
-        } else if !carries_over {
-            "give --lines and --lists only together with --carry-over true".to_owned()
-        } else if matches!(self, Self::Drop(_)) {
-            "end `lines` first: git quorum charter set --lines".to_owned()
-        } else {
-            format!(
-                "ask for such a check first: git quorum charter require-check tests --kind KIND \
-                 --not-author --count {count} --run COMMAND"
-            )
-        }
+/// What helps if `lines` lacks `carry_over`, or its check.
+fn remedy_for_lines(carries_over: bool, count: usize) -> String {
+    if !carries_over {
+        return "merge lines only together with --carry-over true".to_owned();
     }
+    format!(
+        "ask for such a check first: git quorum charter require-check tests --kind KIND \
+         --not-author --count {count} --run COMMAND"
+    )
 }
 
 impl CharterParts {

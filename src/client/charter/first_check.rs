@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::edit::CharterEdit;
 use super::file::{RulesInput, assemble_in, broken_rule, in_version};
 use super::forge::with_forge;
+use super::merged_lines::{default_lines, has_every_path};
 use crate::charter::{Charter, Condition, Holders, MemberKind, PathPattern, Policy, Version};
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
@@ -98,6 +99,23 @@ pub(crate) fn with_policy_edits(charter: Charter, edits: &[CharterEdit]) -> Resu
     Ok(edited)
 }
 
+/// Returns a first charter with the defaults of `team new`: format version 3, and merged lines if the
+/// team can test them and the charter names no paths of its own.
+pub(crate) fn with_team_defaults(charter: Charter) -> Result<Charter> {
+    let base = in_version(charter, Version::THREE)?;
+    if !may_choose_lines(&base) {
+        return Ok(base);
+    }
+    default_lines(&base)?.apply(&base, None, |_| Vec::new())
+}
+
+/// Returns whether the charter could merge lines, and says neither where nor that it merges none.
+fn may_choose_lines(charter: &Charter) -> bool {
+    may_merge_lines(charter)
+        && charter.workflow().lines.is_empty()
+        && !has_every_path(&charter.policy().lines_except)
+}
+
 fn may_merge_lines(charter: &Charter) -> bool {
     let rules = charter.rules();
     rules.carry_over && rules.checks.iter().any(|check| check.not_author)
@@ -109,7 +127,7 @@ const SUGGESTED: usize = 8;
 /// Suggests the directories of `HEAD` for `lines`. Returns `None` if the charter from
 /// [`with_tests`] lists paths already, or cannot list any.
 pub fn note_on_lines(repo: &Repo, charter: &Charter) -> Result<Option<Note>> {
-    if !may_merge_lines(charter) || !charter.workflow().lines.is_empty() {
+    if !may_choose_lines(charter) {
         return Ok(None);
     }
     // The note is only advice, so files that cannot be listed are no error.

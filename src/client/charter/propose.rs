@@ -10,6 +10,7 @@ use super::edit::CharterEdit;
 use super::file::{CharterFile, in_version};
 use super::flow::refuse_dead_steps;
 use super::forge::{ForgeEdit, ending_rules, unreviewed_branches, with_forge_edits};
+use super::merged_lines::{Adjusted, apply_and_adjust};
 use super::policy::note_on_lists;
 use super::warnings::all_charter_warnings;
 use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshold};
@@ -66,7 +67,7 @@ pub struct CharterPlan {
 }
 
 impl CharterPlan {
-    pub(super) fn between(in_force: &Charter, next: &Charter) -> Self {
+    pub(crate) fn between(in_force: &Charter, next: &Charter) -> Self {
         let Threshold { n, f, q, .. } = next.threshold();
         let changes = charter_changes(in_force, next);
         Self { changes, n, f, q }
@@ -98,10 +99,10 @@ pub(crate) fn plan_charter_with(
     forge: &[ForgeEdit],
 ) -> Result<Answer<CharterPlan>> {
     let (_, in_force) = session.charter()?;
-    let charter = next_charter(session, next, forge)?;
+    let Adjusted { charter, note } = next_charter(session, next, forge)?;
     let plan = CharterPlan::between(in_force, &charter);
     let notes = notes_about(session, next, &charter)?;
-    Ok(Answer::yes(plan).notes(notes))
+    Ok(Answer::yes(plan).notes(note).notes(notes))
 }
 
 /// Returns what everyone should know before the next charter is decided.
@@ -157,7 +158,7 @@ fn unguarded_requirements(in_force: &Charter, next: &Charter) -> Vec<Note> {
 }
 
 /// Builds the next charter. Fails if it is the one in force.
-fn next_charter(session: &Session, next: &NextCharter, forge: &[ForgeEdit]) -> Result<Charter> {
+fn next_charter(session: &Session, next: &NextCharter, forge: &[ForgeEdit]) -> Result<Adjusted> {
     let (id, in_force) = session.charter()?;
     if let NextCharter::File { file, .. } = next
         && let Some(old) = file.follows
@@ -174,16 +175,22 @@ fn next_charter(session: &Session, next: &NextCharter, forge: &[ForgeEdit]) -> R
     }
     let removed = |members: &[Member]| removals(session, in_force, members);
     let edited = match next {
-        NextCharter::File { file, folder, .. } => file.charter(folder, removed),
-        NextCharter::Edited { edit, quorum } => edit.apply(in_force, *quorum, removed),
-    }?;
-    let charter = in_version(with_forge_edits(edited, forge)?, in_force.version())?;
+        NextCharter::File { file, folder, .. } => Adjusted {
+            charter: file.charter(folder, removed)?,
+            note: None,
+        },
+        NextCharter::Edited { edit, quorum } => apply_and_adjust(edit, in_force, *quorum, removed)?,
+    };
+    let charter = in_version(with_forge_edits(edited.charter, forge)?, in_force.version())?;
     if charter == *in_force {
         let message = "The proposed charter equals the one in force.";
         return Err(Error::new(Code::NothingToPropose, message).next(NextStep::ShowCharter));
     }
     refuse_dead_steps(&charter)?;
-    Ok(charter)
+    Ok(Adjusted {
+        charter,
+        note: edited.note,
+    })
 }
 
 /// Proposes the next charter, approves the proposal, and pushes. The same proposal again adds
@@ -202,7 +209,7 @@ pub(crate) fn propose_charter_with(
     check_title(&request.title)?;
     let session = writer.session();
     let (base, in_force) = session.charter()?;
-    let charter = next_charter(session, &request.next, forge)?;
+    let Adjusted { charter, note } = next_charter(session, &request.next, forge)?;
     let changes = charter_changes(in_force, &charter);
     let notes = notes_about(session, &request.next, &charter)?;
     let proposal = CharterProposal {
@@ -211,7 +218,9 @@ pub(crate) fn propose_charter_with(
         text: request.text.clone(),
         title: request.title.clone(),
     };
-    Ok(submit(writer, proposal, changes, request.approve)?.notes(notes))
+    Ok(submit(writer, proposal, changes, request.approve)?
+        .notes(note)
+        .notes(notes))
 }
 
 /// Appends a proposal unless the member has the same one open, and pushes. `changes` are for the view.

@@ -70,6 +70,14 @@ pub fn propose_upgrade_towards(
     Ok(submit(writer, proposal, changes, request.approve)?.notes(follows))
 }
 
+/// Returns whether `goal` is the version that `team new` creates, and the ledger began in it. Scripts
+/// for earlier releases upgrade a new team to that version.
+pub(crate) fn began_in_default(session: &Session, goal: Version) -> bool {
+    let dag = session.loaded.tally.dag();
+    let first = dag.charter(dag.ledger());
+    goal == Version::THREE && first.is_some_and(|it| it.charter.version() == goal)
+}
+
 /// Returns the charter of the next upgrade on the way to `goal`.
 fn next_step(in_force: &Charter, goal: Version) -> Result<Charter> {
     let version = in_force.version();

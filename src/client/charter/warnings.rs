@@ -1,5 +1,6 @@
 //! Warnings about the members and rules of a charter. Reads a charter and nothing else.
 
+use super::merged_lines::{has_default_exceptions, has_every_path};
 use super::policy::covers_example;
 use crate::charter::{Charter, MemberKind, MemberName, PathPattern};
 use crate::client::note::CharterWarning;
@@ -105,7 +106,12 @@ fn policy_warnings(charter: &Charter) -> Vec<CharterWarning> {
     if !patterns.is_empty() {
         warnings.push(CharterWarning::ListsOutsideLines { patterns });
     }
-    if lines.is_empty() && !policy.lines_except.is_empty() {
+    // The default exceptions outlast `lines`, and an exception of all paths means to merge nothing.
+    if lines.is_empty()
+        && !policy.lines_except.is_empty()
+        && !has_default_exceptions(charter)
+        && !has_every_path(&policy.lines_except)
+    {
         warnings.push(CharterWarning::ExceptionsWithoutLines);
     }
     let members = vetoes(charter);

@@ -249,7 +249,7 @@ fn bad_charter(reject: Reject) -> Error {
 
 /// Whether the ledger here has the creator and the charter of this request. An older program may
 /// have created it in an older format version.
-fn matches_request(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
+pub(super) fn matches_request(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
     let loaded = load(repo, ledger, Trust::Cache)?;
     let dag = loaded.tally.dag();
     let genesis = dag.find(ledger);

@@ -65,6 +65,7 @@ mod story;
 mod successor;
 mod surroundings;
 mod team;
+mod team_defaults;
 mod timeouts;
 mod upgrade;
 mod values;

@@ -182,12 +182,8 @@ fn the_suggestions_work_for_a_change_that_is_rejected_conflicts_or_is_withdrawn(
 
 #[test]
 fn the_suggestions_work_for_charters_and_questions() {
-    let mut follower = Follower::new(&["--check", "true", "--lines", "/src/"]);
+    let mut follower = Follower::new(&[]);
     let [alice, bob] = follower.seats();
-    follower.follow(
-        &alice,
-        &["charter set --carry-over false", "charter unrequire tests"],
-    );
     let charter = id(&alice.ok(&["charter", "protect", "release/*"]));
     bob.sync();
     follower.look_at(&charter);
@@ -201,7 +197,7 @@ fn the_suggestions_work_for_charters_and_questions() {
     let answer = id(&bob.ok(&["answer", "storage", "Files", "-m", "Simple."]));
     alice.sync();
     follower.look_at(&answer);
-    follower.assert_ran(&["charter", "approve", "answer", "next"]);
+    follower.assert_ran(&["approve", "answer", "next"]);
 }
 
 #[test]

@@ -7,4 +7,5 @@ mod ledgers;
 mod machines;
 mod panel;
 mod requests;
+mod team;
 mod verifiers;

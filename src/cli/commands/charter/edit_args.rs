@@ -6,6 +6,7 @@ use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, Failure};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::ConditionTable;
+use crate::client::charter::merged_lines::default_lines;
 use crate::client::charter::policy::parse_kind;
 use crate::client::charter::propose::NextCharter;
 use crate::client::charter::workflow::parse_names;
@@ -57,6 +58,22 @@ pub struct ConditionArgs {
 
 pub fn propose(edit: CharterEdit, args: EditArgs) -> CommandResult {
     propose_derived(edit.title(), args, |_| Ok(edit))
+}
+
+/// Proposes several changes. With `merges_lines`, lines are then merged as in a new team.
+pub fn propose_with_lines(
+    mut edits: Vec<CharterEdit>,
+    merges_lines: bool,
+    args: EditArgs,
+) -> CommandResult {
+    let title = edits.first().map(CharterEdit::title).unwrap_or_default();
+    propose_derived(title, args, |charter| {
+        if merges_lines {
+            // First, so that `lists` sees which paths are covered.
+            edits.insert(0, default_lines(charter)?);
+        }
+        Ok(CharterEdit::Several(edits))
+    })
 }
 
 /// Proposes a change that depends on the charter in force. `title` is the default title.

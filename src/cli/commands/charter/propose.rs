@@ -12,10 +12,14 @@ use crate::cli::texts::patch::indented;
 use crate::cli::{CommandResult, Failure};
 use crate::client::changes::propose::Proposed;
 use crate::client::charter::file::CharterFile;
+use crate::client::charter::merged_lines::repeats_default;
 use crate::client::charter::propose::{
     CharterPlan, NextCharter, ProposeCharter, plan_charter, propose_charter,
 };
-use crate::client::{Error, Writer};
+use crate::client::{Answer, Error, Writer};
+
+const MERGES_LINES: &str =
+    "The charter already merges the lines of all paths outside `lines_except`";
 
 /// Propose the next charter. Members that the file leaves out are removed.
 #[derive(Debug, clap::Args)]
@@ -85,18 +89,41 @@ pub(super) fn propose_after_fetch(
     let context = shell::context();
     let session = shell::open_session(&context)?;
     if args.dry_run {
-        let planned = next(session.charter()?.1)?;
+        let in_force = session.charter()?.1;
+        let planned = next(in_force)?;
+        if asks_for_default(&planned, in_force) {
+            return nothing_to_change(in_force, MERGES_LINES);
+        }
         return reply(plan_charter(&session, &planned)?, plan_text, never);
     }
     let mut writer = Writer::open(session, &context, &args.write.into())?;
+    let in_force = writer.session().charter()?.1;
+    let planned = next(in_force)?;
+    if asks_for_default(&planned, in_force) {
+        return nothing_to_change(in_force, MERGES_LINES);
+    }
     let request = ProposeCharter {
-        next: next(writer.session().charter()?.1)?,
+        next: planned,
         title,
         text: args.description,
         approve: !args.no_approve,
     };
     let answer = propose_charter(&mut writer, &request)?;
     reply(answer, proposed_text, never)
+}
+
+fn asks_for_default(next: &NextCharter, in_force: &Charter) -> bool {
+    matches!(next, NextCharter::Edited { edit, quorum } if repeats_default(edit, in_force, *quorum))
+}
+
+/// Succeeds with an empty plan, for a request that the defaults of a new team have met.
+pub(super) fn nothing_to_change(in_force: &Charter, reason: &str) -> CommandResult {
+    let plan = Answer::yes(CharterPlan::between(in_force, in_force));
+    reply(
+        plan,
+        |_| format!("{reason}, so nothing was proposed."),
+        never,
+    )
 }
 
 pub(super) fn plan_text(plan: &CharterPlan) -> String {

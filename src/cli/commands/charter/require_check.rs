@@ -1,6 +1,6 @@
 //! `git quorum charter require-check`: proposes a required check.
 
-use super::edit_args::{ConditionArgs, EditArgs, propose};
+use super::edit_args::{ConditionArgs, EditArgs, propose_with_lines};
 pub use super::propose::DATA;
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
@@ -15,6 +15,9 @@ pub struct RequireCheckArgs {
     /// options, only the command of an existing check changes.
     #[arg(long, value_name = "COMMAND")]
     run: Option<String>,
+    /// Also merge lines as a new team does. This needs --not-author, and format version 3.
+    #[arg(long)]
+    merge_lines: bool,
     #[command(flatten)]
     edit: EditArgs,
 }
@@ -38,5 +41,5 @@ pub fn run(args: RequireCheckArgs) -> CommandResult {
     if edits.is_empty() || args.condition.is_described() {
         edits.insert(0, CharterEdit::Check(args.condition.condition()?));
     }
-    propose(CharterEdit::Several(edits), args.edit)
+    propose_with_lines(edits, args.merge_lines, args.edit)
 }

@@ -1,6 +1,6 @@
 //! `git quorum charter set`: proposes other rules.
 
-use super::edit_args::{EditArgs, propose};
+use super::edit_args::{EditArgs, propose_with_lines};
 pub use super::propose::DATA;
 use crate::charter::History;
 use crate::cli::CommandResult;
@@ -12,9 +12,10 @@ use crate::client::charter::workflow::{parse_names, parse_paths};
 
 /// Propose to change rules.
 ///
-/// --history linear, --lines-except, --lists, --objections and --override need format version 3.
+/// --history linear, --merge-lines, --lines-except, --lists, --objections and --override need format
+/// version 3.
 #[derive(Debug, clap::Args)]
-#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "round_timeout", "quorum", "lines", "review_after", "history", "lines_except", "lists", "objections", "overriders", "no_override"])]
+#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "round_timeout", "quorum", "merge_lines", "lines", "review_after", "history", "lines_except", "lists", "objections", "overriders", "no_override"])]
 pub struct SetArgs {
     /// Whether approvals from the author's own fault domain count.
     #[arg(long, value_name = "true|false", hide_possible_values = true)]
@@ -28,6 +29,10 @@ pub struct SetArgs {
     /// How long members wait for each other in the first round of votes, in seconds.
     #[arg(long, visible_alias = "patience", value_name = "S")]
     round_timeout: Option<u64>,
+    /// Merge lines as a new team does: everywhere, except in the files that steer CI, agents and
+    /// reviews.
+    #[arg(long, conflicts_with_all = ["lines", "lines_except"])]
+    merge_lines: bool,
     /// All paths whose changes keep their approvals when lines are merged, as in .gitignore.
     /// Without a pattern: none.
     #[arg(long, value_name = "PATTERN", num_args = 0..)]
@@ -95,5 +100,5 @@ pub fn run(args: SetArgs) -> CommandResult {
     } else if args.no_override {
         edits.push(CharterEdit::Override(None));
     }
-    propose(CharterEdit::Several(edits), args.edit)
+    propose_with_lines(edits, args.merge_lines, args.edit)
 }

@@ -1,7 +1,7 @@
 //! `git quorum charter upgrade`: proposes a later format version.
 
 pub use super::propose::DATA;
-use super::propose::{DraftArgs, plan_text};
+use super::propose::{DraftArgs, nothing_to_change, plan_text};
 use crate::charter::Version;
 use crate::cli::commands::init::parse_version;
 use crate::cli::commands::propose::proposed_text;
@@ -10,7 +10,7 @@ use crate::cli::table::Examples;
 use crate::cli::{CommandResult, shell};
 use crate::client::Writer;
 use crate::client::charter::upgrade::{
-    ProposeUpgrade, plan_upgrade_towards, propose_upgrade_towards,
+    ProposeUpgrade, began_in_default, plan_upgrade_towards, propose_upgrade_towards,
 };
 
 /// Propose to move the ledger to a later format version.
@@ -43,6 +43,10 @@ pub const EXAMPLES: Examples = &[
 pub fn run(args: UpgradeArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
+    if began_in_default(&session, args.format) {
+        let reason = format!("The ledger began in format version {}", args.format.number);
+        return nothing_to_change(session.charter()?.1, &reason);
+    }
     if args.draft.dry_run {
         let plan = plan_upgrade_towards(&session, args.format)?;
         return reply(plan, plan_text, never);

@@ -3,6 +3,7 @@
 mod member_args;
 mod new;
 mod remove;
+mod test_advice;
 mod watch;
 
 use crate::cli::CommandResult;

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::member_args::Members;
+use super::test_advice::advice_on_tests;
 use crate::analysis::absences::{describe_absences, may_be_away};
 use crate::charter::{Charter, MemberName, RefName};
 use crate::cli::commands::install;
@@ -31,6 +32,11 @@ use crate::wording::{counted, with_and};
 /// NAME --request`. If you are the only other member, this clone becomes yours. Otherwise each member
 /// on this machine gets a worktree. New keys go to the directory of the sign state, and have no
 /// passphrase.
+///
+/// With --check, two changes of one file keep their approvals if their lines merge and the tests
+/// pass. That leaves out the files that steer CI, agents and reviews, such as CODEOWNERS.
+/// --lines-except adds exceptions, and '**' turns merging off. With --lines or --lists, only those
+/// paths are merged.
 ///
 /// Then run `git --git-dir=. quorum install --server` in the bare repository on the server, and keep
 /// `git quorum team watch` running. A team in worktrees also works without a server.
@@ -58,8 +64,7 @@ pub struct NewArgs {
     /// Require a check `tests` with this shell command. Members run it for each other.
     #[arg(long, value_name = "COMMAND")]
     check: Option<String>,
-    /// Paths whose changes keep their approvals when lines are merged and the tests pass, as in
-    /// .gitignore. Repeat for each.
+    /// Merge lines only in these paths, as in .gitignore. Repeat for each.
     #[arg(long, value_name = "PATTERN", requires = "check")]
     lines: Vec<String>,
     #[command(flatten)]
@@ -72,11 +77,11 @@ pub const EXAMPLES: Examples = &[
         "You are alice, and the others keep their own keys.",
     ),
     (
-        "git quorum team new alice bob carol dave --check 'make test' --lines /src/",
+        "git quorum team new alice bob carol dave --check 'make test'",
         "Four agents that test each other's changes.",
     ),
     (
-        "git quorum team new alice bob carol dave --check 'make test' --history linear \\\n    --objections --lists CHANGELOG.md",
+        "git quorum team new alice bob carol dave --check 'make test' --history linear \\\n    --objections --lines /src/ --lists CHANGELOG.md",
         "One commit for each change, one rejection stops it, and changelog entries merge.",
     ),
     (
@@ -132,6 +137,7 @@ pub fn run(args: NewArgs) -> CommandResult {
             .map(|it| parse_pattern(it))
             .collect::<Result<_>>()?,
         policy: args.policy.edits()?,
+        has_defaults: true,
         program: Some(install::this_program()?),
     };
     let made = new_team_with(&repo, &context, &request, &options)?;
@@ -164,7 +170,8 @@ pub fn run(args: NewArgs) -> CommandResult {
 
 /// Says what the set-up does not protect.
 fn caveats(team: &Team, session: &Session) -> Result<Vec<String>> {
-    let mut caveats = open_points(session.charter()?.1);
+    let mut caveats = Vec::from_iter(advice_on_tests(team, session)?);
+    caveats.extend(open_points(session.charter()?.1));
     if team.checks {
         caveats.push(describe_exposure(&session.repo, None)?);
     }

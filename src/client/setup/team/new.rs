@@ -15,11 +15,15 @@ use crate::charter::{
 };
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
-use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
+use crate::client::charter::first_check::{
+    note_on_lines, with_policy_edits, with_team_defaults, with_tests,
+};
 use crate::client::charter::policy::note_on_lists;
 use crate::client::session::own_key::{self, OwnKey};
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
-use crate::client::setup::init::{Founded, Init, founded, init, init_as, refuse_second_ledger};
+use crate::client::setup::init::{
+    Founded, Init, founded, init, init_as, matches_request, refuse_second_ledger,
+};
 use crate::client::setup::install::{Install, install};
 use crate::client::setup::join::{Join, join};
 use crate::client::setup::keygen::keygen;
@@ -145,6 +149,9 @@ pub(crate) struct TeamOptions {
     pub protect: Vec<RefPattern>,
     /// Changes of the first charter's policy.
     pub policy: Vec<CharterEdit>,
+    /// Whether a new ledger gets the defaults of `team new`. A [`NewTeam`] alone says all that its
+    /// charter has.
+    pub has_defaults: bool,
     /// The program that the hooks call. `None` installs no hooks.
     pub program: Option<PathBuf>,
 }
@@ -363,14 +370,8 @@ impl<'a> TeamPlan<'a> {
         } else {
             recorded_paths::record_keys(self.repo, founder.key_directory())?;
         }
-        let charter = self.make_keys_and_charter()?;
-        let mut advice = Vec::from_iter(note_on_lines(self.repo, &charter)?);
-        advice.extend(note_on_lists(&self.request.lines, &charter));
-        if !charter.version().has_policy {
-            advice.push(Note::NoPolicy);
-        }
-        let first = Init {
-            charter,
+        let mut first = Init {
+            charter: self.make_keys_and_charter()?,
             founder: founder.name.clone(),
             key: founder.key.clone(),
             agent: own_key::needs_agent(&founder.key),
@@ -378,6 +379,14 @@ impl<'a> TeamPlan<'a> {
             local: false,
             nonce: self.request.nonce,
         };
+        if self.takes_defaults(&first)? {
+            first.charter = with_team_defaults(first.charter)?;
+        }
+        let mut advice = Vec::from_iter(note_on_lines(self.repo, &first.charter)?);
+        advice.extend(note_on_lists(&self.request.lines, &first.charter));
+        if self.options.policy.is_empty() {
+            advice.push(Note::NoPolicy);
+        }
         let created = if self.is_own_clone {
             init(self.repo, self.context, &first)
         } else {
@@ -389,6 +398,15 @@ impl<'a> TeamPlan<'a> {
         }
         founded.notes.splice(..0, advice);
         Ok(founded)
+    }
+
+    /// Returns whether the first charter is `plain` with the defaults. A repeated request accepts
+    /// either charter, because the library and releases before 0.8.0 add no defaults.
+    fn takes_defaults(&self, plain: &Init) -> Result<bool> {
+        match find_ledgers(self.repo)?.as_slice() {
+            [ledger] => Ok(!matches_request(self.repo, *ledger, plain)?),
+            _ => Ok(self.options.has_defaults),
+        }
     }
 
     /// Describes the ledger of a team that exists, under its charter in force.

@@ -1,0 +1,80 @@
+//! What `team new` says about tests: that they let lines merge, or what a team without them lacks.
+
+use crate::charter::Charter;
+use crate::charter::limits::COMMAND_BYTES;
+use crate::cli::run_options::host;
+use crate::client::charter::merged_lines::has_default_lines;
+use crate::client::setup::team::Team;
+use crate::client::{Result, Session};
+use crate::project::files::in_commit;
+use crate::quote;
+use crate::reviewer::installation::find_program;
+use crate::wording::kind_name;
+
+/// Returns `None` if the team has tests, and has chosen its own paths or cannot merge lines.
+pub(super) fn advice_on_tests(team: &Team, session: &Session) -> Result<Option<String>> {
+    let (_, charter) = session.charter()?;
+    if has_default_lines(charter) {
+        let advice = "Two changes of one file keep their approvals if their lines merge and the \
+                      tests pass. `git quorum charter show` lists the exceptions, such as CODEOWNERS.";
+        return Ok(Some(advice.to_owned()));
+    }
+    let (false, Some(member)) = (team.checks, team.members.first()) else {
+        return Ok(None);
+    };
+    // This is only advice, so a project that cannot be read names no tests.
+    let detected = detect_tests(session, charter).unwrap_or_default();
+    let (tests, command) = match &detected {
+        Some(command) => ("the tests that were found", command.as_str()),
+        None => ("your tests", "COMMAND"),
+    };
+    Ok(Some(format!(
+        "No tests are required, so a broken change can land, and a change needs new approvals when \
+         another one edits the same file first. To require {tests}: \
+         git -C {} quorum charter require-check tests{} --run {}",
+        quote::shell_path(&member.folder),
+        options_of_check(charter),
+        quote::shell_word(command)
+    )))
+}
+
+/// Returns the options that give the team a check like that of `team new --check`.
+fn options_of_check(charter: &Charter) -> String {
+    let mut options = String::new();
+    if let Some(voter) = charter.voters().next() {
+        options += &format!(" --kind {}", kind_name(voter.kind));
+    }
+    let threshold = charter.threshold();
+    if threshold.f > 0 {
+        options += &format!(" --count {}", threshold.f + 1);
+    }
+    if threshold.n > 1 {
+        options += " --not-author";
+        if charter.version().has_policy {
+            options += " --merge-lines";
+        }
+    }
+    options
+}
+
+/// Returns one line that prepares and runs the tests of the first protected ref that exists.
+fn detect_tests(session: &Session, charter: &Charter) -> Result<Option<String>> {
+    let values = session.ref_values(charter.protected().iter().map(|it| it.as_str()))?;
+    let Some(commit) = values.into_values().next() else {
+        return Ok(None);
+    };
+    let repo = &session.repo;
+    let host = host(false)?;
+    let has_program = |name: &str| find_program(name, repo.work_dir(), &host).is_ok();
+    let Some(tests) = in_commit(repo, commit, &has_program, |project| project.tests())?? else {
+        return Ok(None);
+    };
+    let command = match tests.setup {
+        Some(setup) => format!("{setup} && {}", tests.check),
+        None => tests.check,
+    };
+    if command.len() > COMMAND_BYTES {
+        return Ok(None);
+    }
+    Ok(Some(command))
+}

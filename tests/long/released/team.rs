@@ -1,0 +1,116 @@
+//! What `team new` of 0.7.0 made goes on, and what scripts did in a new team still succeeds.
+
+use std::collections::BTreeMap;
+use std::fs;
+
+use serde_json::Value;
+use testutils::fixtures::released::ledgers::{seat, unpack_worktrees};
+use testutils::fixtures::released::released;
+use testutils::fixtures::team::{app, watch_until};
+use testutils::world::{Seat, Team, id};
+
+const RELEASE: &str = "c6f0bcb9";
+
+fn words(line: &str) -> Vec<&str> {
+    line.split(' ').collect()
+}
+
+/// Returns the recorded team, the clone that made it, and its changes by name.
+fn old_team() -> (Team, Seat, Value) {
+    let team = unpack_worktrees(RELEASE);
+    let app = seat(&team.world, team.world.path("worktrees/app"));
+    let changes = fs::read_to_string(released(RELEASE, "team.json")).unwrap();
+    (team, app, serde_json::from_str(&changes).unwrap())
+}
+
+fn main_has(team: &Team, file: &str) -> bool {
+    let files = team
+        .world
+        .git(&team.server, &["ls-tree", "--name-only", "main"]);
+    files.lines().any(|it| it == file)
+}
+
+#[test]
+fn an_old_team_lands_its_open_and_stacked_changes_and_revises_the_rejected_one() {
+    let (team, app, changes) = old_team();
+    let [alice, bob, carol, dave] = &team.seats[..] else {
+        panic!("the team has four members");
+    };
+    for (name, change) in changes.as_object().unwrap() {
+        assert_eq!(change["state"], alice.state(&id(change)), "{name}");
+    }
+
+    alice.approve(&id(&changes["open"]));
+    watch_until(&app, || main_has(&team, "open"));
+    app.works("git quorum team watch --once");
+    let stacked = id(&bob.ok(&["status", &id(&changes["stacked"])])["proposal"]);
+    alice.approve(&stacked);
+    carol.approve(&stacked);
+    watch_until(&app, || main_has(&team, "stacked"));
+    assert!(!main_has(&team, "rejected"));
+
+    dave.commit("rejected", "corrected");
+    let rejected = id(&changes["rejected"]);
+    let revised = id(&dave.ok(&["propose", "--replaces", &rejected]));
+    alice.approve(&revised);
+    bob.approve(&revised);
+    watch_until(&app, || main_has(&team, "rejected"));
+
+    // The bypass was undone, so it fails nothing, but it stays on record.
+    assert_eq!(alice.verify()["verdict"], "with-exceptions");
+    team.assert_honest();
+}
+
+#[test]
+fn an_old_team_is_accepted_by_its_old_command_and_can_take_the_new_defaults() {
+    let (team, app, _) = old_team();
+    let charter = || app.ok(&["charter", "show"])["charter"].take();
+    let mut new = words("team new alice bob carol dave --check");
+    new.push("test -f list");
+    assert_eq!(app.ok(&new)["founded"]["existing"], true);
+    assert_eq!(charter()["v"], 2);
+
+    for command in ["charter upgrade --format 3", "charter set --merge-lines"] {
+        let proposal = id(&team.seats[0].ok(&words(command)));
+        for reviewer in &team.seats[1..3] {
+            reviewer.approve(&proposal);
+        }
+        team.settle(&proposal);
+    }
+    let upgraded = charter();
+    assert_eq!(upgraded["workflow"]["lines"][0], "**");
+    assert!(
+        upgraded["policy"]["lines_except"]
+            .to_string()
+            .contains("CODEOWNERS")
+    );
+}
+
+#[test]
+fn each_command_that_succeeded_in_a_new_team_still_does() {
+    let rows = fs::read_to_string(released(RELEASE, "team-commands.tsv")).unwrap();
+    let mut teams: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for row in rows.lines() {
+        let (arguments, command) = row.split_once('\t').unwrap();
+        teams.entry(arguments).or_default().push(command);
+    }
+    assert_eq!(teams.len(), 10);
+    for (arguments, commands) in teams {
+        let app = app();
+        app.at(app.world.path("")).ok(&["keygen", "zoe"]);
+        app.ok(&words(&format!("team new {arguments}")));
+        let charter = app.run(&["charter", "show", "--toml"]).out;
+        let hurried = charter.replace("patience_seconds = 10", "patience_seconds = 9");
+        fs::write(app.world.path("next.toml"), hurried).unwrap();
+        let alice = app.at(app.world.path("app-alice"));
+        for command in commands {
+            let place = if command.starts_with("team") {
+                &app
+            } else {
+                &alice
+            };
+            let run = place.run(&words(command));
+            assert_eq!(run.code, 0, "team new {arguments}; {command}: {run:?}");
+        }
+    }
+}
