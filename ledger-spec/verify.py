@@ -27,6 +27,7 @@ The printed object has the fields of vectors/README.md, and these:
     clearances  the ids of the decided forge proposals, which have no chain
     accounts    with --accounts: the status of each commit of each ref (accounts.md). Null if a forge
                 has ever merged a branch. It does not change the exit status
+    first_moves with --accounts: the refs whose first moves are proven and open, so that they fail
     branches    for each forge branch: the result of each commit, the code of each receipt, the open
                 gaps, whether the branch is rewritten, and whether it passes
 
@@ -76,6 +77,7 @@ from nacl.bindings import crypto_core_ed25519_is_valid_point, crypto_sign_open
 from nacl.exceptions import CryptoError
 
 from second_verifier.accounts import Accounts
+from second_verifier.first_moves import failing
 from second_verifier.lines import merge_lines
 from second_verifier.objects import Missing, Objects
 from second_verifier.patterns import covers, covers_ref
@@ -1293,12 +1295,14 @@ def walk_branches(clone: Clone, ledger: Ledger, remote: str | None, at: str | No
             branches[ref]["passes_at"] = result.passes_at(at)
     return branches
 
-def accounts_of(clone: Clone, ledger: Ledger, remote: str | None) -> dict[str, dict[str, str]] | None:
+def accounts_of(clone: Clone, ledger: Ledger, remote: str | None) -> dict[str, Any]:
     refs = dict(line.split(" ") for line in clone.run("for-each-ref", "--format=%(refname) %(objectname)").split("\n"))
     if remote:
         refs = {name.replace(f"refs/remotes/{remote}/", "refs/heads/", 1): oid for name, oid in refs.items() if not name.startswith("refs/heads/")}
     try:
-        return Accounts(ledger, clone.older, refs, Objects(ledger.format.name, clone.object)).report()
+        accounts = Accounts(ledger, clone.older, refs, Objects(ledger.format.name, clone.object))
+        statuses = accounts.report()
+        return {"accounts": statuses, "first_moves": None if statuses is None else failing(accounts)}
     except Missing as lost:
         raise Stop("INCOMPLETE_CLONE", f"{lost.oid} is missing or damaged, so there are no accounts") from None
 
@@ -1324,7 +1328,7 @@ def judge_clone(path: str, told: str | None, stock: bool, remote: str | None, at
     report |= {"ledger": ledger.id, "pinned": wanted is not None, "entries": len(ledger.entries)}
     report["branches"] = walk_branches(clone, ledger, remote, at)
     if accounts:
-        report["accounts"] = accounts_of(clone, ledger, remote)
+        report |= accounts_of(clone, ledger, remote)
     print(json.dumps(report | {"no_entries": refused}, sort_keys=True, indent=1))
     branches = report["branches"].values()
     passes = any(branch["passes_at"] for branch in branches) if at else all(branch["passes"] for branch in branches)
@@ -1377,7 +1381,10 @@ def repository_of(vector: dict[str, Any]) -> tuple[Ledger, dict[str, Ledger], Ob
 
 def check_accounts(vector: dict[str, Any]) -> Any:
     ledger, old, objects = repository_of(vector)
-    found = Accounts(ledger, old.get, vector["refs"], objects).report() or {}
+    accounts = Accounts(ledger, old.get, vector["refs"], objects)
+    found = accounts.report() or {}
+    if "first_moves" in vector and failing(accounts) != vector["first_moves"]:
+        return {"first_moves": failing(accounts)}
     return [ref for ref in found | vector["accounts"] if found.get(ref) != vector["accounts"].get(ref)]
 
 def walked(vector: dict[str, Any]) -> dict[str, Any] | None:

@@ -11,7 +11,7 @@ from contextlib import suppress
 from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple
 
-from .change import differences
+from .change import records_below
 from .objects import Missing, NoDigest, Objects
 from .starts import Book, Start, protects
 
@@ -49,12 +49,18 @@ class Accounts:
     def __init__(self, ledger: Ledger, older: Callable[[str], Ledger | None], refs: dict[str, str], objects: Objects) -> None:
         self.objects = objects
         self.parents: dict[str, list[str]] = {}
+        # For each commit that a ref got as a bypass: the next decision, and whether it inherits its status.
+        self.bypasses: dict[str, dict[str, tuple[str | None, bool]]] = {}
         self.books = [Book(ledger, refs)]
         while (succeeds := self.books[0].succeeds) and (earlier := older(succeeds["ledger"])):
             self.books.insert(0, Book(earlier, refs))
         self.charters = [charter for book in self.books for charter in book.charters]
         names = set(refs).union(*(book.chains for book in self.books))
         names.update(name for charter in self.charters for name in charter.body["protect"] if not name.endswith("*"))
+        for book in self.books:
+            for charter, starts in book.signed.items():
+                proposer = book.ledger.entries[charter.id].member
+                names.update(starts[proposer][0]["refs"] if proposer in starts else ())
         self.names = [name for name in names if any(protects(charter, name) for charter in self.charters)]
         self.refs = {name: refs[name] for name in self.names if name in refs}
 
@@ -144,11 +150,19 @@ class Accounts:
         if len(commit.parents) != 1:
             return False
         with suppress(Missing, NoDigest):
-            records = differences(self.objects, self.objects.commit(commit.parents[0]).tree, commit.tree)
+            records = records_below(self.objects, self.objects.commit(commit.parents[0]).tree, commit.tree, b"")
             changed = {path: (old, new) for path, old, new in records}
             named = [it is not None and ledger.encode() in self.objects.blob(it.oid) for it in changed.get(LEDGER_FILE, ())]
             return named == [False, True] and changed.keys() <= OWN_FILES
         return False
+
+    def refuted(self, ref: str, span: Span, commits: set[str]) -> set[str]:
+        """Returns the commits that more than f voters saw the ref without, under a ledger's first charter."""
+        if span.root is not span.book.charters[0]:
+            return set()
+        seen = span.book.seen(span.root, ref).items()
+        held = {member: self.contents(value) for member, value in seen if value and not self.is_missing(value)}
+        return {it for it in commits if span.book.confirm(span.root, {member for member in held if it not in held[member]})}
 
     def share(self, ref: str, span: Span, following: Span, commits: set[str]) -> set[str]:
         """Returns the commits that a span has."""
@@ -157,6 +171,8 @@ class Accounts:
         start = following.start
         if start:
             commits = commits & self.contents(start.value)
+        if span.status == "before-ledger":
+            commits = commits - self.refuted(ref, following, commits)
         if span.status == "bypass" or (start and start.timely):
             return commits if start else set()
         date = following.book.date(following.root.id)
@@ -191,6 +207,7 @@ class Accounts:
     def account(self, ref: str, heritage: dict[str, str]) -> dict[str, str]:
         first = self.spans(ref)[1]
         statuses: dict[str, str] = {}
+        bypasses: dict[str, tuple[str | None, bool]] = {}
         had: set[str] = set()
         is_known = True
         for move in self.moves(ref):
@@ -208,8 +225,12 @@ class Accounts:
                 "bypass": not (move.decision or move.old) and bool(move.before or not (first.start and first.start.value)),
             }
             statuses |= {it: heritage.get(it, status) if inherits.get(status) else status for it, status in brought.items()}
+            after = move.after.at.entry.id if move.after else None
+            bypasses = {it: known for it, known in bypasses.items() if it not in brought}
+            bypasses |= {it: (after, inherits["bypass"] and it in heritage) for it in brought if brought[it] == "bypass" and not move.decision}
             had = has
             is_known = True
+        self.bypasses[ref] = {it: known for it, known in bypasses.items() if it in had}
         return {commit: statuses[commit] for commit in had}
 
     def rank(self, ref: str) -> tuple[bool, int, bool, float, str]:

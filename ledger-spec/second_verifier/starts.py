@@ -89,18 +89,24 @@ class Book:
 
     def is_timely(self, charter: Charter, comment: Statement) -> bool:
         deadlines = [at.entry.id for at in self.first_decisions(charter)] if charter is self.charters[0] else [charter.id]
-        return all(
-            sum(vote.knows(comment) or vote.entry is comment.entry for vote in votes) > faulty(under)
-            for under, votes in map(self.precommits, deadlines)
-        )
+        return all(self.came_before(comment, decision) for decision in deadlines)
+
+    def notices(self) -> list[Statement]:
+        """Returns the comments on the charters that were in force, and on the genesis."""
+        verdicts = {(each.id, None if each.id != self.ledger.id else "UNKNOWN_PROPOSAL") for each in self.charters}
+        comments = [at for entry in self.ledger.entries.values() for at in entry.statements if at.kind == "comment"]
+        comments.sort(key=lambda at: (at.entry.seq, at.entry.id, at.said["text"]))
+        return [at for at in comments if (at.proposal, at.code) in verdicts]
+
+    def came_before(self, comment: Statement, decision: str) -> bool:
+        under, votes = self.precommits(decision)
+        return sum(vote.knows(comment) or vote.entry is comment.entry for vote in votes) > faulty(under)
 
     def starts_for(self, charter: Charter) -> dict[str, tuple[dict[str, Any], bool]]:
         """Returns the one start of each member, and whether it is timely."""
-        verdicts = {(each.id, None if each.id != self.ledger.id else "UNKNOWN_PROPOSAL") for each in self.charters}
         found: dict[str, tuple[dict[str, Any], bool]] = {}
-        comments = [at for entry in self.ledger.entries.values() for at in entry.statements if at.kind == "comment"]
-        for at in sorted(comments, key=lambda at: (at.entry.seq, at.entry.id, at.said["text"])):
-            start = parse(at.said["text"]) if (at.proposal, at.code) in verdicts else None
+        for at in self.notices():
+            start = parse(at.said["text"])
             if start and start["charter"] == charter.id:
                 timely = self.is_timely(charter, at)
                 if at.member not in found or timely > found[at.member][1]:
@@ -123,6 +129,15 @@ class Book:
             if hashlib.sha256(lines.encode()).hexdigest()[:32] == start["digests"][group_of(ref)]:
                 return Start(None if ref == new else first.get(ref), timely)
         return None
+
+    def seen(self, charter: Charter, ref: str) -> dict[str, str | None]:
+        """Returns where each member saw a ref, also if its start only confirms."""
+        told = {member: self.told(charter, member, ref) for member in self.signed[charter]}
+        return {member: start.value for member, start in told.items() if start}
+
+    def confirm(self, root: Charter, members: set[str]) -> bool:
+        later = self.charters[self.charters.index(root) :]
+        return any(len(members & charter.voters) > faulty(charter) for charter in later)
 
     def start(self, charter: Charter, ref: str, is_older: Callable[[str | None, str | None], bool]) -> Start | None:
         proposed = self.told(charter, self.ledger.entries[charter.id].member, ref)

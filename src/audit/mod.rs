@@ -17,6 +17,7 @@ pub(crate) mod grounds;
 pub(crate) mod judgements;
 mod known_values;
 pub(crate) mod left_out;
+pub(crate) mod notice_kind;
 pub mod proof;
 pub(crate) mod provenance;
 pub(crate) mod reverts;

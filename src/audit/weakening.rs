@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::charter::{Charter, Condition, Member, MemberName, PathPattern};
+use crate::charter::{Charter, Condition, Member, MemberName, PathPattern, RefPattern, Threshold};
 use crate::consensus::{ConditionKind, Tally};
 use crate::id::EntryId;
-use crate::wording::with_and;
 
 /// A requirement or check that asks for less than under the charter before.
 #[derive(Debug)]
@@ -14,6 +13,8 @@ pub(crate) struct Weakening {
     pub name: MemberName,
     /// Whether no rule of this name is left.
     pub is_dropped: bool,
+    /// Whether all that has changed is the key of a holder.
+    pub is_new_key: bool,
     /// The members that could satisfy it before.
     pub holders: Vec<MemberName>,
 }
@@ -37,18 +38,22 @@ fn weaker_rules(before: &Charter, after: &Charter) -> Vec<Weakening> {
         (ConditionKind::Check, &old_rules.checks, &new_rules.checks),
     ] {
         for old in old_list {
-            let is_kept = new_list.iter().any(|new| {
-                // A check is a test with a name, and more testers do not weaken it.
-                let is_same_rule = match kind {
-                    ConditionKind::Check => {
-                        new.name == old.name
-                            && (new.by == old.by || has_no_new_holder((before, old), (after, new)))
-                    }
-                    _ => has_no_new_holder((before, old), (after, new)),
-                };
-                is_same_rule && asks_as_much(new, old)
-            });
-            if is_kept && !loses_a_ref(old, before, after) {
+            let is_kept = |has_no_new_holder: fn(Rule<'_>, Rule<'_>) -> bool| {
+                !loses_a_ref(old, before, after)
+                    && new_list.iter().any(|new| {
+                        let has_old_holders =
+                            has_no_new_holder(Rule::of(before, old), Rule::of(after, new));
+                        // A check is a test with a name, and more testers do not weaken it.
+                        let is_same_rule = match kind {
+                            ConditionKind::Check => {
+                                new.name == old.name && (new.by == old.by || has_old_holders)
+                            }
+                            _ => has_old_holders,
+                        };
+                        is_same_rule && asks_as_much(new, old)
+                    })
+            };
+            if is_kept(has_no_new_key) {
                 continue;
             }
             let holders = before.members().iter().filter(|it| old.by.include(it));
@@ -56,6 +61,7 @@ fn weaker_rules(before: &Charter, after: &Charter) -> Vec<Weakening> {
                 kind,
                 name: old.name.clone(),
                 is_dropped: new_list.iter().all(|new| new.name != old.name),
+                is_new_key: is_kept(has_no_new_person),
                 holders: holders.map(|member| member.name.clone()).collect(),
             });
         }
@@ -71,14 +77,21 @@ pub(crate) fn takes_override_from(tally: &Tally, proposal: EntryId, member: &Mem
 
 /// Returns whether a proposed charter gives a member `override`, or ends objections.
 pub(crate) fn weakens_policy(tally: &Tally, proposal: EntryId) -> bool {
-    base_and_proposed(tally, proposal)
-        .is_some_and(|(before, after)| has_weaker_policy(before, after))
+    base_and_proposed(tally, proposal).is_some_and(|(before, after)| {
+        ends_objections(before, after) || new_overriders(before, after).next().is_some()
+    })
 }
 
-fn has_weaker_policy(before: &Charter, after: &Charter) -> bool {
-    let mut names = after.members().iter().map(|member| &member.name);
-    names.any(|name| after.may_override(name) && !before.may_override(name))
-        || (before.policy().objections && !after.policy().objections)
+fn new_overriders<'a>(
+    before: &'a Charter,
+    after: &'a Charter,
+) -> impl Iterator<Item = &'a MemberName> {
+    let names = after.members().iter().map(|member| &member.name);
+    names.filter(|name| after.may_override(name) && !before.may_override(name))
+}
+
+fn ends_objections(before: &Charter, after: &Charter) -> bool {
+    before.policy().objections && !after.policy().objections
 }
 
 fn base_and_proposed(tally: &Tally, proposal: EntryId) -> Option<(&Charter, &Charter)> {
@@ -138,18 +151,38 @@ fn splits_a_domain(before: &Charter, after: &Charter) -> bool {
     moves.len() > BTreeSet::from_iter(moves.iter().map(|(old, _)| old)).len()
 }
 
-/// Returns whether everybody who satisfies the new rule satisfied the old one. A holder with a new
-/// key is a new holder: nothing shows who has that key.
-fn has_no_new_holder(
-    (before, old): (&Charter, &Condition),
-    (after, new): (&Charter, &Condition),
-) -> bool {
-    let was_holder = |member: &Member| {
-        let earlier = before.member(&member.name);
-        earlier.is_some_and(|earlier| old.by.include(earlier))
-    };
-    let members = after.members().iter();
-    members.filter(|it| new.by.include(it)).all(was_holder)
+/// A requirement or a check, in its charter.
+#[derive(Clone, Copy)]
+struct Rule<'a> {
+    charter: &'a Charter,
+    condition: &'a Condition,
+}
+
+impl<'a> Rule<'a> {
+    fn of(charter: &'a Charter, condition: &'a Condition) -> Self {
+        Self { charter, condition }
+    }
+
+    fn holders(self) -> impl Iterator<Item = &'a Member> {
+        let members = self.charter.members().iter();
+        members.filter(move |it| self.condition.by.include(it))
+    }
+}
+
+/// Returns whether every key that satisfies the new rule satisfied the old one.
+fn has_no_new_key(old: Rule<'_>, new: Rule<'_>) -> bool {
+    new.holders()
+        .all(|holder| old.holders().any(|it| it.name == holder.name))
+}
+
+/// The same, but a holder may have replaced its key.
+fn has_no_new_person(old: Rule<'_>, new: Rule<'_>) -> bool {
+    new.holders().all(|holder| {
+        old.holders().any(|it| {
+            let name = new.charter.renamed(old.charter, &it.name);
+            *name.unwrap_or(&it.name) == holder.name
+        })
+    })
 }
 
 /// Returns whether a ref that the rule is for is no longer protected.
@@ -167,91 +200,131 @@ fn loses_a_ref(rule: &Condition, before: &Charter, after: &Charter) -> bool {
     })
 }
 
-/// Says in which ways a proposed charter is weaker than the one that it follows, a phrase each.
-pub(crate) fn weaker_points(tally: &Tally, proposal: EntryId) -> Vec<String> {
+/// A change of the rules that an audit names (`ledger-spec/accounts.md`, section 8).
+#[derive(Debug)]
+pub(crate) enum RuleChange {
+    /// The quorum, its share of the voters, or the number of tolerated faults is lower.
+    Quorum {
+        old: Threshold,
+        new: Threshold,
+    },
+    /// New voters or keys are a quorum by themselves.
+    NewKeys {
+        voters: Vec<MemberName>,
+        /// Whether the keys of an old quorum still vote.
+        old_quorum_remains: bool,
+    },
+    OwnApprovalCounts,
+    ConcentratedDomains,
+    SplitDomain,
+    MoreMerges,
+    Unprotects(RefPattern),
+    Rule(Weakening),
+    /// A check runs another command, or none.
+    Command {
+        check: MemberName,
+        old: String,
+        new: Option<String>,
+    },
+    NoAnswer(MemberName),
+    Policy,
+}
+
+impl RuleChange {
+    /// Returns whether a person should look at it. Otherwise it is a part of ordinary life.
+    pub fn protects_less(&self) -> bool {
+        match self {
+            Self::Quorum { old, new } => {
+                let follows_voters = old.q.saturating_sub(new.q) <= old.n.saturating_sub(new.n);
+                !follows_voters || (new.q == 1 && old.q > 1)
+            }
+            Self::NewKeys {
+                old_quorum_remains, ..
+            } => !old_quorum_remains,
+            Self::Rule(weakening) => !weakening.is_new_key,
+            Self::Command { new, .. } => new.is_none(),
+            _ => true,
+        }
+    }
+}
+
+/// Compares a proposed charter with the one that it follows. Empty for any other proposal.
+pub(crate) fn rule_changes(tally: &Tally, proposal: EntryId) -> Vec<RuleChange> {
     let Some((before, after)) = base_and_proposed(tally, proposal) else {
         return Vec::new();
     };
-    let mut points = weaker_points_between(before, after);
-    let strangers = Vec::from_iter(
-        after
-            .voters()
-            .filter(|it| before.voters().all(|old| old.key != it.key)),
-    );
-    if strangers.len() >= after.threshold().q {
-        points.push(format!(
-            "new voters or keys are a quorum by themselves: {}",
-            with_and(strangers.iter().map(|it| &it.name))
-        ));
+    let mut changes = rule_changes_between(before, after);
+    let (old, new): (Vec<_>, Vec<_>) = after
+        .voters()
+        .partition(|it| before.voters().any(|old| old.key == it.key));
+    if new.len() >= after.threshold().q {
+        changes.push(RuleChange::NewKeys {
+            voters: new.iter().map(|it| it.name.clone()).collect(),
+            old_quorum_remains: old.len() >= before.threshold().q,
+        });
     }
-    points
+    changes
 }
 
 /// The same for any two charters, but ignores new keys, which are the purpose of a successor.
-pub(crate) fn weaker_points_between(before: &Charter, after: &Charter) -> Vec<String> {
-    let mut points = Vec::new();
+pub(crate) fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<RuleChange> {
+    let mut changes = Vec::new();
     let old = before.threshold();
     let new = after.threshold();
     if new.q < old.q || new.f < old.f || (new.q == old.q && new.n > old.n) {
-        points.push(format!(
-            "the quorum goes from {} of {} to {} of {}",
-            old.q, old.n, new.q, new.n
-        ));
+        changes.push(RuleChange::Quorum { old, new });
     }
     if after.rules().own_approval_counts && !before.rules().own_approval_counts {
-        points.push("approvals from the author's own fault domain now count".to_owned());
+        changes.push(RuleChange::OwnApprovalCounts);
     }
     if after.rules().allow_concentrated_domains && !before.rules().allow_concentrated_domains {
-        points.push("one fault domain may now hold more votes than may fail".to_owned());
+        changes.push(RuleChange::ConcentratedDomains);
     }
     if splits_a_domain(before, after) {
-        points.push("members of one fault domain now count as independent".to_owned());
+        changes.push(RuleChange::SplitDomain);
     }
     if merges_more(before, after) {
-        points.push("more merges now keep their approvals without a new review".to_owned());
+        changes.push(RuleChange::MoreMerges);
     }
     for pattern in before.protected() {
-        if !after
-            .protected()
-            .iter()
-            .any(|kept| kept.matches(pattern.as_str()))
-        {
-            points.push(format!("{pattern} is no longer protected"));
+        let mut kept = after.protected().iter();
+        if !kept.any(|it| it.matches(pattern.as_str())) {
+            changes.push(RuleChange::Unprotects(pattern.clone()));
         }
     }
     let rules = weaker_rules(before, after);
-    if !rules.is_empty() {
-        let names = with_and(rules.iter().map(|it| format!("the rule \"{}\"", it.name)));
-        points.push(format!("easier to meet than before, or dropped: {names}"));
-    }
     for step in &before.workflow().steps {
-        if rules.iter().any(|it| it.name == step.name) {
+        if rules
+            .iter()
+            .any(|it| it.name == step.name && !it.is_new_key)
+        {
             continue;
         }
-        let now = after
-            .workflow()
-            .steps
-            .iter()
-            .find(|it| it.name == step.name);
-        // No program can tell whether another command tests as much.
+        let mut steps = after.workflow().steps.iter();
+        let now = steps.find(|it| it.name == step.name);
         if let Some(command) = &step.run
             && now.is_none_or(|it| it.run != step.run)
         {
-            let instead = now.and_then(|it| it.run.as_deref()).unwrap_or_default();
-            points.push(format!(
-                "the check \"{}\" runs `{instead}` in place of `{command}`",
-                step.name
-            ));
+            changes.push(RuleChange::Command {
+                check: step.name.clone(),
+                old: command.clone(),
+                new: now.and_then(|it| it.run.clone()),
+            });
         }
         if step.answer && !now.is_some_and(|it| it.answer) {
-            points.push(format!(
-                "the rule \"{}\" no longer asks for a decided answer",
-                step.name
-            ));
+            changes.push(RuleChange::NoAnswer(step.name.clone()));
         }
     }
-    if has_weaker_policy(before, after) {
-        points.push("gives a member override, or ends objections".to_owned());
+    changes.extend(rules.into_iter().map(RuleChange::Rule));
+    let is_new_key = |name: &MemberName| {
+        let mut owners = before
+            .members()
+            .iter()
+            .filter(|it| before.may_override(&it.name));
+        owners.any(|it| after.renamed(before, &it.name) == Some(name))
+    };
+    if ends_objections(before, after) || !new_overriders(before, after).all(is_new_key) {
+        changes.push(RuleChange::Policy);
     }
-    points
+    changes
 }

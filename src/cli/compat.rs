@@ -11,7 +11,7 @@ use super::style::Role;
 use crate::client::evidence::compat::audit::report::{DecisionRow, Report};
 use crate::client::evidence::examination::AuditVerdict;
 use crate::client::evidence::facts::ProposalFacts;
-use crate::client::evidence::finding::AuditFinding;
+use crate::client::evidence::findings::model::AuditFinding;
 use crate::client::evidence::register::model::{Counts, ListedDecision, Register};
 use crate::client::evidence::register::table::{ApprovalCount, MergeTable};
 use crate::wording::counted;

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::account::notices::Seen;
+use crate::audit::account::notices::is_for_accounts;
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -61,7 +61,7 @@ pub(crate) fn view_entries(tally: &Tally, indices: &[EntryIndex]) -> Vec<EntryVi
         // Such a notice has its effect although no rule counts it.
         if statements
             .get(found.place.statement)
-            .is_some_and(Seen::is_in)
+            .is_some_and(is_for_accounts)
         {
             continue;
         }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::account::notices::Seen;
+use crate::audit::account::notices::is_for_accounts;
 use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::inherited::is_inheritance;
@@ -15,7 +15,7 @@ use crate::client::changes::proposal::{ProposalState, ProposalView};
 use crate::client::changes::status::Blocker;
 use crate::client::charter::warnings::charter_warnings;
 use crate::client::error::Result;
-use crate::client::evidence::fault::{FaultView, evidence_of, first_faults};
+use crate::client::evidence::fault_view::{FaultView, evidence_of, first_faults};
 use crate::client::list::Bounded;
 use crate::client::note::{CharterWarning, Note};
 use crate::client::session::{Session, configured_member};
@@ -288,7 +288,9 @@ fn discounted(session: &Session, about: Option<EntryId>, limit: usize) -> Bounde
         match about {
             Some(id) => statement.proposal_in(entry.id) == Some(id),
             // These notices have their effect before the first proposal, when no rule counts them.
-            None => !is_pause(statement) && !is_inheritance(statement) && !Seen::is_in(statement),
+            None => {
+                !is_pause(statement) && !is_inheritance(statement) && !is_for_accounts(statement)
+            }
         }
     });
     // The result must not depend on the order in which entries arrived.

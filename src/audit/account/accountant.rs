@@ -18,6 +18,8 @@ pub(crate) struct ForgeMove {
     pub from: Option<Oid>,
     pub to: Oid,
     pub cause: Cause,
+    /// The commits that it brought, and that its request never had.
+    pub strays: BTreeSet<Oid>,
 }
 
 /// The commits of one ref.
@@ -95,7 +97,11 @@ impl<'a> Accountant<'a> {
 
     /// Returns the causes of some commits that a ref contains.
     pub fn causes(&mut self, name: &RefName, wanted: BTreeSet<Oid>) -> Causes {
-        let mut causes = self.own_causes(name, self.books.value(name), wanted);
+        let end = self.books.value(name);
+        let later = self.after_the_end(name, end, &wanted);
+        let mut causes = self.own_causes(name, end, &wanted - &later);
+        let unprotected = Cause::new(CommitStatus::Unprotected, Way::Undecided, None);
+        causes.extend(later.into_iter().map(|it| (it, unprotected.clone())));
         let mut heirs =
             BTreeSet::from_iter(causes.iter().filter(|it| it.1.may_inherit).map(|it| *it.0));
         if heirs.is_empty() {
@@ -113,7 +119,24 @@ impl<'a> Accountant<'a> {
         causes
     }
 
-    /// The same, without what they inherit.
+    /// Returns the wanted commits that a ref has got since its protection ended.
+    fn after_the_end(
+        &mut self,
+        name: &RefName,
+        end: Option<Oid>,
+        wanted: &BTreeSet<Oid>,
+    ) -> BTreeSet<Oid> {
+        match self.books.values.get(name) {
+            // Where the history cannot be read, the commits stay unknown.
+            Some(present) if !self.books.protects(name) => self
+                .ancestry
+                .new_among(wanted, *present, end)
+                .unwrap_or_default(),
+            _ => BTreeSet::new(),
+        }
+    }
+
+    /// Returns the causes of some commits that a value contains, without what they inherit.
     pub fn own_causes(
         &mut self,
         name: &RefName,
@@ -137,7 +160,14 @@ impl<'a> Accountant<'a> {
     ) -> Result<(), RepoError> {
         for step in self.forge.get(name).into_iter().flatten().rev() {
             let brought = self.ancestry.take_new(&mut wanted, step.to, step.from)?;
-            causes.extend(brought.into_iter().map(|it| (it, step.cause.clone())));
+            for commit in brought {
+                let cause = if step.strays.contains(&commit) {
+                    Cause::beside_request(step.cause.decision)
+                } else {
+                    step.cause.clone()
+                };
+                causes.insert(commit, cause);
+            }
         }
         let mut moves = Moves::to(value, self.books.decisions(name));
         while !wanted.is_empty()
@@ -196,7 +226,7 @@ impl<'a> Accountant<'a> {
         while let Some(span) = spans.next() {
             let next = spans.peek().copied();
             let own = match next {
-                Some(next) => self.take_span(span, next, &mut commits, &mut too_new),
+                Some(next) => self.take_span(name, span, next, &mut commits, &mut too_new),
                 None => Ok(take(&mut commits)),
             };
             let Ok(own) = own else { break };
@@ -241,6 +271,7 @@ impl<'a> Accountant<'a> {
     /// their dates keep out.
     fn take_span(
         &mut self,
+        name: &RefName,
         span: &Span<'_>,
         next: &Span<'_>,
         commits: &mut BTreeSet<Oid>,
@@ -260,6 +291,12 @@ impl<'a> Accountant<'a> {
             None if needs_dates && next.start.is_none() => take(commits),
             None => BTreeSet::new(),
         };
+        if span.mode == Mode::NotYetProtected && next.mode == Mode::Direct {
+            for commit in self.books.refuted(&mut self.ancestry, name, next, &own) {
+                own.remove(&commit);
+                commits.insert(commit);
+            }
+        }
         if needs_dates && let Some(date) = date_of(next.tally, next.root) {
             let ledger = next.tally.dag().ledger();
             for commit in own.clone() {

@@ -1,12 +1,13 @@
 //! What the ledgers say about each ref: when it was protected, where it stood, and its decisions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::dates::date_of;
 use super::moves::Decisions;
+use super::notices::has_honest_voter;
 use super::starts::{StartValue, Starts, Values};
 use crate::audit::arrivals::{DecidedMove, latest_first};
-use crate::charter::{RefName, RefPattern};
+use crate::charter::{MemberName, RefName, RefPattern};
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LastDecision, Succession};
@@ -27,6 +28,35 @@ impl Book<'_> {
             .decided
             .iter()
             .find(|it| it.name == *name)
+    }
+
+    /// Returns the commits that the starts of more than f voters lack. A value
+    /// that cannot be read proves nothing.
+    pub(super) fn confirmed_new(
+        &self,
+        ancestry: &mut Ancestry<'_>,
+        root: EntryId,
+        seen: &[StartValue],
+        commits: &BTreeSet<Oid>,
+    ) -> BTreeSet<Oid> {
+        let confirm = |members: &[&MemberName]| has_honest_voter(self.tally, root, members);
+        if !confirm(&Vec::from_iter(seen.iter().map(|it| &it.source))) {
+            return BTreeSet::new();
+        }
+        let mut witnesses: BTreeMap<Oid, Vec<&MemberName>> = BTreeMap::new();
+        for start in seen {
+            let mut lacking = commits.clone();
+            if start
+                .value
+                .is_none_or(|it| ancestry.take_new(&mut lacking, it, None).is_ok())
+            {
+                for commit in lacking {
+                    witnesses.entry(commit).or_default().push(&start.source);
+                }
+            }
+        }
+        witnesses.retain(|_, members| confirm(members));
+        witnesses.into_keys().collect()
     }
 }
 
@@ -156,6 +186,29 @@ impl<'a> Books<'a> {
             }
         }
         spans
+    }
+
+    /// Returns the commits that only look older than a protection: more than f voters saw the ref
+    /// without them after it began. Its creator has then signed a false start, or none.
+    pub(super) fn refuted(
+        &self,
+        ancestry: &mut Ancestry<'_>,
+        name: &RefName,
+        span: &Span<'_>,
+        commits: &BTreeSet<Oid>,
+    ) -> BTreeSet<Oid> {
+        let Some(book) = self
+            .ledgers
+            .iter()
+            .find(|it| it.tally.dag().ledger() == span.root)
+        else {
+            return BTreeSet::new();
+        };
+        let start = span.start.as_ref().and_then(|it| it.value);
+        let mut seen = book.starts.seen(span.root, name);
+        // The creator may push her branch only after others have joined.
+        seen.retain(|it| it.value.is_some() && it.value != start);
+        book.confirmed_new(ancestry, span.root, &seen, commits)
     }
 
     pub fn protects(&self, name: &RefName) -> bool {

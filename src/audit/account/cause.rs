@@ -47,6 +47,8 @@ pub(crate) enum Way {
     Decision,
     /// The merge or the gap that left this commit on a forge branch.
     Forge(Oid),
+    /// The merge of a pull request that never had the commit.
+    BesideRequest,
     /// A push to the forge, which a panel's mirror has merged.
     Mirror,
     Undecided,
@@ -84,6 +86,11 @@ impl Cause {
             inherited_from: None,
             may_inherit: false,
         }
+    }
+
+    /// Returns the cause of a commit that the merge of a cleared request brought beside it.
+    pub fn beside_request(clearance: Option<EntryId>) -> Self {
+        Self::new(CommitStatus::Bypass, Way::BesideRequest, clearance)
     }
 
     /// Returns the decision that has accepted a bypass in direct mode.

@@ -50,14 +50,25 @@ pub(super) fn causes_of(
     Ok(causes)
 }
 
+/// Returns whether a change is one with which a panel's mirror merges a push to the forge.
+pub(crate) fn is_mirror_merge(tally: &Tally, id: EntryId) -> bool {
+    let first = tally.first_version(id);
+    if let Some(change) = tally.ref_change(first)
+        && change.text.starts_with(MIRROR_MERGE)
+        && let Some(proposal) = tally.proposal(first)
+        && let Some(node) = tally.dag().charter(proposal.charter)
+    {
+        return !node.charter.votes(&proposal.proposer);
+    }
+    false
+}
+
 /// Returns the forge's value if a change is a mirror's merge.
-fn merged_from_forge(tally: &Tally, objects: &Objects, id: EntryId) -> Option<Oid> {
-    let first = tally.proposal(tally.first_version(id))?;
-    let change = tally.ref_change(first.id)?;
-    let charter = &tally.dag().charter(first.charter)?.charter;
-    if !change.text.starts_with(MIRROR_MERGE) || charter.votes(&first.proposer) {
+pub(crate) fn merged_from_forge(tally: &Tally, objects: &Objects, id: EntryId) -> Option<Oid> {
+    if !is_mirror_merge(tally, id) {
         return None;
     }
+    let change = tally.ref_change(tally.first_version(id))?;
     // A merge that is not here is not in the ref either.
     objects.parents(change.to?).ok()?.get(1).copied()
 }

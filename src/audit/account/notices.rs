@@ -1,18 +1,17 @@
-//! The two notices in which members say what their remote showed. Ledgers hold the labels and the
+//! The notices in which members say what their remote showed, and what they accept. Ledgers hold the
 //! names of the fields, so these cannot change.
 
 use std::collections::BTreeMap;
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::charter::RefName;
+use crate::audit::notice_kind::NoticeKind;
+use crate::charter::{MemberName, RefName};
 use crate::consensus::{Discount, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Comment, Entry, Statement};
-
-const START: &str = "refs stood at: ";
-const SIGHTING: &str = "saw an undecided value: ";
 
 /// Where the refs stood that a charter begins or ceases to protect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +32,34 @@ pub(crate) struct Sighting {
     pub value: Option<Oid>,
 }
 
+/// A member accepts the move of a ref from its start (`ledger-spec/accounts.md`, section 7).
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct AcceptedMove {
+    /// The root of the ref.
+    pub after: EntryId,
+    /// The start. `None` if the ref was absent, or if the member knows no start.
+    pub from: Option<Oid>,
+    pub reason: String,
+    #[serde(rename = "ref")]
+    pub name: RefName,
+    pub to: Option<Oid>,
+}
+
+impl AcceptedMove {
+    /// Returns the notice as a comment on a charter.
+    pub fn on(&self, proposal: EntryId) -> Statement {
+        notice(NoticeKind::AcceptsMove, self, proposal)
+    }
+
+    /// Returns the notices of a ledger, sorted by member and then by their order in its lane.
+    pub fn signed_in(tally: &Tally) -> Vec<(&Entry, Self)> {
+        let comments = comments_on_charters(tally).into_iter();
+        comments
+            .filter_map(|(entry, it)| Some((entry, parse(NoticeKind::AcceptsMove, &it.text)?)))
+            .collect()
+    }
+}
+
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Seen {
@@ -50,12 +77,8 @@ pub(crate) enum Topic<'a> {
 impl Seen {
     /// Returns `None` for an ordinary comment or a malformed notice.
     pub fn parse(text: &str) -> Option<Self> {
-        if let Some(json) = text.strip_prefix(START) {
-            return serde_json::from_str(json).ok().map(Self::Start);
-        }
-        serde_json::from_str(text.strip_prefix(SIGHTING)?)
-            .ok()
-            .map(Self::Sighting)
+        let start = parse(NoticeKind::Start, text).map(Self::Start);
+        start.or_else(|| parse(NoticeKind::Sighting, text).map(Self::Sighting))
     }
 
     pub fn is_in(statement: &Statement) -> bool {
@@ -64,19 +87,10 @@ impl Seen {
 
     /// Returns the notice as a comment on a charter.
     pub fn on(&self, proposal: EntryId) -> Statement {
-        let json = match self {
-            Self::Start(start) => format!("{START}{}", json!(start)),
-            Self::Sighting(sighting) => format!("{SIGHTING}{}", json!(sighting)),
-        };
-        // The server chooses the names of refs, and an entry must not contain every character.
-        let mut text = String::new();
-        for unit in json.encode_utf16() {
-            match u8::try_from(unit) {
-                Ok(byte @ b' '..=b'~') => text.push(char::from(byte)),
-                _ => text += &format!("\\u{unit:04x}"),
-            }
+        match self {
+            Self::Start(start) => notice(NoticeKind::Start, start, proposal),
+            Self::Sighting(sighting) => notice(NoticeKind::Sighting, sighting, proposal),
         }
-        Statement::Comment(Comment { proposal, text })
     }
 
     pub fn topic(&self) -> Topic<'_> {
@@ -88,27 +102,64 @@ impl Seen {
 
     /// Returns the notices of a ledger, sorted by member and then by their order in its lane.
     pub fn signed_in(tally: &Tally) -> Vec<(&Entry, Self)> {
-        let dag = tally.dag();
-        let charters = dag.lineage(tally.charter_in_force());
-        let mut comments = Vec::from_iter(charters.flat_map(|(id, _)| tally.comments(id)));
-        // A genesis is no proposal, so no rule counts a comment on it.
-        for found in tally.discounted() {
-            let entry = dag.entry(found.place.entry);
-            if matches!(found.discount, Discount::UnknownProposal(_))
-                && let Some(Statement::Comment(comment)) =
-                    entry.statements.get(found.place.statement)
-                && comment.proposal == dag.ledger()
-            {
-                comments.push((entry, comment));
-            }
-        }
-        comments
-            .sort_by_key(|&(entry, comment)| (&entry.member, entry.seq, entry.id, &comment.text));
-        comments
+        comments_on_charters(tally)
             .into_iter()
             .filter_map(|(entry, it)| Some((entry, Self::parse(&it.text)?)))
             .collect()
     }
+}
+
+/// Returns whether a statement is one of the notices of this module.
+pub(crate) fn is_for_accounts(statement: &Statement) -> bool {
+    matches!(statement, Statement::Comment(it)
+        if NoticeKind::of(&it.text).is_some_and(NoticeKind::is_for_accounts))
+}
+
+/// Returns `None` for another comment or a malformed notice.
+fn parse<T: DeserializeOwned>(kind: NoticeKind, text: &str) -> Option<T> {
+    serde_json::from_str(text.strip_prefix(kind.label())?).ok()
+}
+
+fn notice(kind: NoticeKind, content: &impl Serialize, proposal: EntryId) -> Statement {
+    // The server chooses the names of refs, and an entry must not contain every character.
+    let mut text = kind.label().to_owned();
+    for unit in json!(content).to_string().encode_utf16() {
+        match u8::try_from(unit) {
+            Ok(byte @ b' '..=b'~') => text.push(char::from(byte)),
+            _ => text += &format!("\\u{unit:04x}"),
+        }
+    }
+    Statement::Comment(Comment { proposal, text })
+}
+
+fn comments_on_charters(tally: &Tally) -> Vec<(&Entry, &Comment)> {
+    let dag = tally.dag();
+    let charters = dag.lineage(tally.charter_in_force());
+    let mut comments = Vec::from_iter(charters.flat_map(|(id, _)| tally.comments(id)));
+    // A genesis is no proposal, so no rule counts a comment on it.
+    for found in tally.discounted() {
+        let entry = dag.entry(found.place.entry);
+        if matches!(found.discount, Discount::UnknownProposal(_))
+            && let Some(Statement::Comment(comment)) = entry.statements.get(found.place.statement)
+            && comment.proposal == dag.ledger()
+        {
+            comments.push((entry, comment));
+        }
+    }
+    comments.sort_by_key(|&(entry, comment)| (&entry.member, entry.seq, entry.id, &comment.text));
+    comments
+}
+
+/// Returns whether the signers are more than f voters of the `first` charter, or of a later one.
+pub(super) fn has_honest_voter(tally: &Tally, first: EntryId, signers: &[&MemberName]) -> bool {
+    let dag = tally.dag();
+    let Some(first) = dag.charter(first) else {
+        return false;
+    };
+    dag.lineage(tally.charter_in_force()).any(|(_, node)| {
+        let voters = signers.iter().filter(|it| node.charter.votes(it));
+        node.depth >= first.depth && voters.count() > node.charter.threshold().f
+    })
 }
 
 /// Returns whether an honest voter knew an entry when it precommitted a decision.

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::books::Book;
 use super::dates::date_of;
 use super::notebook::Noted;
-use super::notices::{Seen, Sighting, came_before};
+use super::notices::{Seen, Sighting, came_before, has_honest_voter};
 use crate::charter::{MemberName, RefName};
 use crate::consensus::{Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
@@ -115,6 +115,8 @@ fn decisions_by_value(tally: &Tally, name: &RefName) -> BTreeMap<Option<Oid>, Ve
 pub(crate) struct Sighted {
     pub name: RefName,
     pub values: BTreeSet<Option<Oid>>,
+    /// The sighted commits that are here, and that the ref lacked before.
+    pub commits: Vec<Oid>,
     /// The last decision, or else the root.
     after: EntryId,
     /// The signers, each with its entry.
@@ -127,7 +129,12 @@ pub(crate) struct Sighted {
 
 impl Sighted {
     /// Groups the signed sightings, and those that the clone of `member` has `noted`.
-    pub fn all(tally: &Tally, noted: &[Noted], member: Option<&MemberName>) -> Vec<Self> {
+    pub fn all(
+        tally: &Tally,
+        objects: &Objects,
+        noted: &[Noted],
+        member: Option<&MemberName>,
+    ) -> Vec<Self> {
         let mut decided = DecidedValues {
             tally,
             refs: BTreeMap::new(),
@@ -157,12 +164,12 @@ impl Sighted {
         }
         for group in groups.values_mut() {
             group.is_established = group.seen_here.is_some() || group.has_honest_signer(tally);
+            group.commits = group.read_commits(tally, objects);
         }
         groups.into_values().collect()
     }
 
-    /// Returns the sighted commits that are here, and that the ref lacked before.
-    pub fn commits(&self, tally: &Tally, objects: &Objects) -> Vec<Oid> {
+    fn read_commits(&self, tally: &Tally, objects: &Objects) -> Vec<Oid> {
         let slot = Slot {
             subject: Subject::Ref(self.name.clone()),
             base: self.after,
@@ -192,13 +199,6 @@ impl Sighted {
         commits
     }
 
-    pub fn witnesses(&self) -> impl Iterator<Item = &str> {
-        self.signed
-            .keys()
-            .map(MemberName::as_str)
-            .chain(self.seen_here.map(|_| "this clone"))
-    }
-
     fn add<'a>(
         groups: &'a mut BTreeMap<(RefName, EntryId), Self>,
         sighting: &Sighting,
@@ -208,6 +208,7 @@ impl Sighted {
             .or_insert_with(|| Self {
                 name: sighting.name.clone(),
                 values: BTreeSet::new(),
+                commits: Vec::new(),
                 after: sighting.after,
                 signed: BTreeMap::new(),
                 seen_here: None,
@@ -218,17 +219,10 @@ impl Sighted {
     }
 
     fn has_honest_signer(&self, tally: &Tally) -> bool {
-        let after = self.after;
-        let dag = tally.dag();
-        let Some(first) = dag
-            .charter(after)
-            .or_else(|| dag.charter(tally.decision(after)?.charter))
-        else {
-            return false;
+        let charter = match tally.dag().charter(self.after) {
+            Some(_) => Some(self.after),
+            None => tally.decision(self.after).map(|it| it.charter),
         };
-        dag.lineage(tally.charter_in_force()).any(|(_, node)| {
-            let voters = self.signed.keys().filter(|it| node.charter.votes(it));
-            node.depth >= first.depth && voters.count() > node.charter.threshold().f
-        })
+        charter.is_some_and(|it| has_honest_voter(tally, it, &Vec::from_iter(self.signed.keys())))
     }
 }

@@ -127,6 +127,8 @@ struct Witness<'a> {
     member: MemberName,
     transition: Transition<'a>,
     is_proposer: bool,
+    /// Whether its value can count as the start. Otherwise it only confirms one.
+    has_say: bool,
     is_timely: bool,
     start: Start,
     /// The groups that do not match their digests.
@@ -134,7 +136,7 @@ struct Witness<'a> {
 }
 
 impl<'a> Witness<'a> {
-    /// Returns `None` if the member has no say about this charter.
+    /// Returns `None` if the start is malformed, or if its charter was never in force.
     fn new(tally: &'a Tally, member: &MemberName, start: Start, is_timely: bool) -> Option<Self> {
         let dag = tally.dag();
         dag.lineage(tally.charter_in_force())
@@ -143,10 +145,11 @@ impl<'a> Witness<'a> {
         let is_proposer = dag.entry(dag.find(start.charter)?).member == *member;
         let is_approver = is_timely && transition.before.is_some_and(|it| it.votes(member));
         let is_whole = [0, GROUPS].contains(&start.digests.len());
-        (is_whole && (is_proposer || is_approver)).then(|| Self {
+        is_whole.then(|| Self {
             member: member.clone(),
             transition,
             is_proposer,
+            has_say: is_proposer || is_approver,
             is_timely,
             start,
             changed: BTreeSet::new(),
@@ -246,7 +249,8 @@ impl<'a> Starts<'a> {
 
     /// Returns where a ref stood when a charter began or ceased to protect it.
     pub fn of(&self, objects: &Objects, charter: EntryId, name: &RefName) -> Option<StartValue> {
-        let witnesses = Vec::from_iter(self.0.iter().filter(|it| it.start.charter == charter));
+        let mut witnesses = Vec::from_iter(&self.0);
+        witnesses.retain(|it| it.has_say && it.start.charter == charter);
         let f = witnesses
             .first()?
             .transition
@@ -269,6 +273,12 @@ impl<'a> Starts<'a> {
         let others = told.into_iter().filter(|it| it.value != chosen.value);
         chosen.others = others.map(|it| (it.source, it.value)).collect();
         Some(chosen)
+    }
+
+    /// Returns where each member saw a ref, also if its start can only confirm another one.
+    pub(super) fn seen(&self, charter: EntryId, name: &RefName) -> Vec<StartValue> {
+        let witnesses = self.0.iter().filter(|it| it.start.charter == charter);
+        witnesses.filter_map(|it| it.about(name)).collect()
     }
 
     /// Returns the refs that the proposers of charters have seen.

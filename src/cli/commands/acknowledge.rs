@@ -1,4 +1,4 @@
-//! `git quorum acknowledge`: an owner accepts gaps of a branch that a forge merges.
+//! `git quorum acknowledge`: accepts commits that came in without a decision.
 
 use crate::charter::PathPattern;
 use crate::cli::reply::{never, reply};
@@ -11,25 +11,30 @@ use crate::client::charter::workflow::parse_paths;
 use crate::client::evidence::acknowledge::{
     AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
 };
+use crate::client::evidence::acknowledge_move::{self, AcknowledgeMove, AcknowledgedMove};
 use crate::client::evidence::words;
 use crate::client::{Code, WriteOptions, Writer, configured_owner};
-use crate::wording::counted;
+use crate::wording::{counted, with_and};
 
-/// Accept commits that reached a branch in pull-request mode without a clearance.
+/// Accept commits that reached a protected ref without a decision.
 ///
-/// Such a commit is a gap, and `git quorum verify` fails until an owner acknowledges it. It never
-/// counts as approved: `git quorum audit` lists it for ever, with your reason.
+/// `git quorum verify` fails until such a commit is accepted or undone. It never counts as approved:
+/// `git quorum audit` lists it for ever, with your reason. Without -m, the command only shows what
+/// you would accept, and prints the command that signs exactly that.
 ///
-/// Without -m, the command only shows what you would accept, and prints the command that signs
-/// exactly that. Only a member that holds `override` can sign. Without --as, the owner of this clone
-/// signs.
+/// In pull-request mode, such a commit is a gap. Only a member that holds `override` can sign.
+/// Without --as, the owner of this clone signs.
+///
+/// In direct mode, use it for a ref that was moved before its first decision. Name the value to which
+/// it was moved, or `absent`. A quorum must sign, with the holders of each requirement that the move
+/// touches. For any later move, use `git quorum propose --ratify`.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("what").required(true).multiple(true).args(["commits", "all", "paths", "starting_point"]))]
 pub struct AcknowledgeArgs {
     /// A commit, or a range OLDER..NEWER, which leaves out OLDER.
     #[arg(value_name = "COMMIT|RANGE", conflicts_with_all = ["all", "paths"])]
     commits: Vec<String>,
-    /// Accept all gaps that are open now.
+    /// Accept all gaps that are open now, or the move of a ref in direct mode.
     #[arg(long, conflicts_with_all = ["paths", "starting_point"])]
     all: bool,
     /// Sign a standing rule: accept every later gap that changes only these paths, whoever pushes
@@ -50,7 +55,7 @@ pub struct AcknowledgeArgs {
     /// what the branch had before. If you name a commit, it must be that value.
     #[arg(long)]
     starting_point: bool,
-    /// The branch [default: the only one in pull-request mode].
+    /// The ref [default: the only one in pull-request mode, or else the only one that was moved].
     #[arg(long = "ref", value_name = "REF")]
     name: Option<String>,
     /// Why you accept it. Without a reason, nothing is signed.
@@ -79,7 +84,9 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Acknowledged>();
+pub const DATA: Data = Data::either::<Acknowledged, AcknowledgedMove>();
+
+const NO_REASON: &str = "Nothing was signed, because no reason was given.";
 
 pub fn run(args: AcknowledgeArgs) -> CommandResult {
     let request = AcknowledgeGaps {
@@ -89,15 +96,71 @@ pub fn run(args: AcknowledgeArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut options = WriteOptions::from(args.write);
-    let Some(reason) = args.reason.filter(|text| !text.trim().is_empty()) else {
-        let refusal = |_: &_| "Nothing was signed, because no reason was given.".to_owned();
-        return reply(preview(session, &options, &request)?, text_of, refusal);
+    let reason = args.reason.filter(|text| !text.trim().is_empty());
+    if let Some(request) = as_move(&request)
+        && acknowledge_move::is_direct(&session, request.name.as_deref())?
+    {
+        let Some(reason) = reason else {
+            let answer = acknowledge_move::preview(session, &options, &request)?;
+            return reply(answer, move_text, |_| NO_REASON.to_owned());
+        };
+        let mut writer = Writer::open(session, &context, &options)?;
+        let answer = acknowledge_move::acknowledge(&mut writer, &request, &reason)?;
+        return reply(answer, move_text, never);
+    }
+    let Some(reason) = reason else {
+        let answer = preview(session, &options, &request)?;
+        return reply(answer, text_of, |_| NO_REASON.to_owned());
     };
     if options.member.is_none() {
         options.member = configured_owner(&session.repo)?.map(|owner| owner.to_string());
     }
     let mut writer = Writer::open(session, &context, &options)?;
     reply(acknowledge(&mut writer, &request, &reason)?, text_of, never)
+}
+
+/// Returns `None` for a request that only a branch in pull-request mode can have.
+fn as_move(request: &AcknowledgeGaps) -> Option<AcknowledgeMove> {
+    let value = match &request.scope {
+        Scope::OpenGaps => None,
+        Scope::Commits(typed) if typed.len() == 1 => typed.first().cloned(),
+        _ => return None,
+    };
+    let name = request.name.clone();
+    Some(AcknowledgeMove { name, value })
+}
+
+fn move_text(view: &AcknowledgedMove) -> Text {
+    let place = view.to.map_or("deleted".to_owned(), |it| {
+        format!("moved to {}", it.short())
+    });
+    let mut lines = vec![format!(
+        "{} was {place} without a decision",
+        view.name.short()
+    )];
+    lines.extend(
+        words::content_lines(&view.content)
+            .iter()
+            .map(|it| format!("  {it}")),
+    );
+    let signers = match view.accepted_by.as_slice() {
+        [] => "nobody".to_owned(),
+        names => with_and(names),
+    };
+    if view.is_accepted {
+        lines.push(format!("accepted by {signers}"));
+    } else {
+        lines.push(format!(
+            "still open: signed by {signers}, and it needs {}",
+            counted(view.quorum, "voter")
+        ));
+        lines.extend(
+            view.unmet
+                .iter()
+                .map(|it| format!("  it also needs the holders of the requirement {it}")),
+        );
+    }
+    Text::lines(lines.into_iter().map(Text::from))
 }
 
 fn scope(args: &AcknowledgeArgs) -> Result<Scope, Failure> {

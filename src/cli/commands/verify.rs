@@ -14,7 +14,7 @@ use crate::cli::{CommandResult, shell, texts};
 use crate::client::evidence::audited_decision::AuditedDecision;
 use crate::client::evidence::compat::verify::VerifiedWithRecords;
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::finding::FindingKind;
+use crate::client::evidence::findings::model::FindingKind;
 use crate::client::evidence::verification::{Checked, Verify, VerifyOptions, check};
 use crate::client::evidence::verify_wait::verify_waiting;
 use crate::client::evidence::violation::require_evidence;
@@ -36,13 +36,15 @@ use crate::wording::{counted, override_clause};
 /// means only the value that the remote has. A value that `git fetch` brought since the last
 /// `git quorum sync` is a violation if no known decision backs it.
 ///
-/// A move without a decision stays listed after a later decision has ratified or undone it. It is
-/// then not a violation, and fails only --strict.
+/// A move without a decision stays listed after the members have accepted or undone it. It is then
+/// an exception, which fails only --strict. So is a move before a ref's first decision that only dates
+/// or too few members show. A note, such as a new member, fails nothing.
 ///
 /// For a branch in pull-request mode, it verifies the forge's value, as this clone has fetched it
 /// last, and recomputes each merge from the trees. A commit that no clearance explains is a gap.
 ///
-/// Exit status 7: a value that no decision backs; a ref that was moved back; a broken agreement; a
+/// Exit status 7: a value that no decision backs; an open bypass that a handover or the members'
+/// starts prove; a ref that was moved back; a broken agreement; a
 /// decision whose commits differ from the decided ones, or are missing although the ref has its
 /// value; a missing entry; a gap that no owner has acknowledged; a rewritten branch; or UNPINNED.
 #[derive(Debug, clap::Args)]

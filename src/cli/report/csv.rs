@@ -1,10 +1,11 @@
 //! Tables with commas (RFC 4180): one row for each decision, commit or reviewer.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use super::parts::commits::remarks;
 use crate::analysis::reviewers::Reviewer;
 use crate::audit::walk::CommitResult;
+use crate::charter::RefName;
 use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
 };
@@ -13,13 +14,14 @@ use crate::client::SHOWN;
 use crate::client::evidence::accounts::CommitRow;
 use crate::client::evidence::examination::Conclusions;
 use crate::client::evidence::facts::Signer;
+use crate::client::evidence::findings::model::AuditFinding;
 use crate::client::evidence::merges::commits::{GapView, RequestFact};
-use crate::client::evidence::records::record::{ChangeRecord, ForgeCommit};
+use crate::client::evidence::records::record::{ChangeRecord, Fate, ForgeCommit};
 use crate::client::evidence::records::{ChangeException, KnownDefect};
 use crate::client::evidence::register::Audited;
 use crate::client::evidence::register::model::{ListedDecision, Question};
 use crate::client::evidence::words;
-use crate::id::Oid;
+use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
 use crate::quote;
 use crate::wording::{kind_name, with_commas};
@@ -81,6 +83,65 @@ const RECORD_COLUMNS: [&str; 8] = [
     "known_defects",
 ];
 
+/// The last columns, which follow those of the verdict because released columns keep their places.
+const SAMPLE_COLUMNS: [&str; 3] = ["approved_at", "description", "row_findings"];
+
+/// The cells of a row, before and after those of the verdict.
+struct Row {
+    cells: Vec<Cell>,
+    sample: [Cell; SAMPLE_COLUMNS.len()],
+}
+
+/// The findings of a report, by the change or the commit that they are about.
+struct FindingIndex<'a> {
+    by_proposal: HashMap<EntryId, Vec<&'a AuditFinding>>,
+    by_commit: HashMap<Oid, Vec<&'a AuditFinding>>,
+}
+
+impl<'a> FindingIndex<'a> {
+    fn of(findings: &'a [AuditFinding]) -> Self {
+        let mut index = Self {
+            by_proposal: HashMap::new(),
+            by_commit: HashMap::new(),
+        };
+        for finding in findings {
+            if let Some(id) = finding.proposal {
+                index.by_proposal.entry(id).or_default().push(finding);
+            }
+            for commit in &finding.commits {
+                index.by_commit.entry(*commit).or_default().push(finding);
+            }
+        }
+        index
+    }
+
+    fn on_commit(&self, commit: Option<Oid>, name: &RefName) -> Cell {
+        let found = commit
+            .and_then(|it| self.by_commit.get(&it))
+            .into_iter()
+            .flatten();
+        joined(
+            found
+                .filter(|it| it.name.as_ref() == Some(name))
+                .map(|it| spelled(it)),
+        )
+    }
+
+    /// Includes the rejected changes that a decision has brought in.
+    fn on_decision(&self, id: EntryId, record: Option<&ChangeRecord>) -> Cell {
+        let verdicts = record.into_iter().flat_map(|it| &it.earlier_verdicts);
+        let brought = verdicts
+            .filter(|it| it.fate == Fate::Unanswered)
+            .map(|it| it.change_id);
+        let ids = BTreeSet::from_iter(brought.chain([id]));
+        let found = ids
+            .iter()
+            .filter_map(|it| self.by_proposal.get(it))
+            .flatten();
+        joined(found.map(|it| spelled(it)))
+    }
+}
+
 /// The first characters that make a spreadsheet compute a cell, also in their wide forms.
 const FORMULA: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
@@ -109,6 +170,7 @@ pub fn table(view: &Audited) -> String {
     let clearances = forge.clearances_by_proposal();
     let merges = forge.merges_by_clearance();
     let by_proposal = examination.changes.by_proposal();
+    let findings = FindingIndex::of(&examination.conclusions.findings);
     for row in &register.decisions {
         let id = row.facts.proposal;
         let mut all = Vec::from(cells(row));
@@ -121,7 +183,12 @@ pub fn table(view: &Audited) -> String {
             Some(record) if record.gap().is_none() => record_cells(record),
             _ => RECORD_COLUMNS.map(|_| text(&"")),
         });
-        rows.push(all);
+        let sample = [
+            optional(row.facts.decision.as_ref().map(|it| &it.time)),
+            text(&row.facts.text),
+            findings.on_decision(id, by_proposal.get(&id).copied()),
+        ];
+        rows.push(Row { cells: all, sample });
     }
     for record in &examination.changes.records {
         let is_listed = record
@@ -132,7 +199,14 @@ pub fn table(view: &Audited) -> String {
             Some(ForgeCommit::Merge(merge)) if !is_listed => merge.result,
             Some(ForgeCommit::Merge(_)) | None => continue,
         };
-        rows.push(cells_without_decision(record, result));
+        rows.push(Row {
+            cells: cells_without_decision(record, result),
+            sample: [
+                optional(record.decided.as_ref().filter(|_| record.gap().is_none())),
+                text(&record.description),
+                findings.on_commit(record.commit, &record.name),
+            ],
+        });
     }
     with_verdict(&names, rows, &examination.conclusions)
 }
@@ -153,8 +227,17 @@ pub fn commits(commits: &[CommitRow], conclusions: &Conclusions) -> String {
         "remarks",
         "commit_findings",
     ];
-    let rows = commits.iter().map(|it| {
-        vec![
+    let findings = FindingIndex::of(&conclusions.findings);
+    let rows = commits.iter().map(|it| Row {
+        sample: [
+            optional(it.approved_at.as_ref()),
+            text(&it.description),
+            findings.on_commit(
+                Some(it.head.commit),
+                it.inherited_from.as_ref().unwrap_or(&it.name),
+            ),
+        ],
+        cells: vec![
             text(&it.name),
             text(&it.head.commit),
             text(&it.status.code()),
@@ -167,47 +250,48 @@ pub fn commits(commits: &[CommitRow], conclusions: &Conclusions) -> String {
             text(&with_commas(&it.approved_by)),
             text(&remarks(it).join("; ")),
             text(&it.findings.join("; ")),
-        ]
+        ],
     });
     with_verdict(&names, rows, conclusions)
 }
 
-/// Writes a table with two more columns. Every row has the verdict and the labels of all findings,
+/// Writes a table with its last columns. Every row has the verdict and the labels of all findings,
 /// so that no filter hides them. Only the first row spells the findings out.
 fn with_verdict(
     names: &[&str],
-    rows: impl IntoIterator<Item = Vec<Cell>>,
+    rows: impl IntoIterator<Item = Row>,
     conclusions: &Conclusions,
 ) -> String {
     let findings = &conclusions.findings;
     let labels = Vec::from_iter(BTreeSet::from_iter(findings.iter().map(|it| it.label))).join("; ");
-    let mut spelled = Vec::new();
-    for finding in findings.iter().take(SHOWN) {
-        let commit = finding
-            .commits
-            .first()
-            .map(|it| format!(" ({})", it.short()));
-        spelled.push(format!(
-            "{}: {}{}",
-            finding.label,
-            finding.text,
-            commit.unwrap_or_default()
-        ));
-    }
+    let mut all = Vec::from_iter(findings.iter().take(SHOWN).map(spelled));
     // Spreadsheets limit the length of a cell.
     if findings.len() > SHOWN {
-        spelled.push(format!("{} findings in all: {labels}", findings.len()));
+        all.push(format!("{} findings in all: {labels}", findings.len()));
     }
-    let mut first = Some(spelled.join("; "));
-    let mut lines = line(&Vec::from_iter(
-        names.iter().chain(&["verdict", "findings"]).map(text),
-    ));
-    for mut row in rows {
-        row.push(text(&conclusions.verdict.words()));
-        row.push(Cell::Text(first.take().unwrap_or_else(|| labels.clone())));
-        lines += &line(&row);
+    let mut first = Some(all.join("; "));
+    let head = [names, &["verdict", "findings"], &SAMPLE_COLUMNS].concat();
+    let mut lines = line(&Vec::from_iter(head.iter().map(text)));
+    for Row { mut cells, sample } in rows {
+        cells.push(text(&conclusions.verdict.words()));
+        cells.push(Cell::Text(first.take().unwrap_or_else(|| labels.clone())));
+        cells.extend(sample);
+        lines += &line(&cells);
     }
     lines
+}
+
+fn spelled(finding: &AuditFinding) -> String {
+    let commit = finding
+        .commits
+        .first()
+        .map(|it| format!(" ({})", it.short()));
+    format!(
+        "{}: {}{}",
+        finding.label,
+        finding.text,
+        commit.unwrap_or_default()
+    )
 }
 
 fn cells_without_decision(record: &ChangeRecord, result: CommitResult) -> Vec<Cell> {

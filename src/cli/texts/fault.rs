@@ -2,7 +2,7 @@
 
 use crate::cli::style::{Role, Text};
 use crate::client::Bounded;
-use crate::client::evidence::fault::FaultView;
+use crate::client::evidence::fault_view::FaultView;
 use crate::wording::{fault_kind, fault_rule};
 
 /// The first faults in a line each, and how to see more of them.

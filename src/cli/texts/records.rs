@@ -11,7 +11,7 @@ use crate::client::evidence::records::{
 };
 use crate::quote;
 
-use crate::wording::with_and;
+use crate::wording::{counted, with_and};
 
 pub const NOT_RECORDED: &str = "not recorded";
 
@@ -37,9 +37,13 @@ pub fn author(record: &ChangeRecord) -> String {
 
 /// Returns the name of the author that a record's commit claims, unless it is the proposer's.
 pub fn git_author(record: &ChangeRecord) -> Option<String> {
-    let author = record.git_author.as_ref()?;
+    other_author(record, record.git_author.as_ref()?)
+}
+
+/// Returns the name in the author line of a commit, unless it is that of a record's proposer.
+pub fn other_author(record: &ChangeRecord, author: &str) -> Option<String> {
     let name = enclosed(author.split('<').next()?);
-    (name != record.author && *author != record.author).then_some(name)
+    (name != record.author && author != record.author).then_some(name)
 }
 
 /// Returns a member's words in a form that cannot end their parentheses, their item of a list or
@@ -133,6 +137,13 @@ pub fn person(approval: &PersonApproval) -> String {
 pub fn checks(record: &ChangeRecord) -> Vec<String> {
     let words = record.checks.iter().map(|check| {
         let outcome = match check.outcome {
+            CheckOutcome::Passed if check.failures > 0 => {
+                return format!(
+                    "{} passed after {}",
+                    check.name,
+                    counted(check.failures, "failure")
+                );
+            }
             CheckOutcome::Passed => "passed",
             CheckOutcome::Failed { .. } => "FAILED",
             CheckOutcome::Waived { .. } => "WAIVED",

@@ -43,6 +43,12 @@ impl Session {
             Vec::new()
         });
         notes.extend(bypasses.into_iter().map(Note::Bypassed));
+        match self.notes_on_first_moves() {
+            Ok(moved) => notes.extend(moved),
+            Err(error) => {
+                tracing::warn!(code = %error.code, "protected refs not compared with starts")
+            }
+        }
         let configured = self.member().unwrap_or_default();
         if let Some(member) = member.or(configured.as_ref()) {
             for charter in self.charters_new_to(member) {

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use toml_edit::DocumentMut;
 
 use super::forge::relayed::Relayed;
+pub(crate) use crate::audit::notice_kind::NoticeKind;
 use crate::charter::{CheckName, MemberName};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Comment, Statement};
@@ -161,95 +162,6 @@ pub(crate) struct TeamSettings {
     pub text: String,
 }
 
-/// The notice that a comment claims to be. Use it to tell notices from conversation, because a
-/// malformed or shortened notice keeps its kind.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NoticeKind {
-    NeedsPerson,
-    NeedsNoPerson,
-    CouldNotReview,
-    CouldNotCheck,
-    HoldsApproval,
-    Pause,
-    Resume,
-    Retry,
-    SawMerge,
-    Misses,
-    IsPresent,
-    AsksForTerm,
-    GoesOnWithout,
-    Overrules,
-    TeamSettings,
-    Maintainers,
-    FromBranch,
-    Inherits,
-    LacksHistory,
-}
-
-impl NoticeKind {
-    const ALL: [Self; 19] = [
-        Self::NeedsPerson,
-        Self::NeedsNoPerson,
-        Self::CouldNotReview,
-        Self::CouldNotCheck,
-        Self::HoldsApproval,
-        Self::Pause,
-        Self::Resume,
-        Self::Retry,
-        Self::SawMerge,
-        Self::Misses,
-        Self::IsPresent,
-        Self::AsksForTerm,
-        Self::GoesOnWithout,
-        Self::Overrules,
-        Self::TeamSettings,
-        Self::Maintainers,
-        Self::FromBranch,
-        Self::Inherits,
-        Self::LacksHistory,
-    ];
-
-    /// Returns the words with which the comment begins. Ledgers hold them, so they cannot change.
-    fn label(self) -> &'static str {
-        match self {
-            Self::NeedsPerson => "needs the person: ",
-            Self::NeedsNoPerson => "no longer needs the person: ",
-            Self::CouldNotReview => "could not review: ",
-            Self::CouldNotCheck => "could not check ",
-            Self::HoldsApproval => "holds its approval: ",
-            Self::Pause => "pause reviewer: ",
-            Self::Resume => "resume reviewer: ",
-            Self::Retry => "asks for one more run ",
-            Self::SawMerge => "saw the merge: ",
-            Self::Misses => "misses machine: ",
-            Self::IsPresent => "machine is present",
-            Self::AsksForTerm => "asks for term: ",
-            Self::GoesOnWithout => "goes on without: ",
-            Self::Overrules => "overrules: ",
-            Self::TeamSettings => "team settings: ",
-            Self::Maintainers => "maintainers are: ",
-            Self::FromBranch => "proposed from branch: ",
-            Self::Inherits => "inherits rejection: ",
-            Self::LacksHistory => "lacks the history up to request: ",
-        }
-    }
-
-    /// Returns the kind whose label begins a comment, even if the rest is malformed.
-    pub fn of(text: &str) -> Option<Self> {
-        Self::ALL
-            .into_iter()
-            .find(|kind| text.starts_with(kind.label()))
-    }
-
-    /// Returns whether the notice is about who takes part. Its text is then one short line.
-    pub fn is_about_attendance(self) -> bool {
-        matches!(
-            self,
-            Self::Misses | Self::IsPresent | Self::AsksForTerm | Self::GoesOnWithout
-        )
-    }
-}
-
 impl<'a> Notice<'a> {
     /// Parses the text of a comment. Returns `None` for an ordinary comment or a malformed notice.
     pub fn parse(text: &'a str) -> Option<Self> {
@@ -282,6 +194,7 @@ impl<'a> Notice<'a> {
                 Self::Inherits(rejection)
             }
             NoticeKind::LacksHistory => Self::LacksHistory(rest.parse().ok()?),
+            NoticeKind::Start | NoticeKind::Sighting | NoticeKind::AcceptsMove => return None,
             NoticeKind::TeamSettings => {
                 let (version, toml) = rest.split_once('\n')?;
                 toml.parse::<DocumentMut>().ok()?;

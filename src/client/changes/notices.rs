@@ -3,7 +3,6 @@
 
 use super::notice_format::{CallReason, Notice, NoticeKind};
 use super::request_versions::{carried_rejections, comments_of_version, equal_proposals};
-use crate::audit::account::notices::Seen;
 use crate::charter::MemberName;
 use crate::client::excerpt::start_of;
 use crate::client::session::witnesses::Witnesses;
@@ -136,7 +135,7 @@ pub(crate) fn standing_comments(tally: &Tally, id: EntryId) -> Vec<(&Entry, &Com
     let mut comments = comments_of_version(tally, id);
     comments.retain(|(entry, comment)| match NoticeKind::of(&comment.text) {
         _ if is_bookkeeping(tally, entry, comment) => false,
-        None if Seen::parse(&comment.text).is_some() => false,
+        Some(kind) if kind.is_for_accounts() => false,
         _ if tally.first_version(comment.proposal) == tally.first_version(id) => true,
         Some(NoticeKind::NeedsPerson) => carried_rejections(tally, id)
             .iter()

@@ -1,26 +1,26 @@
 //! The accounts as a report shows them: a summary of each, and a row for each commit.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::facts::signed_facts;
-use super::finding::AuditFinding;
+use super::findings::model::AuditFinding;
 use super::freshness::Freshness;
 use super::merges::cause::GapCause;
 use super::merges::commits::GapView;
 use super::records::record::{ChangeRecord, ForgeCommit};
 use super::selection::Selection;
 use super::unexplained::UndecidedCommit;
-use super::words::in_quotes;
-use crate::audit::account::{Account, Books, Cause, CommitStatus, ForgeMove, MIRROR_MERGE, Way};
+use crate::audit::account::{
+    Account, Acknowledgement, Books, Cause, CommitStatus, FirstMove, ForgeMove, MIRROR_MERGE, Way,
+};
 use crate::charter::{MemberName, RefName};
 use crate::client::Result;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::repo::Objects;
-use crate::wording::with_and;
 
 /// What a ref holds.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -70,9 +70,9 @@ impl AccountView {
 /// Who accepted a bypass afterwards, and why.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Acceptance {
-    /// The owner, or the members that approved the next decision.
+    /// The owner, or the members that acknowledged it or approved the next decision.
     pub by: Vec<MemberName>,
-    /// The owner's reason, or the title and the first paragraph of that decision.
+    /// Their reasons, or the title and the first paragraph of that decision.
     pub reason: String,
 }
 
@@ -93,17 +93,28 @@ impl Acceptance {
         })
     }
 
-    pub(super) fn of(books: &Books<'_>, cause: &Cause) -> Option<Self> {
-        let id = cause.accepted_in()?;
-        Self::in_decision(books.ledger_with(id)?, id)
+    /// Returns `None` unless enough members have signed.
+    pub(super) fn by_notices(acknowledgement: Acknowledgement) -> Option<Self> {
+        let reasons = BTreeSet::from_iter(acknowledgement.reasons.values().map(String::as_str));
+        acknowledgement.counts.then(|| Self {
+            by: acknowledgement.reasons.keys().cloned().collect(),
+            reason: Vec::from_iter(reasons).join("; "),
+        })
     }
 
-    pub fn words(&self) -> String {
-        format!(
-            "accepted by {}: {}",
-            with_and(&self.by),
-            in_quotes(&self.reason)
-        )
+    /// Returns `None` unless a commit in the account of a ref is a bypass that was accepted.
+    pub(super) fn of(books: &Books<'_>, name: &RefName, cause: &Cause) -> Option<Self> {
+        if let Some(id) = cause.accepted_in() {
+            return Self::in_decision(books.ledger_with(id)?, id);
+        }
+        if cause.status != CommitStatus::Bypass {
+            return None;
+        }
+        let first = FirstMove::of(books, cause.inherited_from.as_ref().unwrap_or(name))?;
+        if first.next != cause.decision {
+            return None;
+        }
+        Self::by_notices(first.acknowledgement())
     }
 }
 
@@ -123,6 +134,12 @@ pub(crate) struct CommitRow {
     pub proposer: Option<String>,
     /// Who approved the change. Empty unless the commit is approved.
     pub approved_by: Vec<String>,
+    /// When the change was decided, as its voters claim. Absent unless the commit is approved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub approved_at: Option<String>,
+    /// What the author of the change wrote about it. The decisions have that in JSON.
+    #[serde(skip)]
+    pub description: String,
     /// Whether it only came along in that change, whose result is another commit.
     pub is_carried: bool,
     /// Whether only its date makes it a bypass.
@@ -139,6 +156,7 @@ pub(crate) struct CommitRow {
 pub(super) struct Rows<'a> {
     selection: &'a Selection<'a>,
     books: &'a Books<'a>,
+    acceptance: &'a dyn Fn(&RefName, &Cause) -> Option<Acceptance>,
     records: BTreeMap<(Way, Option<EntryId>), &'a ChangeRecord>,
 }
 
@@ -147,6 +165,7 @@ impl<'a> Rows<'a> {
         selection: &'a Selection<'a>,
         books: &'a Books<'a>,
         all: &'a [ChangeRecord],
+        acceptance: &'a dyn Fn(&RefName, &Cause) -> Option<Acceptance>,
     ) -> Self {
         let records = all
             .iter()
@@ -155,6 +174,7 @@ impl<'a> Rows<'a> {
         Self {
             selection,
             books,
+            acceptance,
             records,
         }
     }
@@ -212,7 +232,7 @@ impl<'a> Rows<'a> {
                 by: vec![owner.member],
                 reason: owner.text,
             }),
-            None => Acceptance::of(self.books, cause),
+            None => (self.acceptance)(name, cause),
         };
         Some(CommitRow {
             name: name.clone(),
@@ -223,6 +243,8 @@ impl<'a> Rows<'a> {
                 .filter(|it| it.proposal.is_some() && cause.accepted_in().is_none())
                 .map(|it| it.author.clone()),
             approved_by,
+            approved_at: approved.and_then(|it| it.decided.clone()),
+            description: approved.map_or(String::new(), |it| it.description.clone()),
             is_carried: approved.is_some_and(|it| it.commit != Some(commit)),
             is_by_date: cause.way == Way::ByDate,
             inherited_from: cause.inherited_from.clone(),
@@ -296,10 +318,16 @@ pub(super) fn forge_moves(
         };
         let from = objects.parents(*first.unwrap_or(&to))?.first().copied();
         let cause = Cause::new(status, Way::Forge(to), record.proposal);
+        let strays = record.merge().into_iter().flat_map(|it| &it.strays);
         moves
             .entry(record.name.clone())
             .or_default()
-            .push(ForgeMove { from, to, cause });
+            .push(ForgeMove {
+                from,
+                to,
+                cause,
+                strays: strays.copied().collect(),
+            });
     }
     Ok(moves)
 }

@@ -218,8 +218,9 @@ fn choose_period(session: &Session, asked: Option<&str>) -> Result<Period> {
         return Err(Error::new(Code::WhichRef, message).next(next));
     }
     periods.pop().ok_or_else(|| {
-        let message = "Only a branch in pull-request mode has gaps. In direct mode, a decision \
-                       ratifies or undoes a move that nobody decided.";
+        let message = "Only a branch in pull-request mode has gaps, standing rules and starting \
+                       points. In direct mode, a decision ratifies or undoes a move, and \
+                       `git quorum acknowledge --all` shows one before the first decision.";
         Error::new(Code::NotFound, message).next(NextStep::Verify)
     })
 }

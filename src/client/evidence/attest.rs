@@ -135,16 +135,20 @@ fn open(repo: Repo, context: &Context, request: &Attest) -> Result<(Session, Aud
 }
 
 /// Says what speaks against a summary. The statement of a forge branch lists its gaps itself.
+///
+/// # Errors
+/// If the ref fails a verification.
 fn caveat(session: &Session, name: &RefName, level: u8) -> Result<Option<String>> {
     if session.loaded.tally.period(name).is_some() {
         return Ok(None);
     }
+    let examination = report_of(session, Some(name))?.examination;
+    if let Some(violation) = examination.violations.first() {
+        let message = violation.text.clone();
+        return Err(Error::new(Code::VerificationFailed, message).next(NextStep::Verify));
+    }
     let mut reasons = Vec::new();
-    if let Some(worst) = report_of(session, Some(name))?
-        .examination
-        .unapproved()
-        .next()
-    {
+    if let Some(worst) = examination.unapproved().next() {
         reasons.push(format!(
             "{} (see `git quorum audit`)",
             quote::line(&worst.text)

@@ -58,7 +58,7 @@ pub(super) fn values_after(latest: &Session, earlier: &Session) -> Result<Values
 }
 
 /// Returns the value that Git has fetched for a ref, because a sync fetches only protected ones.
-fn fetched_value(session: &Session, name: &RefName) -> Result<Option<Oid>> {
+pub(super) fn fetched_value(session: &Session, name: &RefName) -> Result<Option<Oid>> {
     let repo = &session.repo;
     if let Some(remote) = usual_remote(repo)?
         && let Some(tracking) = repo.tracking_refs(&remote, name.as_str())?.first()

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::fault::{FaultView, first_faults};
+use super::fault_view::{FaultView, first_faults};
 use super::verify::LaneProblemView;
 use crate::audit::checkpoint::{Checkpoint, CheckpointError, RefSetBack};
 use crate::audit::dsse::Envelope;

@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::consent::Consent;
-use super::fault::FaultView;
+use super::fault_view::FaultView;
 use super::unexplained::unexplained_moves;
 use super::violation::{verify_with_progress, view_violation};
 use crate::audit::cherry_picks::missing_first_version;

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::accounts::{AccountView, CommitRow};
 use super::earlier::EarlierLedger;
-use super::finding::{AuditFinding, FindingKind, Severity};
+use super::findings::model::{AuditFinding, FindingKind, Severity};
 use super::freshness::Freshness;
 use super::merges::branch::BranchView;
 use super::records::history::Records;
@@ -30,6 +30,8 @@ pub(crate) struct Examination {
     pub changes: Records,
     pub violations: Vec<ViolationView>,
     pub moves: Vec<UnexplainedMove>,
+    /// How to end the first violation that only starts or a handover show.
+    pub way_out: Option<String>,
     pub faults: Vec<Fault>,
     pub earlier: Vec<EarlierLedger>,
     pub conclusions: Conclusions,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::fault::{FaultView, convicted, first_faults};
+use super::fault_view::{FaultView, convicted, first_faults};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::Result;

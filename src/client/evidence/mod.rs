@@ -2,6 +2,7 @@
 
 pub(crate) mod accounts;
 pub(crate) mod acknowledge;
+pub(crate) mod acknowledge_move;
 pub mod amendments;
 pub mod attest;
 pub(crate) mod attest_merges;
@@ -12,17 +13,17 @@ pub mod checkpoint;
 pub mod compare;
 pub(crate) mod compat;
 pub(crate) mod consent;
+mod derivation;
 pub(crate) mod earlier;
 pub(crate) mod examination;
-mod examine;
 pub(crate) mod explanation;
 pub mod export;
 pub(crate) mod facts;
-pub mod fault;
+pub mod fault_view;
 pub mod faults;
-pub(crate) mod finding;
-mod findings;
+pub(crate) mod findings;
 pub(crate) mod freshness;
+mod incidents;
 pub mod log;
 pub(crate) mod merges;
 mod period;
@@ -40,6 +41,8 @@ pub(crate) mod words;
 
 pub use compat::{audit, decision_record, verify, why};
 
-// A released path.
+// Released paths.
+#[doc(hidden)]
+pub use self::fault_view as fault;
 #[doc(hidden)]
 pub use super::entry;

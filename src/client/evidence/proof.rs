@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::fault::{FaultView, convicted};
+use super::fault_view::{FaultView, convicted};
 use crate::audit::proof::{Proof, ProofError, check_within, prove};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;

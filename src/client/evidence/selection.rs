@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::merges::commits::MergeView;
 use super::period::{Moment, Moments, Period};
 use super::records::record::{ChangeRecord, ChangeState};
+use crate::audit::account::sightings::Sighted;
 use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::session::Session;
@@ -120,6 +121,12 @@ impl<'a> Selection<'a> {
                 .min(end.time),
         };
         self.period.overlaps(earliest, end)
+    }
+
+    /// Returns whether one of the witnesses saw a value in the period.
+    pub fn has_sighting(&self, sighted: &Sighted) -> bool {
+        sighted.signed.values().any(|it| self.has_entry(*it))
+            || sighted.seen_here.is_some_and(|it| self.has_time(it))
     }
 
     /// Gaps belong to every period.

@@ -1,9 +1,9 @@
 //! `verify`: examines the values that a caller names, and finds the result and the next step.
 
 use super::audited_decision::AuditedDecision;
+use super::derivation::{Material, examine};
 use super::examination::Examination;
-use super::examine::{Material, examine};
-use super::finding::FindingKind;
+use super::findings::model::FindingKind;
 use super::merges::branch::{BranchView, walk_afresh};
 use super::merges::report::ForgeReport;
 use super::selection::Selection;
@@ -99,6 +99,7 @@ pub(crate) fn check(
         branches: forge.forge_branches,
         fetched: &options.fetched,
         is_at_commit: request.at.is_some(),
+        is_earlier: false,
         lists_commits: false,
     };
     let examination = examine(&selection, material)?;
@@ -141,7 +142,9 @@ fn outcome(
     let findings = &examination.conclusions.findings;
     let branch = examination.failing_branch();
     if findings.iter().any(|it| it.fails) {
-        let is_only_behind = branch.is_none() && found.violations.iter().all(is_behind);
+        let is_only_behind = branch.is_none()
+            && examination.way_out.is_none()
+            && found.violations.iter().all(is_behind);
         let code = if is_only_behind {
             Code::NotLanded
         } else {
@@ -153,7 +156,10 @@ fn outcome(
                     .to_owned(),
             ),
             Some(branch) if found.violations.is_empty() => branch.next_after_verification(),
-            _ => next_after(session, found),
+            _ => match &examination.way_out {
+                Some(way_out) => NextStep::Do(way_out.clone()),
+                None => next_after(session, found),
+            },
         };
         return Ok((Some(code), Some(next)));
     }
@@ -292,7 +298,7 @@ fn next_after(session: &Session, found: &Verification) -> NextStep {
             None => NextStep::FindWhoMovedIt,
         };
     }
-    let convicted = crate::client::evidence::fault::convicted(&found.faults);
+    let convicted = crate::client::evidence::fault_view::convicted(&found.faults);
     if !convicted.is_empty() {
         return NextStep::Convicted(convicted.into_iter().collect());
     }

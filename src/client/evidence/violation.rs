@@ -66,6 +66,11 @@ impl ViolationView {
         self.kind == ViolationKind::NotBacked && !self.decisions.is_empty()
     }
 
+    /// Returns whether it says that no decision backs this value of its ref.
+    pub(super) fn is_about_move_to(&self, value: Option<Oid>) -> bool {
+        self.kind == ViolationKind::NotBacked && self.content.is_some() && self.value == value
+    }
+
     /// Returns whether this clone only lacks evidence. That says nothing against anybody.
     pub(crate) fn is_missing_evidence(&self) -> bool {
         self.kind == ViolationKind::DecisionUnreadable

@@ -1,14 +1,20 @@
 //! Phrases that both the findings and the commands use. They can contain untrusted text.
 
+use super::accounts::Acceptance;
 use super::earlier::EarlierLedger;
+use super::explanation::model::{PathKind, Remark};
 use super::merges::commits::{AcceptedRange, AcknowledgementView};
 use super::records::record::ChangeRecord;
+use super::records::record::{EarlierVerdict, Fate};
 use super::unexplained::{MoveContent, UnexplainedMove};
-use crate::charter::RefName;
+use crate::audit::account::sightings::Sighted;
+use crate::audit::account::{CommitStatus, Way};
+use crate::charter::{MemberName, RefName};
 use crate::client::Bounded;
+use crate::client::excerpt::{REASON, start_of};
 use crate::id::Oid;
 use crate::quote;
-use crate::wording::{and_more, counted, with_commas};
+use crate::wording::{and_more, counted, with_and, with_commas};
 
 /// How many commits and files a text names.
 pub const NAMED: usize = 10;
@@ -50,6 +56,88 @@ fn number(record: &ChangeRecord) -> String {
 /// Names the ref from whose account a commit has its status.
 pub fn inherited(from: &RefName) -> String {
     format!("inherited from {}", from.short())
+}
+
+/// Names who saw a value that no decision explained.
+pub fn witnesses(sighted: &Sighted) -> String {
+    let members = sighted.signed.keys().map(MemberName::as_str);
+    with_and(members.chain(sighted.seen_here.map(|_| "this clone")))
+}
+
+/// Returns `None` if the status of the commit says it all.
+pub fn remark(remark: &Remark) -> Option<String> {
+    Some(match remark {
+        Remark::CameBy(way) => way_in(*way)?.to_owned(),
+        Remark::InheritedFrom(name) => inherited(name),
+        Remark::Accepted(accepted) => acceptance(accepted),
+        Remark::Sighted(sighted) => format!(
+            "{} saw it on {} WITHOUT A DECISION",
+            witnesses(sighted),
+            sighted.name.short()
+        ),
+        Remark::Rejected(rejection) => earlier_verdict(rejection),
+        Remark::Moved {
+            path,
+            commit,
+            status,
+        } => format!(
+            "moved or copied from {}, where commit {} wrote it ({})",
+            quote::path(path),
+            commit.short(),
+            status.code()
+        ),
+        Remark::Tagged { branch, status } => format!(
+            "this is about the tag; the status of its commit on {} is: {}",
+            branch.short(),
+            status.map_or("absent", CommitStatus::code)
+        ),
+        Remark::Path(PathKind::Deleted) => "this commit deleted the path".to_owned(),
+        Remark::Path(PathKind::Directory) => {
+            "the path is a directory or a submodule, and this is only its last change".to_owned()
+        }
+        Remark::Path(PathKind::Binary) => {
+            "the file is binary or very large, and this is only its last change".to_owned()
+        }
+    })
+}
+
+fn way_in(way: Way) -> Option<&'static str> {
+    match way {
+        Way::ByDate => Some("a bypass, by date only: it is dated after the protection began"),
+        Way::Mirror => Some("it was pushed to the forge, and reviewed only afterwards"),
+        Way::BesideRequest => {
+            Some("it came with the merge of a pull request, but never belonged to it")
+        }
+        Way::AfterUnknownEnd => Some("it is not known where the protection ended"),
+        Way::Decision | Way::Forge(_) | Way::Undecided | Way::Accepted => None,
+    }
+}
+
+/// Says who accepted a bypass afterwards, and why.
+pub fn acceptance(accepted: &Acceptance) -> String {
+    format!(
+        "accepted by {}: {}",
+        with_and(&accepted.by),
+        in_quotes(&accepted.reason)
+    )
+}
+
+/// Says who rejected another proposal, why, and what became of that.
+pub fn earlier_verdict(rejection: &EarlierVerdict) -> String {
+    let EarlierVerdict {
+        member, change_id, ..
+    } = rejection;
+    let id = change_id.short();
+    let what = match rejection.fate {
+        Fate::Approved => {
+            format!("{member} rejected it as change {id}, and then approved this one")
+        }
+        Fate::Replaced => format!("it replaces change {id}, which {member} rejected"),
+        Fate::Outvoted => format!("rejected by {member} as change {id}, and outvoted"),
+        Fate::Unanswered => format!("rejected by {member} as change {id}"),
+        Fate::Similar => format!("{member} rejected the similar change {id}"),
+    };
+    format!("{what}: {}", start_of(&rejection.reason, REASON))
 }
 
 /// Says which decision followed a move, and what it did about it.

@@ -30,7 +30,12 @@ impl Session {
     pub(crate) fn sighted(&self) -> Result<Vec<Sighted>> {
         let noted = self.noted()?;
         let member = self.member()?;
-        Ok(Sighted::all(&self.loaded.tally, &noted, member.as_ref()))
+        Ok(Sighted::all(
+            &self.loaded.tally,
+            self.loaded.objects(),
+            &noted,
+            member.as_ref(),
+        ))
     }
 
     fn write_down(&self, ledger: EntryId, seen: Seen, signer: Option<&MemberName>) -> Result<()> {
@@ -150,7 +155,7 @@ impl Session {
     }
 
     /// Notes where the refs stand that a charter begins or ceases to protect, unless the member has
-    /// done so, or sees what the proposer saw. Without a `remote`, this repository is their home.
+    /// done so. Without a `remote`, this repository is their home.
     pub(crate) fn note_start(
         &self,
         member: &MemberName,
@@ -161,10 +166,7 @@ impl Session {
         let Some(transition) = Transition::to(tally, charter) else {
             return Ok(());
         };
-        let is_own = |it: &Noted| {
-            it.signer.as_ref() == Some(member) && it.seen.topic() == Topic::Start(charter)
-        };
-        if transition.patterns().is_empty() || self.noted()?.iter().any(is_own) {
+        if transition.patterns().is_empty() || self.has_noted_start(member, charter)? {
             return Ok(());
         }
         let mut shown = self.values_at_home(transition, remote)?;
@@ -173,16 +175,35 @@ impl Session {
             shown = values_among(&self.repo.list(&["refs/heads/"])?);
         }
         let start = transition.start(shown);
-
-        let proposer = tally.proposal(charter).map(|it| &it.proposer);
-        let agrees = Seen::signed_in(tally).iter().any(|(entry, seen)| {
-            Some(&entry.member) == proposer
-                && matches!(seen, Seen::Start(proposed) if *proposed == start)
-        });
-        if agrees {
-            return Ok(());
-        }
         self.write_down(self.ledger(), Seen::Start(start), Some(member))
+    }
+
+    fn has_noted_start(&self, member: &MemberName, charter: EntryId) -> Result<bool> {
+        Ok(self.noted()?.iter().any(|it| {
+            it.signer.as_ref() == Some(member) && it.seen.topic() == Topic::Start(charter)
+        }))
+    }
+
+    /// Notes where the refs stand when a voter first joins, which confirms the creator's start.
+    pub(crate) fn note_joining(&self, member: &MemberName, remote: Option<&str>) -> Result<()> {
+        let tally = &self.loaded.tally;
+        let dag = tally.dag();
+        // A late start of the creator could make a bypass look old.
+        let genesis = dag.find(self.ledger());
+        let is_creator = genesis.is_some_and(|it| dag.entry(it).member == *member);
+        let is_new = !is_creator && dag.authors().all(|it| it != member);
+        if is_new
+            && self.charter()?.1.votes(member)
+            && !self.is_fetch_incomplete()
+            && self.reaches_home(remote)?
+            && !self.has_noted_start(member, self.ledger())?
+            && let Some(transition) = Transition::to(tally, self.ledger())
+            && !transition.patterns().is_empty()
+        {
+            let start = transition.start(self.protected_values()?);
+            self.write_down(self.ledger(), Seen::Start(start), Some(member))?;
+        }
+        Ok(())
     }
 
     /// Notes the start of this ledger. Call it only while the ledger is new to `remote`, because a

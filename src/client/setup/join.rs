@@ -165,6 +165,9 @@ fn fetch_and_join(
         Some(_) => Some(check_member(&mut session, context, options)?),
         None => session.member()?,
     };
+    if let Some(member) = &member {
+        session.note_joining(member, remote)?;
+    }
     if options.member.is_some() {
         session.notes.extend(session.note_on_panel_elsewhere()?);
     }

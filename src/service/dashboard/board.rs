@@ -11,7 +11,7 @@ use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Duty;
 use crate::client::design::is_design_decision;
-use crate::client::evidence::fault::{FaultView, first_faults};
+use crate::client::evidence::fault_view::{FaultView, first_faults};
 use crate::client::{Bounded, NextStep, Note, Result};
 use crate::id::{EntryId, Oid};
 use crate::service::attention::attention;

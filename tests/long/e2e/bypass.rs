@@ -174,27 +174,27 @@ fn a_ratified_move_is_named_with_its_content_and_only_in_its_period() {
 
 #[test]
 #[cfg_attr(not(has_openssl), ignore = "needs OpenSSL 3 and Python 3")]
-fn the_script_of_an_export_makes_an_exception_for_what_nobody_decided() {
+fn the_script_of_an_export_fails_for_what_nobody_decided_until_it_is_ratified() {
     let (team, _) = team();
     let alice = &team.seats[0];
     let ledger = alice.git(&["config", "quorum.ledger"]);
-    let verify = |directory: &str| {
+    let verify = |directory: &str, status| {
         alice.sync();
         alice.ok(&["export", &format!("../{directory}")]);
         let mut script = team.world.command("sh", &team.world.path(directory));
         let output = script.args(["verify.sh", &ledger]).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
+        assert_eq!(output.status.code(), Some(status), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
     };
     let except = "except what is said above about refs/heads/main.\n";
-    assert!(verify("clean").ends_with("decided this.\n"));
+    assert!(verify("clean", 0).ends_with("decided this.\n"));
 
     let decided = team.world.git(&team.server, &["rev-parse", "main"]);
     team.world
         .git(&team.server, &["update-ref", "-d", "refs/heads/main"]);
-    let printed = verify("deleted");
+    let printed = verify("deleted", 7);
     assert!(
-        printed.contains("main is absent") && printed.ends_with(except),
+        printed.contains("main is absent") && printed.contains("\nFAILED: "),
         "{printed}"
     );
     team.world
@@ -203,7 +203,7 @@ fn the_script_of_an_export_makes_an_exception_for_what_nobody_decided() {
     let commit = slip(alice);
     alice.commit("second", "second");
     take_way_out(alice, "To keep it");
-    let printed = verify("ratified");
+    let printed = verify("ratified", 0);
     for words in [
         "ratified that",
         &format!("commit {commit:.12} by"),

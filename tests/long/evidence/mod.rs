@@ -3,12 +3,14 @@
 
 mod attest;
 mod checkpoint;
+mod classes;
 mod compare;
 mod earlier;
 #[path = "../../../examples/history/main.rs"]
 mod example;
 mod export;
 mod history;
+mod lines;
 pub mod merges;
 mod policy;
 mod rejected;

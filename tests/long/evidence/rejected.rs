@@ -13,8 +13,8 @@ fn propose_head(author: &Seat, options: &[&str]) -> String {
     id(&author.ok(&[&["propose", "-m", "Again"], options].concat()))
 }
 
-/// Lands a change with the approvals of these seats. Returns whether the audit and `why` both
-/// report a rejection.
+/// Lands a change with the approvals of these seats. Returns whether the audit has a finding about the
+/// rejection. `why` names it in any case.
 fn is_reported(team: &Team, change: &str, approvers: [usize; 2]) -> bool {
     for index in approvers {
         team.seats[index].approve(change);
@@ -24,7 +24,8 @@ fn is_reported(team: &Team, change: &str, approvers: [usize; 2]) -> bool {
     alice.ok(&["land", change]);
     let is_finding = kinds(&alice.ok(&["audit"])) == ["rejected-commit"];
     let why = alice.works("git quorum why evil");
-    assert_eq!(why.contains("A backdoor"), is_finding, "{why}");
+    assert!(why.contains("A backdoor"), "{why}");
+    assert_eq!(why.contains("rejected by dave"), is_finding, "{why}");
     is_finding
 }
 
@@ -63,4 +64,37 @@ fn a_cherry_pick_of_a_rejected_commit_is_reported() {
     let second = propose_head(alice, &["--replaces", &first]);
     team.decide("other");
     assert!(is_reported(&team, &second, [1, 2]));
+}
+
+#[test]
+fn a_rejection_follows_its_content_through_an_empty_commit_and_another_message() {
+    for disguise in [["--allow-empty", "-m", "Tidy"], ["--amend", "-m", "Tidy"]] {
+        let team = Team::new(&FOUR);
+        let alice = &team.seats[0];
+        let first = alice.propose("evil");
+        reject(&team, &first);
+        alice.ok(&["withdraw", &first]);
+        alice.git(&[&["commit", "-q"], &disguise[..]].concat());
+        assert!(is_reported(&team, &propose_head(alice, &[]), [1, 2]));
+        assert!(alice.ok(&["audit"])["rejected"].is_null());
+    }
+}
+
+#[test]
+fn a_fix_is_ordinary_if_its_rejecter_approves_it_or_if_it_replaces_the_change() {
+    for replaces in [false, true] {
+        let team = Team::new(&FOUR);
+        let alice = &team.seats[0];
+        let first = alice.propose("evil");
+        reject(&team, &first);
+        alice.commit("evil", "fixed");
+        if replaces {
+            let second = propose_head(alice, &["--replaces", &first]);
+            assert!(!is_reported(&team, &second, [1, 2]));
+        } else {
+            alice.ok(&["withdraw", &first]);
+            assert!(!is_reported(&team, &propose_head(alice, &[]), [1, 3]));
+        }
+        alice.ok(&["verify", "--strict"]);
+    }
 }

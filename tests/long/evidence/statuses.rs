@@ -58,7 +58,8 @@ fn a_tag_has_its_own_decision_and_hides_no_bypass_below_it() {
     alice.git(&["tag", "-a", "v1", "-m", "v1"]);
     let release = land(alice, &["v1", "--onto", "refs/tags/v1"]);
     assert_eq!(alice.ok(&["why", "v1"])["records"][0]["proposal"], release);
-    alice.ok(&["verify", "v1", "--at", "HEAD"]);
+    let named = alice.no(7, "VERIFICATION_FAILED", &["verify", "v1", "--at", "HEAD"]);
+    assert_eq!(named["data"]["refs"]["shown"][0]["backing"], "backed");
     alice.git(&["push", "-q", "origin", "HEAD~:refs/heads/v1"]);
     assert!(
         alice
@@ -67,7 +68,8 @@ fn a_tag_has_its_own_decision_and_hides_no_bypass_below_it() {
             .contains("AMBIGUOUS")
     );
     alice.no(6, "NO_DECISION", &["why", "slip:1", "--ref", "v1"]);
-    assert_eq!(alice.ok(&["verify", "v1"])["findings"][0]["kind"], "bypass");
+    let refused = alice.no(7, "VERIFICATION_FAILED", &["verify", "v1"]);
+    assert_eq!(refused["data"]["findings"][0]["kind"], "bypass");
 }
 
 #[test]

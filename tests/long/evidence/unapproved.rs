@@ -20,16 +20,23 @@ fn an_export_and_its_script_mention_an_early_bypass() {
     let alice = &team.seats[0];
     let printed = alice.works("git quorum export ../evidence");
     assert!(printed.contains("WITHOUT A KNOWN DECISION: 1"), "{printed}");
-    let checked = alice.works("sh ../evidence/verify.sh $(git config quorum.ledger)");
-    assert!(checked.contains("except what is said above"), "{checked}");
+    let checked = alice.sh("sh ../evidence/verify.sh $(git config quorum.ledger)");
+    assert!(
+        checked.code == 7 && checked.out.contains("without approval"),
+        "{checked:?}"
+    );
 }
 
 #[test]
-fn an_attestation_warns_of_an_early_bypass() {
+fn an_early_bypass_gets_no_attestation_until_it_is_accepted_and_then_a_warning() {
     let team = with_early_bypass();
     let key = format!("--key={}", team.world.key("auditor").display());
     let uri = "--resource-uri=git+https://example.org/a";
-    let attested = team.seats[0].ok(&["attest", "main", &key, uri, "-o", "../a.json"]);
+    let alice = &team.seats[0];
+    let attest = ["attest", "main", &key, uri, "-o", "../a.json"];
+    alice.no(7, "VERIFICATION_FAILED", &attest);
+    alice.ok(&["acknowledge", "--all", "-m", "Harmless."]);
+    let attested = alice.ok(&attest);
     assert!(
         attested["caveat"].to_string().contains("without approval"),
         "{attested}"

@@ -76,3 +76,52 @@ fn a_split_of_a_domain_is_weaker_if_a_rule_counts_domains() {
         (&split, true),
     ]);
 }
+
+#[test]
+fn another_command_and_a_holders_new_key_are_notes_but_no_command_is_weaker() {
+    let team = Team::new(&["alice"]);
+    let alice = &team.seats[0];
+    let key = |name| format!("{}.pub", team.world.key(name).display());
+    alice.ok(&["charter", "add-member", "bob", &key("bob"), "--no-vote"]);
+    alice.ok(&[
+        "charter", "require", "keys", "--member", "bob", "--path", "/keys",
+    ]);
+    alice.ok(&[
+        "charter",
+        "require-check",
+        "tests",
+        "--member",
+        "alice",
+        "--run",
+        "make test",
+    ]);
+    alice.works(&edit("s,make test,make check,"));
+    alice.ok(&["charter", "rotate", "bob", &key("new")]);
+    let report = alice.ok(&["verify", "--strict"]);
+    assert_eq!(kinds(&report), ["rules-changed"; 2]);
+    assert!(
+        report
+            .to_string()
+            .contains("`make check` in place of `make test`")
+    );
+
+    alice.works(&edit("/make check/d"));
+    assert_eq!(kinds(&alice.ok(&["verify"]))[0], "rules-weakened");
+}
+
+#[test]
+fn a_team_may_grow_from_one_voter_to_four_in_one_step() {
+    let team = Team::new(&["alice"]);
+    let alice = &team.seats[0];
+    let mut members = String::new();
+    for name in ["bob", "carol", "dave"] {
+        let key = team.world.key(name).display().to_string();
+        members += &format!("[[members]]\nname = \"{name}\"\nkey_file = \"{key}.pub\"\n");
+    }
+    std::fs::write(team.world.path("members.toml"), members).unwrap();
+    alice.works(
+        "git quorum charter show --toml | grep -v '^quorum *=' | cat - ../members.toml >../new.toml &&
+         git quorum charter propose -m Grow --file ../new.toml",
+    );
+    assert_eq!(kinds(&alice.ok(&["verify", "--strict"])), ["rules-changed"]);
+}

@@ -22,7 +22,8 @@ use text::Story;
 /// Finds the commit that last changed the line (`git blame`), and how this commit came into the
 /// protected ref, also from within a branch or a merge. A moved line also gets its earlier origin.
 /// For a file, the commits that last changed and renamed it count too. A proposed commit that landed
-/// as a cherry-pick leads to the decision about that.
+/// as a cherry-pick leads to the decision about that. For a directory, a binary file or a deleted
+/// path, it explains the last change.
 ///
 /// For a branch in pull-request mode, it names the pull request, or says that the commit is a gap.
 /// It also shows each known defect at its line: a blocking finding that came in without a fix.

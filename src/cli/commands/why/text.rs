@@ -1,8 +1,8 @@
 //! The text of `why`: the answer in one sentence, and below it who approved and who rejected.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::audit::account::CommitStatus;
+use crate::audit::account::{CommitStatus, Way};
 use crate::audit::walk::CommitResult;
 use crate::cli::report::parts::verdict::omissions;
 use crate::cli::report::terminal::indented;
@@ -148,10 +148,14 @@ impl<'a> Story<'a> {
         if self.all || !is_summed_up {
             for origin in &group.origins {
                 details.extend(self.commit(origin, group));
-                details.extend_from_slice(&origin.remarks);
+                details.extend(origin.remarks.iter().filter_map(words::remark));
             }
         }
-        details.extend(group.record.and_then(circumstances));
+        details.extend(
+            group
+                .record
+                .and_then(|it| circumstances(it, &git_authors(it, &group.origins))),
+        );
         Text::of(Role::Id, self.subject(group))
             .with(role, format!(" {}.", quote::line(&sentence)))
             .with(Role::Plain, indented(&details, "  "))
@@ -267,7 +271,10 @@ impl<'a> Story<'a> {
         .with(Role::Plain, indented(&self.details(record), "  "))
         .with(
             Role::Plain,
-            indented(circumstances(record).as_slice(), "  "),
+            indented(
+                circumstances(record, records::git_author(record).as_slice()).as_slice(),
+                "  ",
+            ),
         )
     }
 
@@ -292,6 +299,7 @@ impl<'a> Story<'a> {
             &self.found.known_defects,
             None,
         ));
+        lines.extend(record.earlier_verdicts.iter().map(words::earlier_verdict));
         lines.extend(records::plain_facts(record));
         let mut forge = Vec::from_iter(
             record
@@ -344,7 +352,9 @@ impl<'a> Story<'a> {
         {
             match cause.status {
                 CommitStatus::Approved => line += &format!("; let in by decision {id}"),
-                CommitStatus::Bypass => line += &format!("; came in before decision {id}"),
+                CommitStatus::Bypass if cause.way != Way::BesideRequest => {
+                    line += &format!("; came in before decision {id}")
+                }
                 _ => {}
             }
         }
@@ -382,10 +392,26 @@ fn approvals(record: &ChangeRecord) -> Option<String> {
     Some(parts.join("; "))
 }
 
+/// Names the authors that the commits of some lines claim, as `git blame` does, but not the proposer.
+/// A commit that was asked about and that a tool or a forge has made stands for its change.
+fn git_authors(record: &ChangeRecord, origins: &[&Source]) -> Vec<String> {
+    let mut names = BTreeSet::new();
+    for origin in origins {
+        if origin.lines.is_empty() && origin.commit == record.commit {
+            names.extend(records::git_author(record));
+        } else {
+            names.extend(records::other_author(record, &origin.head.author));
+        }
+    }
+    Vec::from_iter(names)
+}
+
 /// Says what the list of approvers leaves open. Returns `None` if there is nothing to add.
-fn circumstances(record: &ChangeRecord) -> Option<String> {
-    let mut parts =
-        Vec::from_iter(records::git_author(record).map(|it| format!("Git author: {it}")));
+fn circumstances(record: &ChangeRecord, git_authors: &[String]) -> Option<String> {
+    let mut parts = Vec::new();
+    if !git_authors.is_empty() {
+        parts.push(format!("Git author: {}", with_and(git_authors)));
+    }
     if record.own_approval_counted {
         parts.push("the proposer's own approval counted".to_owned());
     }

@@ -3,7 +3,7 @@
 use crate::cli::report::document::{Block, Cell, Item, Link, Section, Severity};
 use crate::cli::texts::{defects, records};
 use crate::client::Bounded;
-use crate::client::evidence::finding::AuditFinding;
+use crate::client::evidence::findings::model::AuditFinding;
 
 /// Lists the first `limit` findings that are at least as serious as `least`.
 pub fn section(findings: &[AuditFinding], least: Severity, limit: usize) -> Option<Section> {

@@ -7,8 +7,8 @@ use crate::cli::report::document::{Block, Cell, Link, Row, Section, Table};
 use crate::cli::texts::records;
 use crate::client::Bounded;
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::finding::concern;
-use crate::client::evidence::records::ChangeRecord;
+use crate::client::evidence::findings::model::concern;
+use crate::client::evidence::records::record::{ChangeRecord, Fate};
 use crate::client::evidence::register::model::{Exception, Question};
 use crate::client::evidence::words;
 use crate::wording::{counted, with_commas};
@@ -127,6 +127,11 @@ fn row(examined: &Examination, record: &ChangeRecord) -> Row {
             ""
         }
     };
+    let outvoted = record
+        .earlier_verdicts
+        .iter()
+        .filter(|it| it.fate == Fate::Outvoted);
+    notes.extend(outvoted.map(words::earlier_verdict));
     notes.extend(records::plain_facts(record));
     let cells = [
         words::day(&record.time).to_owned().into(),

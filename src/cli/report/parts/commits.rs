@@ -4,7 +4,7 @@ use crate::audit::account::CommitStatus;
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::client::evidence::accounts::{AccountView, CommitRow};
 use crate::client::evidence::examination::Conclusions;
-use crate::client::evidence::words::{OPEN, day, inherited};
+use crate::client::evidence::words::{OPEN, acceptance, day, inherited};
 use crate::wording::{counted, with_commas};
 
 /// Returns `None` for an account without counts or without commits.
@@ -115,7 +115,7 @@ pub fn remarks(commit: &CommitRow) -> Vec<String> {
         lines.push("by date only".to_owned());
     }
     match &commit.accepted {
-        Some(accepted) => lines.push(accepted.words()),
+        Some(accepted) => lines.push(acceptance(accepted)),
         None if commit.status == CommitStatus::Bypass => lines.push(OPEN.to_owned()),
         None => {}
     }

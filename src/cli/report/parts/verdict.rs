@@ -9,7 +9,7 @@ use crate::cli::style::Role;
 use crate::cli::texts::records::stand_ins;
 use crate::client::Bounded;
 use crate::client::evidence::examination::{AuditVerdict, Examination, Extent};
-use crate::client::evidence::finding::FindingKind;
+use crate::client::evidence::findings::model::FindingKind;
 use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::records::ChangeState;
 use crate::client::evidence::violation::{ViolationKind, ViolationView};

@@ -109,7 +109,8 @@ fn every_notice_keeps_its_bytes() {
             "lacks the history up to request: 7",
         ),
     ];
-    assert_eq!(table.each_ref().map(|row| row.0.kind()), NoticeKind::ALL);
+    let kinds = NoticeKind::ALL.iter().filter(|it| !it.is_for_accounts());
+    assert!(table.iter().map(|row| row.0.kind()).eq(kinds.copied()));
     for (notice, text) in table {
         assert_eq!(notice.text(), text);
         assert_eq!(Notice::parse(text), Some(notice));

@@ -10,7 +10,7 @@ use crate::audit::RefAudit;
 pub use crate::client::evidence::audited_decision::AuditedDecision;
 use crate::client::evidence::earlier::EarlierLedger;
 use crate::client::evidence::examination::Conclusions;
-use crate::client::evidence::fault::{FaultView, evidence_of, first_faults};
+use crate::client::evidence::fault_view::{FaultView, evidence_of, first_faults};
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::evidence::unexplained::UnexplainedMove;

@@ -1,5 +1,7 @@
 //! Why a protected ref has a line or a commit: the decision that let it in.
 
+use std::mem::take;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -12,6 +14,7 @@ pub use crate::client::evidence::explanation::model::{LineRange, Why};
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::defects::KnownDefect;
 use crate::client::evidence::records::record::ChangeRecord;
+use crate::client::evidence::words;
 use crate::client::questions::design_list::DesignDecisionView;
 use crate::client::session::Session;
 use crate::client::{Answer, Bounded, Result, SHOWN};
@@ -94,8 +97,8 @@ impl WhyWithRecords {
 
     /// Keeps the first `limit` origins and decisions, and what belongs to them.
     pub(crate) fn of(mut found: Explanation, limit: usize) -> Self {
-        let sources = Bounded::first(found.sources, limit);
-        let decisions = Bounded::first(found.decisions, limit);
+        let sources = Bounded::first(take(&mut found.sources), limit);
+        let decisions = Bounded::first(take(&mut found.decisions), limit);
         if sources.more > 0 {
             found.forge.retain(|merged| {
                 sources
@@ -120,11 +123,12 @@ impl WhyWithRecords {
                     commit: it.commit?,
                     status: it.status()?,
                     earlier: it.earlier.keys().copied().collect(),
-                    remarks: it.remarks.clone(),
+                    remarks: remarks_on(&found, it),
                 })
             });
+        let commits = rows.collect();
         Self {
-            commits: rows.collect(),
+            commits,
             why: WhyView {
                 name: found.name,
                 value: found.value,
@@ -139,6 +143,16 @@ impl WhyWithRecords {
             design: found.design,
         }
     }
+}
+
+/// Returns what stands beside the status of a commit, with the earlier rejections of its change.
+fn remarks_on(found: &Explanation, source: &Source) -> Vec<String> {
+    let earlier = found
+        .record_of(source)
+        .into_iter()
+        .flat_map(|it| &it.earlier_verdicts);
+    let own = source.remarks.iter().filter_map(words::remark);
+    own.chain(earlier.map(words::earlier_verdict)).collect()
 }
 
 /// How something came into the protected ref.

@@ -8,12 +8,13 @@ mod trace;
 
 use std::collections::BTreeSet;
 
-use super::books::open_books;
+use super::books::{fetched_value, open_books};
 use super::facts::proposal_facts;
 use super::freshness::Freshness;
 use super::merges::commits::RequestFact;
 use super::merges::origins::Periods;
 use super::records::defects::KnownDefect;
+use super::records::earlier_verdicts::Judge;
 use super::records::record::{ChangeRecord, ChangeState};
 use super::records::recorder::Recorder;
 use super::records::search::Search;
@@ -26,7 +27,7 @@ use crate::client::{Answer, Code, Error, NextStep, Note, Result, SHOWN};
 use crate::id::{EntryId, Oid};
 use crate::quote;
 use lines::Lines;
-use model::{Explanation, Source, Why};
+use model::{Explanation, Remark, Source, Why};
 use query::{Query, parse_query};
 use trace::Tracer;
 
@@ -57,6 +58,14 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
             local_tag: differing_local_tag(session, &tag, value)?,
             ..explain_tag(&mut tracer, &tag, value)?
         },
+        Query::Path(path, kind, commit) => {
+            let mut source = tracer.source_of(commit)?;
+            source.remarks.push(Remark::Path(kind));
+            Explanation {
+                path: Some(path),
+                ..with_records(&tracer, vec![source])?
+            }
+        }
         Query::File(path, ranges) => {
             let lines = Lines::new(session, value, &path, &ranges)?;
             let found = explain_lines(&mut tracer, &lines)?;
@@ -129,14 +138,10 @@ fn explain_tag(branch: &mut Tracer<'_>, tag: &RefName, value: Oid) -> Result<Exp
         cause: Some(cause),
         ..Source::of(Some(commit))
     };
-    let status = branch
-        .source_of(commit)?
-        .status()
-        .map_or("absent", CommitStatus::code);
-    source.remarks.push(format!(
-        "this is about the tag; the status of its commit on {} is: {status}",
-        branch.name.short()
-    ));
+    source.remarks.push(Remark::Tagged {
+        status: branch.source_of(commit)?.status(),
+        branch: branch.name.clone(),
+    });
     with_records(&tracer, vec![source])
 }
 
@@ -164,12 +169,11 @@ fn explain_lines(tracer: &mut Tracer<'_>, lines: &Lines<'_>) -> Result<Explanati
             let status = causes
                 .get(commit)
                 .map_or(CommitStatus::Unknown, |it| it.status);
-            source.remarks.push(format!(
-                "moved or copied from {}, where commit {} wrote it ({})",
-                quote::path(path),
-                commit.short(),
-                status.code()
-            ));
+            source.remarks.push(Remark::Moved {
+                path: path.clone(),
+                commit: *commit,
+                status,
+            });
         }
     }
     // An ordinary rename says nothing about single lines.
@@ -232,6 +236,9 @@ fn with_records(tracer: &Tracer<'_>, mut sources: Vec<Source>) -> Result<Explana
             );
         }
     }
+    for ledger in tracer.ledgers() {
+        Judge::new(&ledger.loaded.tally, objects).add_all(&mut records);
+    }
     Ok(Explanation {
         name: Some(name.clone()),
         value: Some(value),
@@ -282,6 +289,7 @@ fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<Explanation
             }
         }
     }
+    Judge::new(tally, session.loaded.objects()).add_all(&mut found.records);
     found.known_defects = defects_of(&found.records);
     if is_decided {
         return Ok(Answer::yes(found).notes(note));
@@ -356,7 +364,10 @@ fn present_value(session: &Session, name: &RefName) -> Result<Option<Oid>> {
     match session.loaded.tally.period(name) {
         Some(_) => Ok(session.forge_value(name)?.value),
         None if session.charter()?.1.protects(name) => session.ref_value(name.as_str()),
-        None => Ok(open_books(session, &[], session.protected_values()?)?.value(name)),
+        None => match fetched_value(session, name)? {
+            None => Ok(open_books(session, &[], session.protected_values()?)?.value(name)),
+            present => Ok(present),
+        },
     }
 }
 

@@ -5,14 +5,17 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::audit::account::sightings::Sighted;
 use crate::audit::account::{Cause, CommitStatus, Way};
 use crate::charter::RefName;
 use crate::client::Bounded;
+use crate::client::evidence::accounts::Acceptance;
 use crate::client::evidence::facts::ProposalFacts;
 use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::defects::KnownDefect;
 use crate::client::evidence::records::record::ChangeRecord;
+use crate::client::evidence::records::record::EarlierVerdict;
 use crate::client::questions::design_list::DesignDecisionView;
 use crate::id::{EntryId, Oid};
 use crate::repo::CommitHead;
@@ -78,8 +81,41 @@ pub(crate) struct Source {
     /// The commits that wrote the lines which this one moved or copied, each with its path.
     pub earlier: BTreeMap<Oid, String>,
     pub cherry_pick: Option<Oid>,
-    /// What a reader must know beside the status, a line each.
-    pub remarks: Vec<String>,
+    pub remarks: Vec<Remark>,
+}
+
+/// What a reader must know about a commit, beside its status.
+#[derive(Debug, Clone)]
+pub(crate) enum Remark {
+    /// It came in without a decision in this way.
+    CameBy(Way),
+    InheritedFrom(RefName),
+    Accepted(Acceptance),
+    Sighted(Sighted),
+    /// The ref does not have it by a decision, and a member had rejected it.
+    Rejected(EarlierVerdict),
+    /// It has moved or copied lines that another commit wrote.
+    Moved {
+        path: String,
+        commit: Oid,
+        status: CommitStatus,
+    },
+    /// The answer is about a tag. Its commit has this status on a branch, which may lack it.
+    Tagged {
+        branch: RefName,
+        status: Option<CommitStatus>,
+    },
+    /// The path has no lines, and this commit changed it last.
+    Path(PathKind),
+}
+
+/// What a ref has at a path, if that is no text.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PathKind {
+    Deleted,
+    /// A directory or a submodule.
+    Directory,
+    Binary,
 }
 
 impl Source {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::model::{LineRange, Why};
+use super::model::{LineRange, PathKind, Why};
 use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
@@ -20,6 +20,8 @@ pub(super) enum Query {
     Tag(RefName, Oid),
     /// A file, and the lines that were named.
     File(String, Vec<LineRange>),
+    /// A path without lines, and the commit that changed it last.
+    Path(String, PathKind, Oid),
 }
 
 /// Interprets the request: as lines of a file, a file, a protected tag, or a commit. A path can
@@ -33,12 +35,22 @@ pub(super) fn parse_query(session: &Session, request: &Why, value: Oid) -> Resul
     }
     for (path, lines) in &readings {
         let is_here = !repo.is_bare() && repo.work_dir().join(path).is_file();
-        if is_here || session.loaded.objects().file_lines(value, path)? != FileLines::Missing {
+        let content = session.loaded.objects().file_lines(value, path)?;
+        if content == FileLines::NotText
+            && lines.is_empty()
+            && let Some(commit) = repo.last_change_of_path(value, path)?
+        {
+            return Ok(Query::Path(path.clone(), PathKind::Binary, commit));
+        }
+        if is_here || content != FileLines::Missing {
             return file_query(path, lines);
         }
     }
     if let Some((path, lines)) = readings.iter().rfind(|(_, lines)| !lines.is_empty()) {
-        return file_query(path, lines);
+        return match without_file(session, value, path)? {
+            Some(query) => Ok(query),
+            None => file_query(path, lines),
+        };
     }
     if request.name.is_none()
         && let Ok(name) = choose_ref(session, Some(asked))
@@ -47,10 +59,41 @@ pub(super) fn parse_query(session: &Session, request: &Why, value: Oid) -> Resul
     {
         return Ok(Query::Tag(name, value));
     }
-    repo.resolve(asked)?.map(Query::Commit).ok_or_else(|| {
+    if let Some(commit) = repo.resolve(asked)? {
+        return Ok(Query::Commit(commit));
+    }
+    let path = in_tree(repo, &request.folder, asked)?;
+    without_file(session, value, &path)?.ok_or_else(|| {
+        if !repo.is_bare() && repo.work_dir().join(&path).is_dir() {
+            let message = format!(
+                "{} is a directory that the protected ref has never had.",
+                quote::path(&path)
+            );
+            let next = "ask about a file in it, or name another ref with --ref".to_owned();
+            return Error::new(Code::NotFound, message).next(NextStep::Do(next));
+        }
         let message = format!("No file, commit or proposal here is called {asked:?}.");
         Error::new(Code::NotFound, message)
     })
+}
+
+/// Interprets a path at which a value has no file. Returns `None` if it never had anything there.
+fn without_file(session: &Session, value: Oid, path: &str) -> Result<Option<Query>> {
+    if path.is_empty() {
+        return Ok(Some(Query::Path(
+            ".".to_owned(),
+            PathKind::Directory,
+            session.loaded.objects().peel(value)?,
+        )));
+    }
+    let Some(commit) = session.repo.last_change_of_path(value, path)? else {
+        return Ok(None);
+    };
+    let kind = match session.loaded.objects().entry_at(value, path.as_bytes())? {
+        Some(_) => PathKind::Directory,
+        None => PathKind::Deleted,
+    };
+    Ok(Some(Query::Path(path.to_owned(), kind, commit)))
 }
 
 fn file_query(path: &str, lines: &[LineRange]) -> Result<Query> {

@@ -1,6 +1,6 @@
 //! Looks commits up in the account of a ref, and reads no more of the history than they need.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::model::Source;
 use crate::audit::account::{Accountant, Cause, Causes, CommitStatus, Way, look_up};
@@ -8,7 +8,7 @@ use crate::audit::cherry_picks::cherry_picks;
 use crate::audit::{Arrival, RefHistory, arrivals, decisions_about};
 use crate::charter::RefName;
 use crate::client::Result;
-use crate::client::evidence::accounts::status_of_gap;
+use crate::client::evidence::accounts::{Acceptance, status_of_gap};
 use crate::client::evidence::books::open_books;
 use crate::client::evidence::earlier::Predecessor;
 use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
@@ -25,6 +25,8 @@ pub(super) struct Tracer<'a> {
     pub periods: Periods<'a>,
     /// The merges and gaps that were found so far.
     pub forge: Vec<ForgeOrigin>,
+    /// The commits among those found so far that members have acknowledged.
+    pub acknowledged: BTreeMap<Oid, Acceptance>,
     /// Empty until a commit is older than this ledger.
     predecessors: Vec<Predecessor>,
 }
@@ -37,15 +39,20 @@ impl<'a> Tracer<'a> {
             value,
             periods: Periods::of(session, name, Some(value))?,
             forge: Vec::new(),
+            acknowledged: BTreeMap::new(),
             predecessors: Vec::new(),
         })
     }
 
+    /// Returns the ledgers that were read.
+    pub fn ledgers(&self) -> impl Iterator<Item = &Session> {
+        let earlier = self.predecessors.iter().map(|it| &it.session);
+        earlier.chain([self.session])
+    }
+
     /// Returns the ledger that has a proposal, among those that were read.
     pub fn ledger_with(&self, id: EntryId) -> Option<&Session> {
-        let earlier = self.predecessors.iter().map(|it| &it.session);
-        earlier
-            .chain([self.session])
+        self.ledgers()
             .find(|it| it.loaded.tally.proposal(id).is_some())
     }
 
@@ -81,6 +88,14 @@ impl<'a> Tracer<'a> {
             let books = open_books(session, &self.predecessors, values)?;
             found = Accountant::new(&books, Ancestry::new(books.objects)).causes(self.name, others);
         }
+        let mut acceptances = BTreeMap::new();
+        for (commit, cause) in &found {
+            let acceptance = acceptances
+                .entry(cause)
+                .or_insert_with(|| Acceptance::of(&books, self.name, cause));
+            self.acknowledged
+                .extend(acceptance.clone().map(|it| (*commit, it)));
+        }
         // The accountant was given no walks, so a forge branch must speak for what it passes on.
         for other in BTreeSet::from_iter(found.values().filter_map(|it| it.inherited_from.clone()))
         {
@@ -107,6 +122,13 @@ impl<'a> Tracer<'a> {
             .merge
             .as_ref()
             .map(|it| it.follow_up.unwrap_or(it.proposal));
+        if origin
+            .merge
+            .as_ref()
+            .is_some_and(|it| it.strays.contains(&origin.commit))
+        {
+            return Cause::beside_request(clearance);
+        }
         self.forge.push(origin);
         Cause::new(status, way, clearance)
     }

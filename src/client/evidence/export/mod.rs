@@ -10,7 +10,8 @@ use serde::Serialize;
 
 use super::certificate::certificate_text;
 use super::compat::audit::report::Report;
-use super::finding::AuditFinding;
+use super::examination::AuditVerdict;
+use super::findings::model::{AuditFinding, Severity};
 use super::merges::report::ForgeReport;
 use super::register::model::{CharterPeriod, Question, Register};
 use super::register::{Audited, report_of};
@@ -103,8 +104,12 @@ struct Manifest<'a> {
     ledger: EntryId,
     refs: &'a BTreeMap<String, Oid>,
     files: &'a BTreeMap<String, FileDigest>,
-    /// Certificates alone do not show most of these findings, so `verify.sh` repeats them.
+    /// The findings about commits without a known approval.
     unapproved: &'a [AuditFinding],
+    /// The verdict of the report, with all findings that are no notes. Certificates alone do not show
+    /// most of them, so `verify.sh` repeats them.
+    verdict: AuditVerdict,
+    findings: Vec<&'a AuditFinding>,
 }
 
 /// Writes everything that this clone knows of its ledger to a new directory. Checks every signature
@@ -154,12 +159,19 @@ pub(crate) fn export_with_merges(
     folder.write("README.txt", README.as_bytes())?;
     folder.write("verify.sh", VERIFY.as_bytes())?;
     let unapproved = Vec::from_iter(audited.examination.unapproved().cloned());
+    let conclusions = &audited.examination.conclusions;
     let contents = Manifest {
         about: "git-quorum evidence v1",
         ledger: session.ledger(),
         refs: &refs,
         files: folder.files(),
         unapproved: &unapproved,
+        verdict: conclusions.verdict,
+        findings: conclusions
+            .findings
+            .iter()
+            .filter(|it| it.severity != Severity::Note)
+            .collect(),
     };
     let mut manifest = serde_json::to_string_pretty(&contents)
         .map_err(|error| Error::internal(error.to_string()))?;

@@ -7,7 +7,8 @@
 # directory with members of their own.
 #
 # The last line is the verdict. Exit status 0: VERIFIED. 7: FAILED or UNPINNED. 1: a program is
-# missing. VERIFIED is followed by "except" if lines above it name something that nobody decided.
+# missing. VERIFIED is followed by "except" if lines above it name something that a person should
+# look at. Where certificates cannot tell, the script repeats the report, and says so.
 for program in git openssl python3; do
     if ! command -v "$program" >/dev/null; then
         echo "This check needs the program $program." >&2
@@ -238,6 +239,17 @@ def report_moves(git, agreed):
     return names
 
 
+def repeat_report(manifest):
+    """Prints the findings of the report, and fails if the report does. Returns their refs."""
+    findings = manifest["findings"]
+    for finding in findings:
+        say(f"according to the report: {finding['label']}: {finding['text']}")
+    for finding in findings:
+        why = f"according to the report, {finding['label']}: {finding['text'].rstrip('.')}"
+        need(not finding["fails"], why)
+    return {finding["ref"] or "the ledger" for finding in findings}
+
+
 def check(asked):
     manifest = json.loads(read("manifest.json"))
     ledger, files, refs = manifest["ledger"], manifest["files"], manifest["refs"]
@@ -254,6 +266,7 @@ def check(asked):
         agreed = [move for move in certified if not move["is_clearance"]]
         undecided = report_moves(git, agreed)
     merged = forge_branches(first, agreed)
+    uncertified = set()
     for name in sorted(merged):
         say(f"{name} is {refs.get(name, 'absent')[:12]}: NOT CHECKED, because a forge has merged it")
         say("    certificates do not show which clearances were merged: see README.txt")
@@ -263,13 +276,15 @@ def check(asked):
             is_decided, finding = check_ref(name, value, agreed)
             say(f"{name} is {value[:12]}: {finding}")
             if not is_decided:
-                undecided.add(name)
+                uncertified.add(name)
     for name in absent_refs(refs, agreed):
         say(f"{name} is absent: it was deleted, has not landed, or is no longer protected")
-        undecided.add(name)
-    for finding in manifest.get("unapproved", []):
-        say(f"according to the report: {finding['text']}")
-        undecided.add(finding["ref"] or "the ledger")
+        uncertified.add(name)
+    say("NOT JUDGED HERE: reviews, charters, what refs held before their first decisions, and refs")
+    say("    without a certificate. For these, this script repeats the report: see README.txt")
+    undecided |= repeat_report(manifest)
+    if manifest["verdict"] == "nothing-verified":
+        undecided |= uncertified
     return ledger, sorted(undecided)
 
 

@@ -2,19 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use crate::audit::Verification;
 use crate::audit::account::dates::date_of;
-use crate::audit::account::{Account, Books, CommitStatus};
+use crate::audit::account::{Account, Books};
+use crate::audit::{Verification, decisions_about};
+use crate::client::Result;
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::finding::{AuditFinding, FindingKind, concern};
+use crate::client::evidence::findings::model::{AuditFinding, FindingKind, concern};
+use crate::client::evidence::records::earlier_verdicts::of_undecided_commit;
 use crate::client::evidence::records::history::Records;
-use crate::client::evidence::records::record::ChangeRecord;
-use crate::client::evidence::records::rejected::proposed_commit;
+use crate::client::evidence::records::record::{ChangeRecord, ChangeState, Fate};
+use crate::client::evidence::records::recorder::Recorder;
 use crate::client::evidence::selection::Selection;
 use crate::client::evidence::violation::problem_of;
 use crate::client::evidence::words;
 use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
+use crate::id::EntryId;
 use crate::time::rfc3339;
 use crate::wording::counted;
 
@@ -96,6 +98,7 @@ fn add_uncompared(
 ) {
     let loaded = &selection.session.loaded;
     let violating = BTreeSet::from_iter(found.violations.iter().flat_map(|it| &it.decisions));
+    let retired = retired_decisions(&loaded.tally);
     // After a rewrite, thousands of decisions can lack their commits.
     let mut places = HashMap::new();
     for (place, finding) in findings.iter().enumerate() {
@@ -105,6 +108,7 @@ fn add_uncompared(
         let id = decision.proposal;
         if let (_, Some(why)) = problem_of(&loaded.tally, loaded.objects(), decision)
             && !violating.contains(&id)
+            && !retired.contains(&id)
             && selection.has_entry(id)
             && let Some(own) = of_decision(FindingKind::NotCompared, &loaded.tally, id)
             && own.name.as_ref().is_none_or(|it| selection.has_ref(it))
@@ -117,6 +121,17 @@ fn add_uncompared(
             }
         }
     }
+}
+
+/// Returns the decisions about refs that a quorum has deleted since. No ref keeps their commits.
+fn retired_decisions(tally: &Tally) -> BTreeSet<EntryId> {
+    let mut retired = BTreeSet::new();
+    for subject in tally.subjects() {
+        let latest_first = decisions_about(tally, subject).into_iter().rev();
+        let is_deletion = |id: &EntryId| tally.ref_change(*id).is_some_and(|it| it.to.is_none());
+        retired.extend(latest_first.skip_while(|id| !is_deletion(id)));
+    }
+    retired
 }
 
 fn of_waiting(waiting: &[ChangeRecord]) -> impl Iterator<Item = AuditFinding> {
@@ -134,80 +149,76 @@ fn of_waiting(waiting: &[ChangeRecord]) -> impl Iterator<Item = AuditFinding> {
     })
 }
 
-/// Takes the changes out of the rejected ones whose commits a ref has all the same.
+/// Returns a finding for each rejected change that came in without an answer. Takes all that came in
+/// out of the list of rejected changes.
 pub(crate) fn take_rejected_commits(
     changes: &mut Records,
     accounts: &[Account],
     books: &Books<'_>,
     selection: &Selection<'_>,
-) -> Vec<AuditFinding> {
-    let rejected = rejected_by_commit(changes, books);
-    let mut findings = Vec::new();
-    let mut taken = BTreeSet::new();
-    for account in accounts {
-        for (commit, cause) in account.commits.iter().rev() {
-            for record in rejected.get(commit).into_iter().flatten() {
-                if record.name != account.name
-                    || cause.status == CommitStatus::BeforeLedger
-                    || taken.contains(&record.proposal)
-                {
-                    continue;
-                }
-                taken.insert(record.proposal);
-                if !selection.has_time_of(record)
-                    && !selection.has_move(Some(*commit), cause.decision)
-                {
-                    continue;
-                }
-                let mut finding = of_change(FindingKind::RejectedCommit, record);
-                finding.commits = vec![*commit];
-                if cause.status == CommitStatus::Approved
-                    && let Some(carrier) = changes
-                        .records
-                        .iter()
-                        .find(|it| it.proposal == cause.decision)
-                {
-                    finding.details.push(format!(
-                        "it came in with {} by {}",
-                        words::quoted_title(carrier),
-                        carrier.author
-                    ));
-                }
-                findings.push(finding);
+) -> Result<Vec<AuditFinding>> {
+    let mut came_in = BTreeSet::new();
+    let mut unanswered = BTreeMap::new();
+    for record in changes.records.iter().filter(|it| it.has_come_in()) {
+        for verdict in record.earlier_verdicts.iter().filter(|it| it.is_contained) {
+            came_in.insert(verdict.change_id);
+            if verdict.fate == Fate::Unanswered
+                && selection.has_ref(&record.name)
+                && selection.has_time_of(record)
+            {
+                unanswered.entry(verdict.change_id).or_insert(Some(record));
             }
         }
     }
-    changes.rejected.retain(|it| !taken.contains(&it.proposal));
-    findings
+    for account in accounts {
+        for (commit, cause) in &account.commits {
+            for book in &books.ledgers {
+                for verdict in of_undecided_commit(book.tally, &account.name, *commit, cause) {
+                    came_in.insert(verdict.change_id);
+                    if selection.has_move(Some(*commit), cause.decision) {
+                        unanswered.entry(verdict.change_id).or_insert(None);
+                    }
+                }
+            }
+        }
+    }
+    let mut findings = Vec::new();
+    for (id, carrier) in unanswered {
+        findings.extend(of_rejected(books, id, carrier)?);
+    }
+    findings.sort_by_cached_key(|it| it.record.as_ref().map(|record| record.time.clone()));
+    changes
+        .rejected
+        .retain(|it| it.change_id.is_none_or(|id| !came_in.contains(&id)));
+    Ok(findings)
 }
 
-/// Returns the rejected versions by their commits, and by a tool's cherry-picks of those.
-fn rejected_by_commit<'a>(
-    changes: &'a Records,
+/// Describes a rejected change, with the approved one that has brought it in, if any did.
+fn of_rejected(
     books: &Books<'_>,
-) -> HashMap<Oid, Vec<&'a ChangeRecord>> {
-    let mut rejected: HashMap<_, Vec<_>> = HashMap::new();
-    for record in changes.rejected_earlier.iter().chain(&changes.rejected) {
-        let change = record
-            .proposal
-            .and_then(|id| books.ledger_with(id)?.ref_change(id));
-        // Whoever rejects a rollback or a tag has said nothing against its commit.
-        if change.is_some_and(|it| !it.rewrite && it.from.is_some())
-            && let Some(commit) = record.commit
+    id: EntryId,
+    carrier: Option<&ChangeRecord>,
+) -> Result<Option<AuditFinding>> {
+    let Some((tally, change)) = books
+        .ledger_with(id)
+        .and_then(|it| Some((it, it.ref_change(id)?)))
+    else {
+        return Ok(None);
+    };
+    let recorder = Recorder::new(tally, books.objects, &change.name, None);
+    let record = recorder.of_proposal(id, ChangeState::Rejected)?;
+    let mut finding = of_change(FindingKind::RejectedCommit, &record);
+    if let Some(carrier) = carrier {
+        let title = words::quoted_title(carrier);
+        finding
+            .details
+            .push(format!("it came in with {title} by {}", carrier.author));
+        // The ref may have only the same edits, in another commit.
+        if let Some((own, landed)) = record.commit.zip(carrier.commit)
+            && !matches!(books.objects.is_ancestor(own, landed), Ok(true))
         {
-            rejected.entry(commit).or_default().push(record);
+            finding.commits = vec![landed];
         }
     }
-    if rejected.is_empty() {
-        return rejected;
-    }
-    for landed in &changes.records {
-        if let Some((id, commit)) = landed.proposal.zip(landed.commit)
-            && let Some(proposed) = books.ledger_with(id).and_then(|it| proposed_commit(it, id))
-            && let Some(same) = rejected.get(&proposed).cloned()
-        {
-            rejected.entry(commit).or_insert(same);
-        }
-    }
-    rejected
+    Ok(Some(finding))
 }

@@ -1,11 +1,8 @@
-//! The findings about violations, members, charters, and this copy of the ledger.
+//! The findings about violations, members, earlier ledgers, and this copy of the ledger.
 
-use super::changes::of_decision;
-use crate::audit::account::Books;
-use crate::audit::weakening::{weaker_points, weaker_points_between};
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::fault::FaultView;
-use crate::client::evidence::finding::{AuditFinding, FindingKind, Severity};
+use crate::client::evidence::fault_view::FaultView;
+use crate::client::evidence::findings::model::{AuditFinding, FindingKind, Severity};
 use crate::client::evidence::merges::commits::AcknowledgementView;
 use crate::client::evidence::selection::Selection;
 use crate::client::evidence::violation::{ViolationKind, ViolationView};
@@ -13,21 +10,13 @@ use crate::client::evidence::words;
 use crate::client::session::Session;
 use crate::client::session::published::Refresh;
 use crate::client::{Note, Result, SHOWN, describe_lane_event};
-use crate::consensus::{Fault, Tally};
+use crate::consensus::Fault;
 use crate::quote::without_credentials;
 use crate::store::{LaneEvent, lane_regressions};
 use crate::wording::{fault_kind, fault_rule};
 
-pub(crate) fn of_violations(found: &Examination) -> Vec<AuditFinding> {
-    found
-        .violations
-        .iter()
-        .filter_map(|it| of_violation(found, it))
-        .collect()
-}
-
 /// Returns `None` if the violation only sums up gaps, which have findings of their own.
-fn of_violation(found: &Examination, violation: &ViolationView) -> Option<AuditFinding> {
+pub(super) fn of_violation(found: &Examination, violation: &ViolationView) -> Option<AuditFinding> {
     let kind = found.kind_of(violation);
     let mut finding = AuditFinding {
         fails: true,
@@ -143,41 +132,6 @@ pub(crate) fn of_acknowledgements(
     findings
 }
 
-/// Returns the charters that are weaker than the ones before them.
-pub(crate) fn of_charters(books: &Books<'_>, selection: &Selection<'_>) -> Vec<AuditFinding> {
-    let mut findings = Vec::new();
-    for (earlier, later) in books.ledgers.iter().zip(books.ledgers.iter().skip(1)) {
-        if selection.has_entry(later.tally.dag().ledger()) {
-            findings.extend(of_first_charter(earlier.tally, later.tally));
-        }
-    }
-    for tally in books.ledgers.iter().map(|it| it.tally) {
-        for id in tally.charter_chain().decided {
-            let points = weaker_points(tally, id);
-            if !points.is_empty() && selection.has_entry(id) {
-                findings.extend(
-                    of_decision(FindingKind::RulesWeakened, tally, id)
-                        .map(|it| it.with_details(points)),
-                );
-            }
-        }
-    }
-    findings
-}
-
-/// Returns `None` unless a successor begins with weaker rules than the earlier ledger had.
-fn of_first_charter(earlier: &Tally, successor: &Tally) -> Option<AuditFinding> {
-    let ledger = successor.dag().ledger();
-    let before = earlier.dag().charter(earlier.charter_in_force())?;
-    let after = successor.dag().charter(ledger)?;
-    let points = weaker_points_between(&before.charter, &after.charter);
-    if points.is_empty() {
-        return None;
-    }
-    let text = format!("at the handover to ledger {}", ledger.short());
-    Some(AuditFinding::new(FindingKind::RulesWeakened, text).with_details(points))
-}
-
 /// Returns what the fetch and this clone show about the ledger's completeness.
 pub(crate) fn of_copy(session: &Session, fetched: &Refresh) -> Result<Vec<AuditFinding>> {
     let mut notes = [fetched.notes.as_slice(), &session.notes].concat();
@@ -204,7 +158,15 @@ pub(crate) fn of_copy(session: &Session, fetched: &Refresh) -> Result<Vec<AuditF
             } => continue,
             Note::Remote {
                 remote,
-                event: event @ (LaneEvent::Misleading { .. } | LaneEvent::AfterRemoval { .. }),
+                event: event @ LaneEvent::Misleading { .. },
+            } => {
+                let text = without_credentials(&describe_lane_event(&event, &remote));
+                findings.push(AuditFinding::new(FindingKind::Shadow, text));
+                continue;
+            }
+            Note::Remote {
+                remote,
+                event: event @ LaneEvent::AfterRemoval { .. },
             } => describe_lane_event(&event, &remote),
             Note::Remote { remote, event } => {
                 damage.push(without_credentials(&describe_lane_event(&event, &remote)));

@@ -1,28 +1,21 @@
-//! The findings about what refs hold or held without a decision. One event has one finding, however
-//! many kinds of evidence show it.
+//! The findings about what refs hold or held without a decision: one for each incident.
 
-use std::collections::BTreeMap;
-
-use crate::audit::account::{Account, Books, Cause, CommitStatus, Way};
+use super::ledger::of_violation;
+use super::model::{AuditFinding, FindingKind};
+use crate::audit::account::sightings::Sighted;
+use crate::audit::account::{Account, Books};
 use crate::charter::RefName;
-use crate::client::evidence::accounts::{Acceptance, head_of};
+use crate::client::Bounded;
+use crate::client::evidence::accounts::head_of;
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::finding::{AuditFinding, FindingKind};
+use crate::client::evidence::incidents::{Incident, Key, Nature, Outcome, WayOut};
 use crate::client::evidence::selection::Selection;
 use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
+use crate::client::evidence::violation::{ViolationKind, ViolationView};
 use crate::client::evidence::words;
-use crate::client::session::Session;
-use crate::client::{Bounded, Result};
-use crate::consensus::{Slot, Subject};
-use crate::id::{EntryId, Oid};
+use crate::id::Oid;
+use crate::quote::shell_word;
 use crate::wording::{counted, with_and};
-
-pub(crate) struct RefFinder<'a> {
-    pub selection: &'a Selection<'a>,
-    pub books: &'a Books<'a>,
-    pub found: &'a Examination,
-    pub findings: Vec<AuditFinding>,
-}
 
 pub(crate) fn of_move(moved: &UnexplainedMove) -> AuditFinding {
     AuditFinding {
@@ -33,324 +26,103 @@ pub(crate) fn of_move(moved: &UnexplainedMove) -> AuditFinding {
     }
 }
 
-impl RefFinder<'_> {
-    /// Adds the moves that a later decision has accepted or undone.
-    pub fn add_moves(&mut self) {
-        let tally = &self.selection.session.loaded.tally;
-        for moved in &self.found.moves {
-            let mut finding = of_move(moved);
-            if !moved.is_undone {
-                finding
-                    .details
-                    .extend(Acceptance::in_decision(tally, moved.before).map(|it| it.words()));
+/// Describes incidents.
+pub(in crate::client::evidence) struct Narrator<'a> {
+    pub books: &'a Books<'a>,
+    pub found: &'a Examination,
+}
+
+impl Narrator<'_> {
+    /// Returns the finding of a violation, with what is known about the move behind it.
+    pub fn of_violation(
+        &self,
+        violation: &ViolationView,
+        incident: Option<&Incident>,
+    ) -> Option<AuditFinding> {
+        let mut finding = of_violation(self.found, violation)?;
+        if let Some(incident) = incident {
+            if !incident.commits.is_empty() {
+                finding.commits.clone_from(&incident.commits);
             }
-            self.findings.push(finding);
+            finding.details.extend(signed_sightings(incident));
         }
+        Some(finding)
     }
 
-    /// Adds the commits of an account that are neither approved nor older than its start.
-    pub fn add_commits(&mut self, account: &Account) {
-        let name = &account.name;
-        let mut groups: BTreeMap<&Cause, Vec<Oid>> = BTreeMap::new();
-        for (commit, cause) in &account.commits {
-            let is_listed_elsewhere = match &cause.inherited_from {
-                Some(other) => self.selection.has_ref(other),
-                None => matches!(cause.way, Way::Forge(_) | Way::Decision),
-            };
-            if cause.status.needs_attention() && !is_listed_elsewhere {
-                groups.entry(cause).or_default().push(*commit);
-            }
+    pub fn of_incident(&self, key: &Key, incident: &Incident) -> AuditFinding {
+        if let (Nature::Sighted(_), [sighted]) = (key.nature, incident.sightings.as_slice()) {
+            return self.of_sighting(sighted);
         }
-        for (cause, commits) in groups {
-            if !self
-                .selection
-                .has_move(commits.last().copied(), cause.decision)
-            {
-                continue;
-            }
-            let is_same = |it: &&mut AuditFinding| {
-                it.name.as_ref() == Some(name)
-                    && it.proposal == cause.decision
-                    && it.commits.first() == commits.first()
-                    && it.kind != FindingKind::Missing
-            };
-            match self.findings.iter_mut().find(is_same) {
-                Some(same) => same.commits = commits,
-                None => self.findings.push(self.of_commits(name, cause, commits)),
-            }
-        }
-        if let Some(cause) = &account.creation
-            && self.selection.has_move(None, cause.decision)
-            && !self.is_listed(name, cause.decision)
-        {
-            let (kind, doubt) = match cause.way {
-                Way::ByDate => (FindingKind::BypassByDate, ", by date only"),
-                _ => (FindingKind::Bypass, ""),
-            };
-            let text = format!("{} was created without a decision{doubt}", name.short());
-            self.findings.push(AuditFinding {
-                proposal: cause.decision,
-                commits: Vec::from_iter(account.value),
-                ..AuditFinding::on(kind, name, text)
-            });
-        }
-    }
-
-    /// Adds the refs that were asked about, and of which nothing is known. A pattern can cover a
-    /// mistyped name.
-    pub fn add_unknown_refs(&mut self, accounts: &[Account]) {
-        for name in &self.selection.names {
-            if !accounts.iter().any(|it| it.name == *name) && !self.is_listed(name, None) {
-                let text = format!("neither the ledger nor its repository has {name}");
-                self.findings
-                    .push(AuditFinding::on(FindingKind::Missing, name, text));
-            }
-        }
-    }
-
-    /// Returns whether the move of a ref before the `next` decision has a finding already.
-    fn is_listed(&self, name: &RefName, next: Option<EntryId>) -> bool {
-        self.findings.iter().any(|it| {
-            it.name.as_ref() == Some(name) && it.proposal == next && it.kind != FindingKind::Missing
-        })
-    }
-
-    fn of_commits(&self, name: &RefName, cause: &Cause, commits: Vec<Oid>) -> AuditFinding {
-        let (kind, what) = match (cause.status, cause.way) {
-            (_, Way::Mirror) => (
-                FindingKind::ForgePush,
-                "that reached the forge without a decision",
-            ),
-            (_, Way::ByDate) => (
-                FindingKind::BypassByDate,
-                "dated after its protection began, and before any approved change: a bypass, by date only",
-            ),
-            (_, Way::AfterUnknownEnd) => (
-                FindingKind::Unprotected,
-                "from between two protections, and it is not known where the first one ended",
-            ),
-            (CommitStatus::Unprotected, _) => (
-                FindingKind::Unprotected,
-                "that came in while it was not protected",
-            ),
-            (CommitStatus::Bypass, _) => (FindingKind::Bypass, "that came in without approval"),
-            _ => (
-                FindingKind::Missing,
-                "of unknown origin, because commits or entries are missing here",
-            ),
+        let mut finding = match &incident.moved {
+            Some(moved) => of_move(moved),
+            None => AuditFinding {
+                proposal: key.next,
+                commits: Vec::from_iter(incident.value),
+                details: self.commit_lines(&incident.commits),
+                ..AuditFinding::on(kind_of(key, incident), &key.name, sentence(key, incident))
+            },
         };
-        let mut details = self.commit_lines(&commits);
-        details.extend(cause.inherited_from.iter().map(words::inherited));
-        details.extend(Acceptance::of(self.books, cause).map(|it| it.words()));
-        let is_open = cause.status == CommitStatus::Bypass && cause.way == Way::Undecided;
-        if is_open {
-            details.push(words::OPEN.to_owned());
+        if !incident.commits.is_empty() {
+            finding.commits.clone_from(&incident.commits);
         }
-        if is_open && let [Some(start)] = self.books.starts(name).as_slice() {
-            details.push(format!(
-                "when its protection began, {} saw it {}",
-                start.source,
-                position(start.value)
-            ));
-        }
-        let text = format!(
-            "{} has {} {what}",
-            name.short(),
-            counted(commits.len(), "commit")
-        );
-        AuditFinding {
-            proposal: cause.decision,
-            commits,
-            details,
-            ..AuditFinding::on(kind, name, text)
-        }
+        finding.fails = matches!(incident.outcome, Outcome::Proven(_));
+        finding
+            .details
+            .extend(key.inherited_from.iter().map(words::inherited));
+        finding.details.extend(outcome_lines(key, incident));
+        finding.details.extend(signed_sightings(incident));
+        finding
     }
 
-    fn commit_lines(&self, commits: &[Oid]) -> Vec<String> {
-        let commits = Bounded::first(commits.to_vec(), words::NAMED)
-            .map(|it| head_of(self.books.objects, it));
-        words::commit_lines(&MoveContent {
-            commits,
-            ..MoveContent::default()
-        })
-    }
-
-    /// Adds the starts on which members differ, and those that refs have left without a new commit.
-    pub fn add_starts(&mut self, accounts: &[Account]) {
-        for account in accounts {
-            let name = &account.name;
-            self.findings.extend(self.of_left_start(account));
-            for start in self.books.starts(name).into_iter().flatten() {
-                for (member, value) in start.others {
-                    let text = format!(
-                        "the starts of {} differ: {} saw it {}, which counts, and {member} saw it {}",
-                        name.short(),
-                        start.source,
-                        position(start.value),
-                        position(value)
-                    );
-                    self.findings
-                        .push(AuditFinding::on(FindingKind::Claim, name, text));
-                }
-            }
-        }
-        self.add_unmatched_digests();
-    }
-
-    /// Adds the patterns whose old refs no longer match the digests of their start.
-    fn add_unmatched_digests(&mut self) {
-        let protected = self
-            .selection
-            .session
-            .loaded
-            .charter()
-            .map_or(&[][..], |it| it.protected());
-        for transition in self
-            .books
-            .ledgers
-            .last()
-            .iter()
-            .flat_map(|it| it.starts.unmatched())
-        {
-            let mut patterns = transition.patterns();
-            patterns.retain(|it| it.exact().is_none() && protected.contains(it));
-            if !patterns.is_empty() {
-                let text = format!(
-                    "some old refs among {} are not what they were when their protection began",
-                    with_and(patterns)
-                );
-                self.findings
-                    .push(AuditFinding::new(FindingKind::Missing, text));
-            }
-        }
-    }
-
-    fn of_left_start(&self, account: &Account) -> Option<AuditFinding> {
-        let name = &account.name;
-        let tally = &self.selection.session.loaded.tally;
-        let start = self.books.starts(name).pop()??;
-        let slot = Slot {
-            subject: Subject::Ref(name.clone()),
-            base: tally.ref_progress(name, account.value)?.root,
+    /// Returns a proven incident as the released list of violations has it.
+    pub fn violation_of(&self, key: &Key, incident: &Incident) -> ViolationView {
+        let value = incident.value.or(incident.commits.first().copied());
+        let start = incident.left.as_ref().and_then(|it| it.value);
+        let content = match start {
+            Some(_) => MoveContent::of(self.books.objects, start, value),
+            None => self.content(&incident.commits),
         };
-        let proposal = tally.decided_in(&slot).pop();
-        let first = match proposal {
-            Some(id) => tally.ref_change(id)?.from,
-            None => account.value,
-        };
-        // The creator of a ledger may have yet to push her branch.
-        let is_unpushed = first.is_none()
-            && slot.base == self.found.ledger
-            && name.as_str().starts_with("refs/heads/");
-        if first == start.value
-            || is_unpushed
-            || first.is_some_and(|it| self.found.freshness.may_precede(name, it))
-            || self.is_late_landing(name, start.value, first)
-            || self.is_listed(name, proposal)
-            || !self.selection.has_move(None, proposal)
-        {
-            return None;
+        ViolationView {
+            kind: ViolationKind::NotBacked,
+            name: Some(key.name.clone()),
+            place: None,
+            value,
+            decisions: Vec::new(),
+            text: format!("{}.", sentence(key, incident)),
+            content: Some(content),
         }
-        let text = format!(
-            "{} was {} without a decision; when its protection began, {} saw it {}",
-            name.short(),
-            position(first),
-            start.source,
-            position(start.value)
-        );
-        Some(AuditFinding {
-            proposal,
-            commits: Vec::from_iter(first),
-            ..AuditFinding::on(FindingKind::Bypass, name, text)
-        })
     }
 
-    /// Returns whether a move only lands what the earlier ledger had decided before the handover.
-    fn is_late_landing(&self, name: &RefName, from: Option<Oid>, to: Option<Oid>) -> bool {
-        let handover = self.books.ledgers.last().and_then(|it| it.handover(name));
+    fn of_sighting(&self, sighted: &Sighted) -> AuditFinding {
         let objects = self.books.objects;
-        handover.is_some_and(|it| it.value == to)
-            && from
-                .zip(to)
-                .is_none_or(|(from, to)| matches!(objects.is_ancestor(from, to), Ok(true)))
-    }
-
-    /// Adds what the members of one ledger saw, and what this clone saw.
-    pub fn add_sightings(&mut self, ledger: &Session) -> Result<()> {
-        for sighted in ledger.sighted()? {
-            let name = &sighted.name;
-            let is_in_period = sighted
-                .signed
-                .values()
-                .any(|it| self.selection.has_entry(*it))
-                || sighted
-                    .seen_here
-                    .is_some_and(|it| self.selection.has_time(it));
-            if !is_in_period || !self.selection.has_ref(name) {
-                continue;
-            }
-
-            let values = with_and(
-                sighted
-                    .values
-                    .iter()
-                    .take(words::NAMED)
-                    .copied()
-                    .map(position),
-            );
-            let text = format!(
-                "{} saw {} {values}, which no decision explained at that time",
-                with_and(sighted.witnesses()),
-                name.short()
-            );
-            // An annotated tag stands for its commit, and a value that is gone for itself.
-            let peeled = |value: &Oid| self.books.objects.peel(*value).unwrap_or(*value);
-            let commits = Vec::from_iter(sighted.values.iter().flatten().map(peeled));
-            let is_same = |it: &&mut AuditFinding| {
-                it.name.as_ref() == Some(name)
-                    && matches!(it.kind, FindingKind::Violation | FindingKind::Bypass)
-                    && commits.is_empty() == it.commits.is_empty()
-                    && commits
-                        .iter()
-                        .all(|seen| it.commits.iter().any(|own| peeled(own) == *seen))
-            };
-            match self.findings.iter_mut().find(is_same) {
-                Some(_) if sighted.signed.is_empty() => {}
-                Some(same) => same.details.push(text),
-                None => {
-                    let kind = if sighted.is_established {
-                        FindingKind::Sighting
-                    } else {
-                        FindingKind::Claim
-                    };
-                    let readable = sighted.commits(&ledger.loaded.tally, self.books.objects);
-                    let mut details = self.commit_lines(&readable);
-                    if !self.found.is_about_named_value() {
-                        details.extend(commits.first().map(|it| self.fate_of(name, *it)));
-                    }
-                    let commits = if readable.is_empty() || !sighted.is_established {
-                        commits
-                    } else {
-                        readable
-                    };
-                    self.findings.push(AuditFinding {
-                        details,
-                        commits,
-                        ..AuditFinding::on(kind, name, text)
-                    });
-                }
-            }
+        let kind = if sighted.is_established {
+            FindingKind::Sighting
+        } else {
+            FindingKind::Claim
+        };
+        // An annotated tag stands for its commit, and a value that is gone for itself.
+        let values = sighted.values.iter().flatten();
+        let values = Vec::from_iter(values.map(|it| objects.peel(*it).unwrap_or(*it)));
+        let mut details = self.commit_lines(&sighted.commits);
+        if !self.found.is_about_named_value() {
+            details.extend(values.first().map(|it| self.fate_of(&sighted.name, *it)));
         }
-        Ok(())
+        let commits = if sighted.commits.is_empty() || !sighted.is_established {
+            values
+        } else {
+            sighted.commits.clone()
+        };
+        AuditFinding {
+            details,
+            commits,
+            ..AuditFinding::on(kind, &sighted.name, sighting_line(sighted))
+        }
     }
 
     /// Says what has become of a sighted commit. One that cannot be read is not on the ref.
     fn fate_of(&self, name: &RefName, commit: Oid) -> String {
-        match self
-            .books
-            .value(name)
-            .map(|value| self.books.objects.is_ancestor(commit, value))
-        {
+        let value = self.books.value(name);
+        match value.map(|it| self.books.objects.is_ancestor(commit, it)) {
             Some(Ok(true)) => format!(
                 "it is still on {}, and any approval came only afterwards",
                 name.short()
@@ -359,22 +131,168 @@ impl RefFinder<'_> {
         }
     }
 
-    /// Adds what the forge behind a panel has, and the panel has not.
-    pub fn add_forge(&mut self) -> Result<()> {
-        for ahead in self.selection.session.forge_ahead()? {
-            if self.selection.has_ref(&ahead.branch) {
-                let content =
-                    MoveContent::of(self.books.objects, Some(ahead.landed), Some(ahead.seen));
-                let text = format!("{} has commits that nobody has decided", ahead.tracking);
-                self.findings.push(AuditFinding {
-                    commits: content.commits.shown.iter().map(|it| it.commit).collect(),
-                    details: words::commit_lines(&content),
-                    ..AuditFinding::on(FindingKind::ForgePush, &ahead.branch, text)
-                });
+    fn content(&self, commits: &[Oid]) -> MoveContent {
+        let named = Bounded::first(commits.to_vec(), words::NAMED);
+        MoveContent {
+            commits: named.map(|it| head_of(self.books.objects, it)),
+            ..MoveContent::default()
+        }
+    }
+
+    fn commit_lines(&self, commits: &[Oid]) -> Vec<String> {
+        words::commit_lines(&self.content(commits))
+    }
+}
+
+fn kind_of(key: &Key, incident: &Incident) -> FindingKind {
+    match key.nature {
+        Nature::Bypass if !incident.is_certain => FindingKind::BypassByDate,
+        Nature::Bypass | Nature::BesideRequest => FindingKind::Bypass,
+        Nature::ForgePush => FindingKind::ForgePush,
+        Nature::Unprotected { .. } => FindingKind::Unprotected,
+        Nature::Unknown => FindingKind::Missing,
+        Nature::Sighted(_) => FindingKind::Sighting,
+    }
+}
+
+fn sentence(key: &Key, incident: &Incident) -> String {
+    let name = key.name.short();
+    if let Some(copy) = &incident.copy {
+        return format!("{copy} has commits that nobody has decided");
+    }
+    if incident.commits.is_empty() {
+        return match key.nature {
+            Nature::ForgePush => format!(
+                "commits reached {name} on the forge without a decision, and it does not have them here"
+            ),
+            _ if !incident.is_certain => {
+                format!("{name} was created without a decision, by date only")
+            }
+            _ if incident.is_creation => format!("{name} was created without a decision"),
+            _ => format!("{name} was {} without a decision", position(incident.value)),
+        };
+    }
+    let what = match key.nature {
+        Nature::ForgePush => "that reached the forge without a decision",
+        Nature::BesideRequest => {
+            "that came in with the merge of a pull request, but never belonged to it"
+        }
+        Nature::Bypass if incident.is_certain => "that came in without approval",
+        Nature::Bypass => {
+            "dated after its protection began, and before any approved change: a bypass, by date only"
+        }
+        Nature::Unprotected { is_end_known: true } => "that came in while it was not protected",
+        Nature::Unprotected { .. } => {
+            "from between two protections, and it is not known where the first one ended"
+        }
+        Nature::Unknown | Nature::Sighted(_) => {
+            "of unknown origin, because commits or entries are missing here"
+        }
+    };
+    format!(
+        "{name} has {} {what}",
+        counted(incident.commits.len(), "commit")
+    )
+}
+
+/// Says what has become of an incident, and how to end one that fails.
+fn outcome_lines(key: &Key, incident: &Incident) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let (Some(start), None) = (&incident.left, &incident.moved) {
+        lines.push(format!(
+            "when its protection began, {} saw it {}",
+            start.source,
+            position(start.value)
+        ));
+    }
+    let is_bypass = key.nature == Nature::Bypass;
+    match &incident.outcome {
+        Outcome::Accepted(acceptance) => lines.push(words::acceptance(acceptance)),
+        Outcome::Undone if is_bypass && incident.moved.is_none() => {
+            lines.push("a later decision has undone it".to_owned());
+        }
+        Outcome::Open if is_bypass && incident.is_certain => lines.push(words::OPEN.to_owned()),
+        Outcome::Proven(way) => {
+            lines.push(words::OPEN.to_owned());
+            lines.push(format!("way out: {}", way_out(key, *way)));
+        }
+        Outcome::Open | Outcome::Undone => {}
+    }
+    lines
+}
+
+/// Says how the members end an incident that fails a verification.
+pub(in crate::client::evidence) fn way_out(key: &Key, way: WayOut) -> String {
+    let name = key.inherited_from.as_ref().unwrap_or(&key.name);
+    let word = shell_word(name.as_str());
+    match way {
+        WayOut::Ratify => format!(
+            "put {} back, or let a quorum keep it: git quorum propose --onto {word} --ratify -m TITLE",
+            name.short()
+        ),
+        WayOut::Acknowledge => format!(
+            "undo the move of {}, or let a quorum accept it: git quorum acknowledge --all --ref {word}",
+            name.short()
+        ),
+    }
+}
+
+/// What only this clone saw adds nothing to an incident that has other evidence.
+fn signed_sightings(incident: &Incident) -> impl Iterator<Item = String> {
+    let signed = incident.sightings.iter().filter(|it| !it.signed.is_empty());
+    signed.map(sighting_line)
+}
+
+fn sighting_line(sighted: &Sighted) -> String {
+    let values = sighted.values.iter().take(words::NAMED).copied();
+    format!(
+        "{} saw {} {}, which no decision explained at that time",
+        words::witnesses(sighted),
+        sighted.name.short(),
+        with_and(values.map(position))
+    )
+}
+
+/// Returns the starts on which members differ, and the patterns whose old refs have changed.
+pub(in crate::client::evidence) fn of_starts(
+    books: &Books<'_>,
+    accounts: &[Account],
+    selection: &Selection<'_>,
+) -> Vec<AuditFinding> {
+    let mut findings = Vec::new();
+    for Account { name, .. } in accounts {
+        for start in books.starts(name).into_iter().flatten() {
+            for (member, value) in start.others {
+                let text = format!(
+                    "the starts of {} differ: {} saw it {}, which counts, and {member} saw it {}",
+                    name.short(),
+                    start.source,
+                    position(start.value),
+                    position(value)
+                );
+                findings.push(AuditFinding::on(FindingKind::Claim, name, text));
             }
         }
-        Ok(())
     }
+    let charter = selection.session.loaded.charter();
+    let protected = charter.map_or(&[][..], |it| it.protected());
+    for transition in books
+        .ledgers
+        .last()
+        .iter()
+        .flat_map(|it| it.starts.unmatched())
+    {
+        let mut patterns = transition.patterns();
+        patterns.retain(|it| it.exact().is_none() && protected.contains(it));
+        if !patterns.is_empty() {
+            let text = format!(
+                "some old refs among {} are not what they were when their protection began",
+                with_and(patterns)
+            );
+            findings.push(AuditFinding::new(FindingKind::Missing, text));
+        }
+    }
+    findings
 }
 
 fn position(value: Option<Oid>) -> String {

@@ -1,5 +1,7 @@
 //! The merges and gaps of a forge branch, each with what the ledger and the commit say about it.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -8,12 +10,14 @@ use crate::audit::walk::{Acknowledgement, CommitResult, Merge, ReceiptCode, Walk
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::forge::request::is_web_address;
+use crate::client::changes::notice_format::Observation;
 use crate::client::evidence::facts::own_grounds;
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Acknowledge;
+use crate::repo::{Ancestry, RepoError};
 
 /// A pull request, as the ledger names it. `author` and `url` are untrusted text.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -55,6 +59,9 @@ pub(crate) struct MergeView {
     pub result: CommitResult,
     /// The earlier commits of a rebased request, oldest first. Nobody reviewed their trees.
     pub intermediate: Vec<Oid>,
+    /// The commits that it brought, and that were never in the request. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub strays: Vec<Oid>,
     /// Whether the checks passed on a head with exactly the merged files.
     pub on_checked_tree: bool,
     /// The clearance.
@@ -96,6 +103,8 @@ impl MergeView {
                 None => CommitResult::Backed,
             },
             intermediate: inside.filter_map(|it| walk.commit_at(it)).collect(),
+            // The walk has read this merge. Where more cannot be read, that accuses nobody.
+            strays: strays(session, merge).unwrap_or_default(),
             on_checked_tree: merge.is_on_checked_tree,
             proposal: id,
             follow_up: merge.follow_up,
@@ -106,6 +115,51 @@ impl MergeView {
             overridden_by: Vec::from_iter(grounds.overriders),
         }
     }
+}
+
+/// Returns the commits that a merge commit has brought beside the heads of its request. The walk
+/// compares only files, so it accepts two commits that undo each other.
+fn strays(session: &Session, merge: &Merge) -> std::result::Result<Vec<Oid>, RepoError> {
+    let tally = &session.loaded.tally;
+    let objects = session.loaded.objects();
+    let commit = merge.receipt.after;
+    let parents = objects.parents(commit)?;
+    let Some((first, merged)) = parents.split_first() else {
+        return Ok(Vec::new());
+    };
+    // Only the ledger that has cleared a request knows its heads.
+    if merged.is_empty() || merge.ledger != session.ledger() {
+        return Ok(Vec::new());
+    }
+    let heads = heads_of_request(tally, merge.receipt.proposal);
+    if heads.contains(&commit) || merged.iter().all(|it| heads.contains(it)) {
+        return Ok(Vec::new());
+    }
+    let mut ancestry = Ancestry::new(objects);
+    let mut strays = BTreeSet::from_iter(ancestry.latest_new(commit, Some(*first), usize::MAX)?.0);
+    strays.remove(&commit);
+    for head in heads {
+        if objects.contains(head)? {
+            ancestry.take_new(&mut strays, head, Some(*first))?;
+        }
+    }
+    Ok(Vec::from_iter(strays))
+}
+
+/// Returns each commit that members have seen as the head of the request of a proposal.
+fn heads_of_request(tally: &Tally, proposal: EntryId) -> BTreeSet<Oid> {
+    let mut heads = BTreeSet::new();
+    for id in tally
+        .proposals_of_same_request(proposal)
+        .into_iter()
+        .chain([proposal])
+    {
+        heads.extend(tally.ref_change(id).and_then(|it| it.to));
+        let tips = tally.tips_for(id).into_iter();
+        heads.extend(tips.filter_map(|it| Some(it.statement.head.as_ref()?.commit)));
+        heads.extend(Observation::all_on(tally, id).map(|(_, seen)| seen.head));
+    }
+    heads
 }
 
 /// A commit that no clearance explains.

@@ -21,6 +21,9 @@ pub struct CheckRecord {
     pub name: MemberName,
     /// How it ended.
     pub outcome: CheckOutcome,
+    /// How many reports of a failure it had, although it passed. Absent if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub failures: usize,
     /// The runs of the forge's CI that passed, as one text. Absent unless witnesses confirm them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub passed_runs: Option<String>,
@@ -30,6 +33,10 @@ pub struct CheckRecord {
     /// Who waived it, with their sources apart.
     #[serde(skip)]
     pub(crate) waived_by: Vec<Claim>,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 /// How a check ended.
@@ -83,11 +90,13 @@ pub(super) fn checks_of(
             let mut record = CheckRecord {
                 name,
                 outcome,
+                failures: 0,
                 passed_runs: None,
                 skipped_runs: None,
                 waived_by,
             };
             if matches!(record.outcome, CheckOutcome::Passed) {
+                record.failures = reports.iter().filter(|it| !it.passed).count();
                 add_runs(&mut record, &witnesses, &reports);
             }
             records.push(record);

@@ -6,7 +6,7 @@ use super::commits::Commits;
 use super::landings::all_landings;
 use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
-use super::rejected::{RejectedVersion, rejected_versions};
+use super::rejected::last_rejected_versions;
 use crate::audit::account::starts::Values;
 use crate::audit::{RefAudit, decisions_about};
 use crate::charter::RefName;
@@ -42,8 +42,6 @@ pub(crate) struct Records {
     pub waiting: Vec<ChangeRecord>,
     /// The changes that a member has rejected, and that came in in no version.
     pub rejected: Vec<ChangeRecord>,
-    /// Their earlier rejected versions. A report names one only if its commit came in.
-    pub rejected_earlier: Vec<ChangeRecord>,
 }
 
 impl Records {
@@ -82,17 +80,11 @@ impl Records {
             }
         }
         for ledger in ledgers {
-            for RejectedVersion { proposal, is_last } in
-                rejected_versions(ledger.tally, &all.records)
-            {
+            for proposal in last_rejected_versions(ledger.tally, &all.records) {
                 if let Some(name) = proposal.slot.subject.ref_name() {
                     let recorder = Recorder::new(ledger.tally, commits, name, None);
-                    let list = if is_last {
-                        &mut all.rejected
-                    } else {
-                        &mut all.rejected_earlier
-                    };
-                    list.push(recorder.of_proposal(proposal.id, ChangeState::Rejected)?);
+                    all.rejected
+                        .push(recorder.of_proposal(proposal.id, ChangeState::Rejected)?);
                 }
             }
         }

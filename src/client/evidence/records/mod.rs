@@ -8,6 +8,7 @@ mod authors;
 pub(crate) mod checks;
 pub(crate) mod commits;
 pub(crate) mod defects;
+pub(crate) mod earlier_verdicts;
 mod exceptions;
 pub(crate) mod history;
 pub(crate) mod landings;

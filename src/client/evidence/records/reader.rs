@@ -1,5 +1,6 @@
 //! Reads from a repository the facts from which all records are made.
 
+use super::earlier_verdicts::Judge;
 use super::history::{BranchFacts, LedgerFacts, Records};
 use super::record::ForgeCommit;
 use crate::audit::account::Books;
@@ -45,7 +46,12 @@ pub(crate) fn read_records(
         ends,
     });
     branches.extend(views.iter().map(|it| facts_of(session, it)));
-    Records::of(&ledgers, branches, session.loaded.objects())
+    let objects = session.loaded.objects();
+    let mut all = Records::of(&ledgers, branches, objects)?;
+    for ledger in &ledgers {
+        Judge::new(ledger.tally, objects).add_applying(&mut all.records);
+    }
+    Ok(all)
 }
 
 /// Returns where the refs stood after an earlier ledger. Its successor names the last decisions,

@@ -28,6 +28,12 @@ pub struct ChangeRecord {
     pub time: String,
     /// The title of the proposal, or else of the commit.
     pub title: String,
+    /// The text of the proposal. The decisions have it in JSON.
+    #[serde(skip)]
+    pub(crate) description: String,
+    /// The time of the decision. A forge merges only later. `None` if it is not decided.
+    #[serde(skip)]
+    pub(crate) decided: Option<String>,
     /// The proposal. For a gap, it is the last one of the request, and may differ from the merge.
     pub proposal: Option<EntryId>,
     /// The first version of that proposal, by which commands name the change.
@@ -70,6 +76,9 @@ pub struct ChangeRecord {
     pub(crate) is_tested_by_author: bool,
     /// The members whose own last verdict is a rejection, whatever their tools have voted.
     pub rejections: Vec<Rejection>,
+    /// The rejections of other proposals that bear on it.
+    #[serde(skip)]
+    pub(crate) earlier_verdicts: Vec<EarlierVerdict>,
     /// The checks that the charter asked for. The forge's CI is the check `ci`.
     pub checks: Vec<CheckRecord>,
     /// The edits of existing tests that followed a failed check, in words. Absent if empty.
@@ -105,6 +114,34 @@ pub enum ChangeState {
     Undecided,
     /// It is decided, and nothing here shows whether it came in before the protection ended.
     Unknown,
+}
+
+/// A member's rejection of another proposal.
+#[derive(Debug, Clone)]
+pub(crate) struct EarlierVerdict {
+    /// The rejected change.
+    pub change_id: EntryId,
+    pub member: MemberName,
+    /// Untrusted.
+    pub reason: String,
+    /// Whether the later change has its edits or its commit, and does not only replace it.
+    pub is_contained: bool,
+    pub fate: Fate,
+}
+
+/// What became of a rejection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fate {
+    /// Its member approved the later change.
+    Approved,
+    /// The author replaced the proposal by other content.
+    Replaced,
+    /// A quorum knew it, and approved all the same.
+    Outvoted,
+    /// What it rejected came in, and nothing shows that a quorum knew it.
+    Unanswered,
+    /// It is about another ref, or about similar edits. That changes no verdict.
+    Similar,
 }
 
 /// The size of a quorum.
@@ -254,6 +291,10 @@ impl ChangeRecord {
         self.exceptions
             .iter()
             .any(|it| it.weight == Weight::Outvoted)
+            || self
+                .earlier_verdicts
+                .iter()
+                .any(|it| it.fate == Fate::Outvoted)
     }
 
     /// Returns its defects, each with the findings of all reviewers at that line.

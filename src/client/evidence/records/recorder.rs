@@ -160,6 +160,8 @@ impl<'a> Recorder<'a> {
             objections: testimony.charter.policy().objections,
         });
         record.title.clone_from(&facts.title);
+        record.description.clone_from(&facts.text);
+        record.decided = facts.decision.as_ref().map(|it| it.time.clone());
         add_author(record, &testimony, observation);
         record.approvers = Approvers::of(&testimony, observation);
         let mut voters = facts.decision.iter().flat_map(|it| &it.approvals);
@@ -199,6 +201,8 @@ impl<'a> Recorder<'a> {
             commit,
             time: String::new(),
             title: String::new(),
+            description: String::new(),
+            decided: None,
             proposal: None,
             change_id: None,
             decision: None,
@@ -216,6 +220,7 @@ impl<'a> Recorder<'a> {
             own_approval_counted: false,
             is_tested_by_author: false,
             rejections: Vec::new(),
+            earlier_verdicts: Vec::new(),
             checks: Vec::new(),
             edited_tests: Vec::new(),
             exceptions: Vec::new(),

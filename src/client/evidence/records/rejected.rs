@@ -5,23 +5,16 @@ use std::collections::BTreeSet;
 
 use super::record::ChangeRecord;
 use crate::client::changes::forge::clearance::forge_state;
-use crate::client::changes::request_versions::{rejections_of_version, standing_verdict};
+use crate::client::changes::request_versions::rejections_of_version;
 use crate::client::changes::successor::replaced_changes;
 use crate::consensus::{Proposal, Tally};
 use crate::id::{EntryId, Oid};
 
-/// A rejected version that no accepted one has answered.
-pub(crate) struct RejectedVersion<'a> {
-    pub proposal: &'a Proposal,
-    /// Whether it stands for its change, because its author has no later rejected version.
-    pub is_last: bool,
-}
-
-/// Returns the rejected versions, the earliest first.
-pub(crate) fn rejected_versions<'a>(
+/// Returns the last rejected version of each change that has not come in, the earliest first.
+pub(crate) fn last_rejected_versions<'a>(
     tally: &'a Tally,
     came_in: &[ChangeRecord],
-) -> Vec<RejectedVersion<'a>> {
+) -> Vec<&'a Proposal> {
     let mut accepted = BTreeSet::from_iter(came_in.iter().filter_map(|it| it.change_id));
     let mut rejected = Vec::new();
     for proposal in tally.proposals() {
@@ -39,26 +32,26 @@ pub(crate) fn rejected_versions<'a>(
     }
     let mut answered = BTreeSet::new();
     for id in accepted {
-        answered.extend(versions(tally, id).filter(|old| !is_evasion(tally, *old, id)));
+        answered.extend(versions(tally, id));
     }
     rejected.retain(|it| !answered.contains(&it.id));
     rejected.sort_by_cached_key(|it| Reverse((tally.dag().ancestor_count(it.place.entry), it.id)));
     let mut superseded = BTreeSet::new();
     let mut all = Vec::new();
     for proposal in rejected {
-        let is_last = !superseded.contains(&proposal.id);
-        if is_last {
-            for id in versions(tally, proposal.id) {
-                // Otherwise any member could hide a rejection behind a proposal of its own.
-                if tally
-                    .proposal(id)
-                    .is_some_and(|it| it.author == proposal.author)
-                {
-                    superseded.insert(id);
-                }
+        if superseded.contains(&proposal.id) {
+            continue;
+        }
+        for id in versions(tally, proposal.id) {
+            // Otherwise any member could hide a rejection behind a proposal of its own.
+            if tally
+                .proposal(id)
+                .is_some_and(|it| it.author == proposal.author)
+            {
+                superseded.insert(id);
             }
         }
-        all.push(RejectedVersion { proposal, is_last });
+        all.push(proposal);
     }
     all.reverse();
     all
@@ -69,17 +62,8 @@ pub(crate) fn proposed_commit(tally: &Tally, id: EntryId) -> Option<Oid> {
     tally.ref_change(tally.first_version(id))?.to
 }
 
-/// Returns whether a `new` version has the same commit, but no verdict of a member that rejected it.
-fn is_evasion(tally: &Tally, old: EntryId, new: EntryId) -> bool {
-    old != new
-        && !tally.is_for_forge(new)
-        && proposed_commit(tally, old) == proposed_commit(tally, new)
-        && rejections_of_version(tally, old)
-            .iter()
-            .any(|it| standing_verdict(tally, new, &it.entry.member).is_none())
-}
-
-fn is_accepted(tally: &Tally, proposal: &Proposal) -> bool {
+/// Returns whether any version of a change is decided.
+pub(super) fn is_accepted(tally: &Tally, proposal: &Proposal) -> bool {
     if proposal.is_for_forge() {
         return forge_state(tally, proposal).is_decided();
     }

@@ -37,7 +37,10 @@ pub(crate) fn charter_periods(tally: &Tally) -> Vec<CharterPeriod> {
 
         let change = tally.charter_change(id);
         let mut changes = before.map_or(Vec::new(), |before| charter_changes(before, charter));
-        for weakening in weakenings(tally, id).iter().filter(|it| !it.is_dropped) {
+        for weakening in weakenings(tally, id)
+            .iter()
+            .filter(|it| !it.is_dropped && !it.is_new_key)
+        {
             let kind = match weakening.kind {
                 ConditionKind::Check => "check",
                 _ => "requirement",

@@ -11,10 +11,10 @@ pub(crate) mod table;
 use std::collections::{BTreeSet, HashMap};
 
 use super::books::values_after;
+use super::derivation::{Material, examine};
 use super::earlier::Predecessor;
 use super::examination::Examination;
-use super::examine::{Material, examine};
-use super::finding::{AuditFinding, FindingKind};
+use super::findings::model::{AuditFinding, FindingKind};
 use super::merges::report::ForgeReport;
 use super::selection::Selection;
 use super::values::audited_values;
@@ -225,6 +225,7 @@ fn report_on(
         branches: walked.forge_branches,
         fetched: &fetched,
         is_at_commit: false,
+        is_earlier: earlier.is_some(),
         lists_commits: scope.commits,
     };
     let mut examination = examine(selection, material)?;

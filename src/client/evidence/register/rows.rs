@@ -9,7 +9,7 @@ use crate::audit::{DecisionAudit, ObjectCheck, Verification, commits_let_in};
 use crate::charter::{Charter, MemberName};
 use crate::client::evidence::certificate::certificate_text;
 use crate::client::evidence::facts::proposal_facts;
-use crate::client::evidence::fault::convicted;
+use crate::client::evidence::fault_view::convicted;
 use crate::client::evidence::period::Moments;
 use crate::client::evidence::records::landings::landings;
 use crate::client::evidence::records::record::ChangeState;

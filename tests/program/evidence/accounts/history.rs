@@ -8,9 +8,18 @@ use git_quorum::ledger::{RefProposal, Verdict};
 use testutils::lab::review;
 use testutils::rng::Rng;
 
+use super::classes::{Fails, Protection, Step, Witnesses};
 use super::ledger::{Ledger, MAIN, Refs};
 
 const OTHER_REFS: [&str; 3] = ["refs/heads/release/1", "refs/tags/v1", "refs/tags/v2"];
+
+const ALL_REFS: [&str; 5] = [
+    MAIN,
+    "refs/tags/v0",
+    OTHER_REFS[0],
+    OTHER_REFS[1],
+    OTHER_REFS[2],
+];
 
 pub type Statuses = BTreeSet<&'static str>;
 
@@ -37,12 +46,21 @@ pub struct Decided {
     pub has_landed: bool,
 }
 
+pub struct Rejected {
+    pub commit: Oid,
+    /// Whether the member that rejected it takes part in later approvals.
+    pub is_answered: bool,
+    /// Whether an approved change was built on it.
+    pub is_carried: bool,
+}
+
 pub struct History {
     pub ledger: Ledger,
     pub refs: Refs,
     pub logs: BTreeMap<&'static str, RefLog>,
     pub decided: Vec<Decided>,
-    pub rejected: Vec<Oid>,
+    pub rejected: Vec<Rejected>,
+    protections: BTreeMap<&'static str, Protection>,
     /// Where `main` stood when its protection ended. `None` while it is protected.
     pub end: Option<Option<Oid>>,
     /// The refs that enough members saw at an undecided value.
@@ -54,6 +72,8 @@ pub struct History {
     /// Whether the last decision has yet to land.
     is_waiting: bool,
     rng: Rng,
+    /// For what a seed adds to the acts of its first generator.
+    extras: Rng,
 }
 
 type Act = (&'static str, fn(&mut History));
@@ -81,6 +101,13 @@ const OF_OPERATOR: [Act; 7] = [
     ("reset", History::reset),
     ("delete", History::delete),
 ];
+/// What members do between the other acts.
+const EXTRAS: [Act; 4] = [
+    ("voters", History::change_voters),
+    ("fix", History::fix_rejected),
+    ("acknowledge", History::acknowledge),
+    ("acknowledge", History::acknowledge),
+];
 const WITHOUT_PROTECTION: [Act; 2] = [("free push", History::push), ("protect", History::protect)];
 
 impl History {
@@ -92,6 +119,8 @@ impl History {
             logs: BTreeMap::new(),
             decided: Vec::new(),
             rejected: Vec::new(),
+            protections: BTreeMap::new(),
+            extras: Rng::new(!seed),
             end: None,
             sighted: BTreeSet::new(),
             acts: Vec::new(),
@@ -105,10 +134,7 @@ impl History {
             old = Some(history.ledger.commit(old, true));
             history.set(name, old, "before-ledger");
         }
-        history.sign_start(
-            history.ledger.lab.ledger,
-            &[&[MAIN, "refs/tags/v0"][..], &OTHER_REFS].concat(),
-        );
+        history.sign_start(history.ledger.lab.ledger, &ALL_REFS);
         for _ in 0..3 + history.rng.below(7) {
             let acts: &[Act] = match history.end {
                 Some(_) => &WITHOUT_PROTECTION,
@@ -119,8 +145,34 @@ impl History {
             history.acts.push(name);
             history.ledger.tick();
             act(&mut history);
+            if history.end.is_none() && history.extras.chance(35) {
+                let extra = history.extras.pick(&EXTRAS);
+                history.add(extra);
+            }
+        }
+        if history.end.is_none() && seed % 16 == 1 {
+            history.add(("many changes", History::many_changes));
         }
         history
+    }
+
+    /// Acts without drawing from the first generator, so that the hard seeds keep their stories.
+    fn add(&mut self, (name, act): Act) {
+        self.acts.push(name);
+        self.ledger.tick();
+        std::mem::swap(&mut self.rng, &mut self.extras);
+        act(self);
+        std::mem::swap(&mut self.rng, &mut self.extras);
+    }
+
+    /// Returns whether a verification must fail.
+    pub fn fails(&self) -> Fails {
+        let protected = self
+            .protections
+            .iter()
+            .filter(|(name, _)| **name != MAIN || self.end.is_none());
+        let results = protected.map(|(name, it)| it.fails(&self.ledger, self.value(name)));
+        results.max().unwrap()
     }
 
     pub fn value(&self, name: &str) -> Option<Oid> {
@@ -143,12 +195,35 @@ impl History {
     }
 
     fn sign_start(&mut self, charter: EntryId, names: &[&'static str]) {
+        let is_confirmed = self.has_starts && self.extras.chance(70);
+        let is_genesis = charter == self.ledger.lab.ledger;
+        let begun = if is_genesis { &ALL_REFS } else { names };
+        for name in begun {
+            let before = self.protections.remove(name).filter(|_| is_genesis);
+            let protection = Protection {
+                root: charter,
+                start: self.value(name),
+                witnesses: if is_confirmed {
+                    Witnesses::Enough
+                } else {
+                    Witnesses::TooFew
+                },
+                earlier: before.map_or(Vec::new(), |it| it.decided),
+                decided: Vec::new(),
+                acknowledged: BTreeSet::new(),
+                is_disturbed: false,
+            };
+            self.protections.insert(name, protection);
+        }
         if !self.has_starts {
             return;
         }
         let mut refs = self.refs.clone();
         refs.retain(|name, _| names.contains(&name.as_str()));
         self.ledger.sign_start(0, charter, &refs);
+        if is_confirmed {
+            self.ledger.sign_start(1, charter, &refs);
+        }
         for name in names {
             self.explain_history(name, self.value(name));
         }
@@ -169,6 +244,11 @@ impl History {
         let parts = proposal.carries.clone();
         let id = self.ledger.propose(proposal);
         self.ledger.decide(id);
+        let step = Step {
+            from,
+            to: to.unwrap(),
+        };
+        self.protections.get_mut(name).unwrap().decided.push(step);
         self.explain_history(name, from);
         let log = self.logs.entry(name).or_default();
         log.explained.insert(to);
@@ -266,20 +346,69 @@ impl History {
         self.land();
     }
 
+    /// The last voter rejects a commit, and is not asked about the change on top of it.
     fn build_on_rejected(&mut self) {
+        self.reject(false);
+    }
+
+    /// A voter rejects a commit, and approves the fix on top of it.
+    fn fix_rejected(&mut self) {
+        self.reject(true);
+    }
+
+    fn reject(&mut self, is_answered: bool) {
         self.land();
         if self.value(MAIN).is_none() {
             return;
         }
         let (id, commit) = self.propose_work();
+        let voters = &self.ledger.voters;
+        let member = voters[if is_answered { 1 } else { voters.len() - 1 }];
         self.ledger
             .lab
-            .say(self.ledger.voters[1], vec![review(id, Verdict::Reject)]);
-        self.rejected.push(commit);
-        if self.rng.chance(60) {
+            .say(member, vec![review(id, Verdict::Reject)]);
+        let is_carried = self.rng.chance(60);
+        self.rejected.push(Rejected {
+            commit,
+            is_answered,
+            is_carried,
+        });
+        if is_carried {
             let to = self.work_on(Some(commit));
             self.decide_commit(MAIN, to);
             self.land();
+        }
+    }
+
+    fn many_changes(&mut self) {
+        for _ in 0..33 {
+            self.change();
+        }
+    }
+
+    fn change_voters(&mut self) {
+        self.ledger.change_voters();
+    }
+
+    /// A quorum accepts each ref that has left its start. Sometimes one voter too few signs.
+    fn acknowledge(&mut self) {
+        let is_enough = self.rng.chance(75);
+        let signers = self.ledger.quorum() - usize::from(!is_enough);
+        for (name, protection) in &mut self.protections {
+            let found = protection.found(self.refs.get(*name).copied());
+            if found == protection.start {
+                continue;
+            }
+            for voter in 0..signers {
+                self.ledger
+                    .sign_acceptance(voter, protection.root, name, found);
+            }
+            // Signatures from before a change of the voters count towards the next quorum.
+            if is_enough {
+                protection.acknowledged.insert(found);
+            } else if signers > 2 {
+                protection.is_disturbed = true;
+            }
         }
     }
 
@@ -333,6 +462,11 @@ impl History {
         self.ledger.sign_sighting(3, MAIN, Some(invented));
         self.ledger
             .sign_start(3, self.ledger.lab.tally.charter_in_force(), &self.refs);
+        for protection in self.protections.values_mut() {
+            if self.has_starts && protection.witnesses == Witnesses::TooFew {
+                protection.witnesses = Witnesses::WithLiar;
+            }
+        }
     }
 }
 
@@ -344,6 +478,8 @@ impl History {
             return self.set(name, value, "unprotected");
         }
         self.set(name, value, "bypass");
+        let protection = self.protections.get_mut(name).unwrap();
+        protection.is_disturbed |= !protection.decided.is_empty();
         let log = self.logs.entry(name).or_default();
         log.is_tampered_with = true;
         // No evidence tells which of its arrivals the operator has kept.
@@ -398,7 +534,8 @@ impl History {
 
     /// Moves `main` to any commit that it has had, or that was decided or rejected for it.
     fn reset(&mut self) {
-        let known = Vec::from_iter(self.logs[MAIN].ever.keys().chain(&self.rejected).copied());
+        let rejected = self.rejected.iter().map(|it| &it.commit);
+        let known = Vec::from_iter(self.logs[MAIN].ever.keys().chain(rejected).copied());
         let commit = self.rng.pick(&known);
         self.force(MAIN, Some(commit));
     }

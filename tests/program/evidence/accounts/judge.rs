@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use testutils::forge_lab::files::{create_repository, write_ledger, write_ref};
 use testutils::world::World;
 
+use super::classes::Fails;
 use super::history::{History, Statuses};
 use super::ledger::MAIN;
 
@@ -21,12 +22,20 @@ pub struct Trial<'a> {
     server: PathBuf,
     /// The kinds of false statement that were found.
     pub faults: BTreeSet<String>,
+    /// The refs that fail because of their first moves.
+    pub first_moves: BTreeSet<String>,
     /// How many commits have only one true status, and how many there are.
     pub determined: [usize; 2],
 }
 
 fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn is_found_rejected(audit: &Value, commit: Oid) -> bool {
+    list(&audit["findings"])
+        .iter()
+        .any(|it| it["kind"] == "rejected-commit" && it["commits"] == json!([commit]))
 }
 
 impl<'a> Trial<'a> {
@@ -46,6 +55,7 @@ impl<'a> Trial<'a> {
             world,
             server,
             faults: BTreeSet::new(),
+            first_moves: BTreeSet::new(),
             determined: [0, 0],
         }
     }
@@ -91,9 +101,10 @@ impl<'a> Trial<'a> {
         }
         self.check_commits(&accounts);
         self.check_changes(&audit);
+        self.check_rejections(&audit);
         self.check_verdict(&audit);
         self.check_format(&audit, ["text", "md", "html", "csv"][turn % 4]);
-        self.check_why(&accounts, turn);
+        self.check_why(&audit, turn);
         accounts
     }
 
@@ -181,24 +192,66 @@ impl<'a> Trial<'a> {
                 }
             }
         }
-        for commit in &self.history.rejected {
+    }
+
+    fn check_rejections(&mut self, audit: &Value) {
+        if self.lacks_end() {
+            return;
+        }
+        for rejected in &self.history.rejected {
+            let commit = rejected.commit;
             let is_outside = list(&audit["rejected"])
                 .iter()
                 .any(|it| it["commit"] == json!(commit));
-            let is_found = list(&audit["findings"])
-                .iter()
-                .any(|it| it["kind"] == "rejected-commit" && it["commits"] == json!([commit]));
-            let is_on_main = self.commits(MAIN).contains(commit);
+            let is_found = is_found_rejected(audit, commit);
+            if !self.commits(MAIN).contains(&commit) {
+                self.require(
+                    rejected.is_carried || (is_outside && !is_found),
+                    "a rejected commit is said to have come in",
+                );
+                continue;
+            }
+            self.require(!is_outside, "a commit of main is said not to have landed");
+            let is_fixed = rejected.is_carried && rejected.is_answered;
+            let is_certain = !is_fixed || !self.history.logs[MAIN].is_tampered_with;
             self.require(
-                self.lacks_end() || (is_found == is_on_main && is_outside != is_on_main),
-                "a rejected commit is on the wrong side",
+                !is_certain || is_found != is_fixed,
+                "a rejection is judged wrongly",
             );
         }
+    }
+
+    fn check_class(&mut self, audit: &Value, passes: bool) {
+        let is_failed = audit["verdict"] == "failed";
+        self.require(
+            passes != is_failed,
+            "the exit status and the verdict disagree",
+        );
+        match self.history.fails() {
+            Fails::Yes => self.require(is_failed, "a proven bypass passes"),
+            Fails::No => self.require(passes, "it fails without a proven bypass that is open"),
+            Fails::Either => {}
+        }
+        for finding in list(&audit["findings"]) {
+            if finding["kind"] == "bypass" && finding["fails"] == true {
+                self.first_moves
+                    .insert(finding["ref"].as_str().unwrap().to_owned());
+            }
+        }
+        let needs_attention = list(&audit["findings"])
+            .iter()
+            .any(|it| it["severity"] != "note");
+        let passes_strictly = self.run(&["verify", "--strict"]).0;
+        self.require(
+            passes_strictly != needs_attention,
+            "--strict and the findings disagree",
+        );
     }
 
     fn check_verdict(&mut self, audit: &Value) {
         let history = self.history;
         let (passes, text) = self.run(&["verify"]);
+        self.check_class(audit, passes);
         let is_plain = text.starts_with("Verified:");
         self.require(
             is_plain == (audit["verdict"] == "verified"),
@@ -250,24 +303,44 @@ impl<'a> Trial<'a> {
         }
     }
 
-    fn check_why(&mut self, accounts: &Accounts, turn: usize) {
-        let commits = Vec::from_iter(self.commits(MAIN));
-        if commits.is_empty() || self.history.end.is_some() {
+    /// Asks about one commit of `main`, or in the long form about each one.
+    fn check_why(&mut self, audit: &Value, turn: usize) {
+        let mut rows = Vec::from_iter(
+            list(&audit["commits"])
+                .iter()
+                .filter(|it| it["ref"] == MAIN),
+        );
+        if rows.is_empty() || self.history.end.is_some() {
             return;
         }
-        let commit = commits[turn % commits.len()];
+        if std::env::var_os("TRUTH_HISTORIES").is_none() {
+            rows = vec![rows[turn % rows.len()]];
+        }
+        for row in rows {
+            self.compare_with_why(audit, row);
+        }
+    }
+
+    fn compare_with_why(&mut self, audit: &Value, row: &Value) {
+        let id = row["commit"].as_str().unwrap();
+        let commit = id.parse().unwrap();
         let truth = self.truth(MAIN, commit);
-        let (is_approved, printed) =
-            self.run(&["why", &commit.to_string(), "--ref", MAIN, "--json"]);
+        let (is_approved, printed) = self.run(&["why", id, "--ref", MAIN, "--json"]);
         self.require(
             truth.iter().any(|it| (*it == "approved") == is_approved),
             &format!("why is wrong about {truth:?}"),
         );
-        if let Some(status) = accounts.get(MAIN).and_then(|it| it.get(&commit)) {
-            self.require(
-                printed.contains(&format!("\"status\":\"{status}\"")),
-                "why and audit disagree",
-            );
-        }
+        self.require(
+            printed.contains(&format!("\"status\":{}", row["status"])),
+            "why and audit disagree about a status",
+        );
+        self.require(
+            printed.contains("accepted by ") != row["accepted"].is_null(),
+            "why and audit disagree about an acceptance",
+        );
+        self.require(
+            !is_found_rejected(audit, commit) || printed.contains("rejected by "),
+            "why lacks a rejection that the audit has",
+        );
     }
 }

@@ -23,24 +23,30 @@ pub struct Ledger {
     pub lab: Lab,
     pub earlier: Option<Lab>,
     pub objects: GitObjects,
-    /// The first three decide everything. The last one may lie.
-    pub voters: [&'static str; 4],
+    /// The first ones decide everything, as many as a quorum. The fourth one may lie.
+    pub voters: Vec<&'static str>,
+    /// Who has never been a member.
+    outsiders: Vec<&'static str>,
     time: u64,
 }
 
-fn charter(voters: &[&str], protects_main: bool) -> Charter {
+fn protecting(charter: &Charter, protects_main: bool) -> Charter {
     let patterns = &[MAIN, "refs/heads/release/*", "refs/tags/v*"][usize::from(!protects_main)..];
-    let plain = lab::in_version_3(&lab::charter(voters));
-    edited(&plain, "/protect", json!(patterns))
+    edited(charter, "/protect", json!(patterns))
+}
+
+fn first_charter(voters: &[&str]) -> Charter {
+    protecting(&lab::in_version_3(&lab::charter(voters)), true)
 }
 
 impl Ledger {
     pub fn new() -> Self {
         Self {
-            lab: Lab::found("alice", charter(&FIRST_VOTERS, true)),
+            lab: Lab::found("alice", first_charter(&FIRST_VOTERS)),
             earlier: None,
             objects: GitObjects::new(ObjectFormat::Sha1),
-            voters: FIRST_VOTERS,
+            voters: FIRST_VOTERS.to_vec(),
+            outsiders: vec!["zoe", "yan", "xia", "wim"],
             time: CREATED,
         }
     }
@@ -150,10 +156,51 @@ impl Ledger {
             .say(self.voters[0], vec![Statement::Propose(proposal)])
     }
 
+    fn charter(&self) -> Charter {
+        let tally = &self.lab.tally;
+        let node = tally.dag().charter(tally.charter_in_force()).unwrap();
+        node.charter.clone()
+    }
+
+    pub fn quorum(&self) -> usize {
+        self.charter().threshold().q
+    }
+
     pub fn propose_protection(&mut self, protects_main: bool) -> EntryId {
+        self.propose_charter(protecting(&self.charter(), protects_main))
+    }
+
+    /// Adds a fifth or a sixth voter, or else lets the last one go. The quorum follows.
+    pub fn change_voters(&mut self) {
+        let mut voters = self.voters.clone();
+        let mut next = json!(self.charter());
+        if voters.len() < 6
+            && let Some(name) = self.outsiders.pop()
+        {
+            voters.push(name);
+        } else if voters.len() > 4 {
+            let gone = lab::voter(voters.pop().unwrap());
+            let removal = json!({"key": gone.key, "last": null, "name": gone.name});
+            next["removed"].as_array_mut().unwrap().push(removal);
+            next["removed"]
+                .as_array_mut()
+                .unwrap()
+                .sort_by_key(|it| it["name"].to_string());
+        } else {
+            return;
+        }
+        let usual = json!(lab::charter(&voters));
+        next["members"] = usual["members"].clone();
+        next["rules"]["quorum"] = usual["rules"]["quorum"].clone();
+        let id = self.propose_charter(serde_json::from_value(next).unwrap());
+        self.decide(id);
+        self.voters = voters;
+    }
+
+    fn propose_charter(&mut self, charter: Charter) -> EntryId {
         let proposal = CharterProposal {
             base: self.lab.tally.charter_in_force(),
-            charter: ProposedCharter::Known(Box::new(charter(&self.voters, protects_main))),
+            charter: ProposedCharter::Known(Box::new(charter)),
             text: String::new(),
             title: "Tidy up".to_owned(),
         };
@@ -164,7 +211,7 @@ impl Ledger {
     /// Approves a proposal or its parts, and decides it, in as few entries as possible.
     pub fn decide(&mut self, id: EntryId) {
         let charter = self.lab.tally.charter_in_force();
-        let voters = &self.voters[..3];
+        let voters = &self.voters[..self.quorum()];
         let mut steps = Vec::new();
         for voter in voters {
             steps.extend(
@@ -206,6 +253,14 @@ impl Ledger {
         );
     }
 
+    pub fn sign_acceptance(&mut self, voter: usize, root: EntryId, name: &str, to: Option<Oid>) {
+        self.comment(
+            voter,
+            "accepts an undecided move",
+            json!({"after": root, "from": null, "reason": "Read it.", "ref": name, "to": to}),
+        );
+    }
+
     fn comment(&mut self, voter: usize, label: &str, json: Value) {
         let comment = Comment {
             proposal: self.lab.tally.charter_in_force(),
@@ -217,14 +272,14 @@ impl Ledger {
 
     /// Goes on in a new ledger with new voters.
     pub fn succeed(&mut self) {
-        self.voters = ["erin", "frank", "grace", "hal"];
+        self.voters = vec!["erin", "frank", "grace", "hal"];
         let succession = Succession {
             decided: self.lab.tally.last_decisions(),
             ledger: self.lab.ledger,
             text: "The keys are lost.".to_owned(),
         };
         let genesis = GenesisPayload {
-            charter: charter(&self.voters, true),
+            charter: first_charter(&self.voters),
             member: lab::name(self.voters[0]),
             nonce: NONCE,
             succeeds: Some(succession),

@@ -86,7 +86,7 @@ fn a_checkpoint_names_no_decision_for_a_forge_branch() {
 
 #[test]
 #[cfg_attr(not(has_openssl), ignore = "the script needs OpenSSL 3 and Python 3")]
-fn an_export_has_all_that_a_walk_needs_and_its_script_claims_nothing_about_the_branch() {
+fn an_export_has_all_that_a_walk_needs_and_its_script_only_repeats_the_report_on_the_branch() {
     let mut scene = Scene::new();
     scene.merge("inherited");
     scene.publish();
@@ -101,7 +101,10 @@ fn an_export_has_all_that_a_walk_needs_and_its_script_claims_nothing_about_the_b
     let output = present(script.args(["verify.sh", &ledger]).output().ok(), "sh");
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(text.contains("NOT CHECKED, because a forge"), "{text}");
-    assert!(text.ends_with("above about refs/heads/main.\n"), "{text}");
+    assert!(
+        text.contains("\nFAILED: according to the report, OPEN GAP"),
+        "{text}"
+    );
 
     let imported = auditor.at(scene.world.server("imported.git"));
     imported.git(&["fetch", "-q", "../evidence/ledger.bundle", "refs/*:refs/*"]);

@@ -2,7 +2,7 @@
 
 use super::report::{Question, Report};
 use crate::client::evidence::examination::violation_kind;
-use crate::client::evidence::finding::{AuditFinding, FindingKind};
+use crate::client::evidence::findings::model::{AuditFinding, FindingKind};
 use crate::client::evidence::findings::{ledger, refs};
 use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::words::content_lines;

@@ -11,7 +11,7 @@ use crate::analysis::reviewers::Reviewer;
 use crate::audit::RefAudit;
 use crate::charter::{MemberName, RefName};
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::fault::FaultView;
+use crate::client::evidence::fault_view::FaultView;
 pub use crate::client::evidence::register::model::{
     CharterMember, CharterPeriod, Delays, Exception, LaneEnd, Question, Sample, SubjectCount,
     Undecided,

@@ -282,6 +282,7 @@ fn branch_of(world: &World) -> BranchFacts {
         position: 0,
         result: CommitResult::Backed,
         intermediate: Vec::new(),
+        strays: Vec::new(),
         on_checked_tree: false,
         proposal: receipt.proposal,
         follow_up: None,

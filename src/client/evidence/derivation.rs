@@ -1,11 +1,17 @@
-//! Builds the examination: the records of changes, the accounts, and then the findings.
+//! Builds the examination: the records of changes, the accounts with their incidents, and then the
+//! findings.
+
+use std::collections::BTreeMap;
 
 use super::accounts::{AccountView, Rows, forge_moves};
 use super::books::open_books;
 use super::earlier::{Predecessor, earlier_ledgers};
 use super::examination::{Conclusions, Examination, Extent};
-use super::findings::{changes, ledger, refs::RefFinder};
+use super::findings::model::AuditFinding;
+use super::findings::refs::{Narrator, of_starts, way_out};
+use super::findings::{changes, charters, ledger, names};
 use super::freshness::Freshness;
+use super::incidents::{Incident, Incidents, Key, Outcome};
 use super::merges::branch::BranchView;
 use super::records::reader::read_records;
 use super::records::record::ChangeState;
@@ -13,7 +19,7 @@ use super::selection::Selection;
 use super::unexplained::unexplained_moves;
 use super::violation::{ViolationKind, ViolationView, view_violation};
 use crate::audit::account::starts::Values;
-use crate::audit::account::{Account, Accountant, Books, CommitStatus, Way};
+use crate::audit::account::{Account, Accountant, Books, CommitStatus, FirstMove, Way};
 use crate::audit::{Backing, Location, ObjectCheck, Verification};
 use crate::client::Result;
 use crate::client::session::published::Refresh;
@@ -30,6 +36,8 @@ pub(super) struct Material<'a> {
     pub fetched: &'a Refresh,
     /// Whether the caller has named a commit, which need not be on the ref.
     pub is_at_commit: bool,
+    /// Whether a successor continues this ledger, so that its keys may be stolen.
+    pub is_earlier: bool,
     pub lists_commits: bool,
 }
 
@@ -72,8 +80,26 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
             || name.as_str().starts_with("refs/heads/")
             || (material.lists_commits && selection.has_ref(name))
     });
-    accounts.retain(|it| selection.has_ref(&it.name));
     doubt_false_decisions(tally, verification, &mut accounts);
+
+    let moves = unexplained_moves(session)?;
+    let mut incidents = Incidents::new(&books);
+    moves.iter().for_each(|it| incidents.add_move(it));
+    for account in &accounts {
+        incidents.add_commits(account);
+        // Until its first decision, only the present value shows where a ref has gone.
+        let is_present = is_synced && !accountant.unsynced.contains(&account.name);
+        if let Some(first) = FirstMove::of(&books, &account.name)
+            && (first.next.is_some() || is_present)
+        {
+            incidents.add_first_move(&first);
+        }
+    }
+    incidents.pass_on();
+    if material.is_earlier {
+        incidents.withdraw_proofs();
+    }
+    accounts.retain(|it| selection.has_ref(&it.name));
 
     let mut found = Examination {
         ledger: session.ledger(),
@@ -93,7 +119,8 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
             .collect(),
         branches: material.branches,
         changes: records,
-        moves: unexplained_moves(session)?,
+        moves,
+        way_out: None,
         faults: verification.faults.clone(),
         earlier: earlier_ledgers(session, &predecessors)?,
         conclusions: Conclusions::default(),
@@ -110,36 +137,36 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
         .violations
         .extend(found.branches.iter().flat_map(BranchView::violations));
     if material.lists_commits {
-        found.conclusions.commits =
-            Some(Rows::new(selection, &books, &found.changes.records).of(&accounts));
+        let acceptance = |name: &_, cause: &_| incidents.acceptance(name, cause);
+        let rows = Rows::new(selection, &books, &found.changes.records, &acceptance).of(&accounts);
+        found.conclusions.commits = Some(rows);
     }
     let of_rejected =
-        changes::take_rejected_commits(&mut found.changes, &accounts, &books, selection);
+        changes::take_rejected_commits(&mut found.changes, &accounts, &books, selection)?;
     narrow(&mut found, selection);
 
-    let mut finder = RefFinder {
-        selection,
-        books: &books,
-        found: &found,
-        findings: ledger::of_violations(&found),
-    };
-    finder.add_moves();
-    for account in &accounts {
-        finder.add_commits(account);
-    }
-    if !material.is_at_commit && is_synced {
-        finder.add_starts(&accounts);
-    }
+    let tips = attach_violations(&mut incidents, &accounts, &found.violations);
+    incidents.add_forge_copies(session)?;
     for ledger in predecessors.iter().map(|it| &it.session).chain([session]) {
-        finder.add_sightings(ledger)?;
+        incidents.add_forge_pushes(ledger);
+        for sighted in ledger.sighted()? {
+            if selection.has_sighting(&sighted) {
+                incidents.add_sighting(sighted);
+            }
+        }
     }
-    finder.add_forge()?;
-    finder.add_unknown_refs(&accounts);
-    let mut findings = finder.findings;
+
+    let mut findings = report_incidents(&mut found, &books, selection, incidents, &tips);
+    if !material.is_at_commit && is_synced {
+        findings.extend(of_starts(&books, &accounts, selection));
+    }
+    if !material.is_earlier {
+        findings.extend(names::of_names(&accounts, selection)?);
+    }
     findings.extend(ledger::of_faults(&found, selection));
     findings.extend(ledger::of_handovers(&found, selection));
     findings.extend(ledger::of_acknowledgements(&found, selection));
-    findings.extend(ledger::of_charters(&books, selection));
+    findings.extend(charters::of_charters(&books, selection));
     findings.extend(ledger::of_copy(session, material.fetched)?);
     findings.extend(of_rejected);
     findings.extend(changes::of_records(&found, verification, selection));
@@ -150,6 +177,79 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
         .collect();
     found.conclude(findings);
     Ok(found)
+}
+
+/// Returns for each violation the incident that has led to its value. `None` if it is not about the
+/// value of an account in direct mode.
+fn attach_violations(
+    incidents: &mut Incidents<'_>,
+    accounts: &[Account],
+    violations: &[ViolationView],
+) -> Vec<Option<Key>> {
+    let by_name = BTreeMap::from_iter(accounts.iter().map(|it| (&it.name, it)));
+    let mut keys = Vec::new();
+    for violation in violations {
+        let account = violation.name.as_ref().and_then(|it| by_name.get(it));
+        keys.push(match account {
+            Some(account) if violation.is_about_move_to(account.value) => {
+                Some(incidents.add_tip(account))
+            }
+            _ => None,
+        });
+    }
+    keys
+}
+
+/// Returns a finding for each violation, and for each other incident of the selection. Adds the proven
+/// ones to the violations.
+fn report_incidents(
+    found: &mut Examination,
+    books: &Books<'_>,
+    selection: &Selection<'_>,
+    mut incidents: Incidents<'_>,
+    tips: &[Option<Key>],
+) -> Vec<AuditFinding> {
+    let narrator = Narrator { books, found };
+    let mut findings = Vec::new();
+    for (violation, key) in narrator.found.violations.iter().zip(tips) {
+        let incident = key.as_ref().and_then(|it| incidents.all.remove(it));
+        findings.extend(narrator.of_violation(violation, incident.as_ref()));
+    }
+    let mut shown = Vec::from_iter(incidents.all);
+    shown.retain(|(key, incident)| is_selected(selection, key, incident));
+    shown.sort_by_cached_key(|(key, _)| {
+        let next = key
+            .next
+            .and_then(|it| selection.moments.of_decision_or_entry(it));
+        (key.next.is_none(), next)
+    });
+    let mut violations = Vec::new();
+    let mut advice = None;
+    for (key, incident) in &shown {
+        findings.push(narrator.of_incident(key, incident));
+        if let Outcome::Proven(way) = incident.outcome {
+            violations.push(narrator.violation_of(key, incident));
+            advice.get_or_insert_with(|| way_out(key, way));
+        }
+    }
+    found.violations.extend(violations);
+    found.way_out = advice;
+    findings
+}
+
+/// An incident is listed for the ref on which it happened, if that is selected. No period hides one
+/// that is proven and open.
+fn is_selected(selection: &Selection<'_>, key: &Key, incident: &Incident) -> bool {
+    let origin = key.inherited_from.as_ref();
+    if !selection.has_ref(&key.name) || origin.is_some_and(|it| selection.has_ref(it)) {
+        return false;
+    }
+    let oldest = incident.commits.last().copied();
+    matches!(incident.outcome, Outcome::Proven(_))
+        || selection.has_move(
+            oldest.or(incident.moved.as_ref().and_then(|it| it.found)),
+            key.next,
+        )
 }
 
 /// Chooses one value for each protected ref. A clone's own branch can hold work that nobody has

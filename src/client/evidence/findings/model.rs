@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::merges::cause::GapCause;
-use super::records::record::{ChangeRecord, ChangeState, Weight};
 use crate::charter::RefName;
+use crate::client::evidence::merges::cause::GapCause;
+use crate::client::evidence::records::record::{ChangeRecord, ChangeState, Weight};
 use crate::id::{EntryId, Oid};
 
 /// Something that a reader must know. Its texts are untrusted.
@@ -96,8 +96,14 @@ pub(crate) enum FindingKind {
     Exception,
     /// The commits of a decision are not here.
     NotCompared,
-    /// A charter is weaker than the one before it.
+    /// A charter protects less than the one before it.
     RulesWeakened,
+    /// Git takes another ref for a protected one.
+    Shadow,
+    /// New clones check out a branch that is not protected.
+    DefaultBranch,
+    /// A charter follows the team or its tools, and protects as much as the one before it.
+    RulesChanged,
     /// A ref lacks a later decision, which can still land.
     NotLanded,
     /// Too few members say so.
@@ -143,6 +149,9 @@ impl FindingKind {
             Self::Exception => (Severity::Exception, "Exception"),
             Self::NotCompared => (Severity::Exception, "Not compared"),
             Self::RulesWeakened => (Severity::Exception, "Rules weakened"),
+            Self::Shadow => (Severity::Exception, "Shadowed ref"),
+            Self::DefaultBranch => (Severity::Exception, "Default branch"),
+            Self::RulesChanged => (Severity::Note, "Rules changed"),
             Self::NotLanded => (Severity::Note, "Not landed"),
             Self::Claim => (Severity::Note, "Unconfirmed claim"),
             Self::Caveat => (Severity::Note, "Note"),
@@ -151,7 +160,7 @@ impl FindingKind {
 }
 
 impl AuditFinding {
-    pub(super) fn new(kind: FindingKind, text: String) -> Self {
+    pub(crate) fn new(kind: FindingKind, text: String) -> Self {
         let (severity, label) = kind.severity_and_label();
         Self {
             kind,
@@ -168,14 +177,14 @@ impl AuditFinding {
         }
     }
 
-    pub(super) fn on(kind: FindingKind, name: &RefName, text: String) -> Self {
+    pub(crate) fn on(kind: FindingKind, name: &RefName, text: String) -> Self {
         Self {
             name: Some(name.clone()),
             ..Self::new(kind, text)
         }
     }
 
-    pub(super) fn with_details(mut self, details: impl IntoIterator<Item = String>) -> Self {
+    pub(crate) fn with_details(mut self, details: impl IntoIterator<Item = String>) -> Self {
         self.details.extend(details);
         self
     }

@@ -1,0 +1,271 @@
+//! Members accept what happened to a ref in direct mode before its first decision
+//! (`ledger-spec/accounts.md`, section 7).
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::accounts::head_of;
+use super::books::open_books;
+use super::earlier::Predecessor;
+use super::unexplained::MoveContent;
+use crate::audit::account::notices::Seen;
+use crate::audit::account::{Books, FirstMove};
+use crate::charter::{MemberName, RefName, Version};
+use crate::client::session::Session;
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::session::writer::Writer;
+use crate::client::{Answer, Bounded, Code, Error, NextStep, Note, Result, SHOWN, WriteOptions};
+use crate::id::Oid;
+use crate::quote::shell_word;
+use crate::wording::with_commas;
+
+/// The word for a ref that does not exist.
+const ABSENT: &str = "absent";
+
+/// A request to accept a move.
+#[derive(Debug, Clone)]
+pub(crate) struct AcknowledgeMove {
+    /// The ref. `None` means the only one that has such a move.
+    pub name: Option<String>,
+    /// The value to which the caller saw it lead, or `absent`. `None` means any.
+    pub value: Option<String>,
+}
+
+/// A move without a decision, and who has accepted it.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct AcknowledgedMove {
+    /// The ref.
+    #[serde(rename = "ref")]
+    pub name: RefName,
+    /// Where it stood when its protection began. `None` if it was absent, or if that is not known.
+    pub from: Option<Oid>,
+    /// Where the move has left it. `None` if it was deleted.
+    pub to: Option<Oid>,
+    /// What the move brought.
+    pub content: MoveContent,
+    /// The members that have accepted it.
+    pub accepted_by: Vec<MemberName>,
+    /// How many voters must accept it.
+    pub quorum: usize,
+    /// The requirements whose holders have yet to accept it.
+    pub unmet: Vec<MemberName>,
+    /// Whether enough members have accepted it.
+    pub is_accepted: bool,
+}
+
+impl AcknowledgedMove {
+    fn of(session: &Session, first: &FirstMove<'_>) -> Result<Self> {
+        let (_, charter) = session.charter()?;
+        let signed = first.acknowledgement();
+        let objects = session.loaded.objects();
+        let content = match first.start {
+            Some(_) => MoveContent::of(objects, first.start_value(), first.found),
+            None => MoveContent {
+                commits: Bounded::first(first.commits(), SHOWN).map(|it| head_of(objects, it)),
+                ..MoveContent::default()
+            },
+        };
+        Ok(Self {
+            name: first.name.clone(),
+            from: first.start_value(),
+            to: first.found,
+            content,
+            quorum: charter.threshold().q,
+            unmet: first.unmet_requirements(charter, &signed.reasons),
+            is_accepted: signed.counts,
+            accepted_by: signed.reasons.into_keys().collect(),
+        })
+    }
+
+    /// Returns the command that signs exactly this move, whatever reaches the ref meanwhile.
+    fn command(&self) -> String {
+        format!(
+            "git quorum acknowledge {} --ref {} -m REASON",
+            self.to.map_or(ABSENT.to_owned(), |it| it.to_string()),
+            shell_word(self.name.as_str())
+        )
+    }
+}
+
+/// Returns whether `acknowledge` is about a ref in direct mode, and not about a forge's gaps.
+pub(crate) fn is_direct(session: &Session, asked: Option<&str>) -> Result<bool> {
+    let tally = &session.loaded.tally;
+    Ok(match asked {
+        Some(_) => tally.period(&choose_ref(session, asked)?).is_none(),
+        None => tally.periods().is_empty(),
+    })
+}
+
+/// Fetches, and shows the move. Needs no key. The result is negative if it is not accepted yet.
+pub(crate) fn preview(
+    mut session: Session,
+    options: &WriteOptions,
+    request: &AcknowledgeMove,
+) -> Result<Answer<AcknowledgedMove>> {
+    if let Some(remote) = session.exchange_remote(options)? {
+        session.fetch(&remote)?;
+    }
+    let view = with_move(&session, request, |it| AcknowledgedMove::of(&session, it))?;
+    if view.is_accepted {
+        return Ok(Answer::yes(view).notes(session.notes));
+    }
+    let next = format!(
+        "if you accept that, sign it with your reason: {}",
+        view.command()
+    );
+    let answer = Answer::no(Code::NotConfirmed, view).next(NextStep::Do(next));
+    Ok(answer.notes(session.notes))
+}
+
+/// Signs the notice, and pushes. The same request again adds nothing.
+pub(crate) fn acknowledge(
+    writer: &mut Writer,
+    request: &AcknowledgeMove,
+    reason: &str,
+) -> Result<Answer<AcknowledgedMove>> {
+    let session = writer.session();
+    if session.charter()?.1.version() == Version::ONE {
+        let message = "A ledger in format 1 has no comments, so nobody can sign this notice.";
+        let next = "upgrade the ledger first: git quorum charter upgrade".to_owned();
+        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::Do(next)));
+    }
+    let notice = with_move(session, request, |first| {
+        let is_signed = first
+            .acknowledgement()
+            .reasons
+            .contains_key(writer.member());
+        Ok((!is_signed).then(|| first.accepted_for(reason)))
+    })?;
+    if let Some(notice) = notice {
+        let charter = session.loaded.tally.charter_in_force();
+        // The notice can name a start that only this clone knows so far.
+        for seen in session.unsigned(writer.member())? {
+            if matches!(seen, Seen::Start(_)) {
+                writer.append_uncounted(seen.on(charter))?;
+            }
+        }
+        writer.append_uncounted(notice.on(charter))?;
+    }
+    writer.finish(&[])?;
+
+    let session = writer.session();
+    let view = with_move(session, request, |it| AcknowledgedMove::of(session, it))?;
+    let mut next = None;
+    if !view.is_accepted {
+        next = Some(NextStep::Do(format!(
+            "ask further members to run: {}",
+            view.command()
+        )));
+    }
+    Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+}
+
+/// Finds the move that a request is about.
+fn with_move<T>(
+    session: &Session,
+    request: &AcknowledgeMove,
+    read: impl FnOnce(&FirstMove<'_>) -> Result<T>,
+) -> Result<T> {
+    let predecessors = Predecessor::all(session)?;
+    let books = open_books(session, &predecessors, session.protected_values()?)?;
+    let names = match request.name.as_deref() {
+        None => books.names(),
+        asked => vec![choose_ref(session, asked)?],
+    };
+    let mut moves = Vec::from_iter(names.iter().filter_map(|it| undecided_move(&books, it)));
+    if moves.iter().any(|it| !it.acknowledgement().counts) {
+        moves.retain(|it| !it.acknowledgement().counts);
+    }
+    let first = match moves.as_slice() {
+        [first] => first,
+        [] => {
+            let message = "No ref was moved before its first decision, so there is nothing to \
+                           acknowledge. A decision ratifies or undoes any later move.";
+            return Err(Error::new(Code::NotFound, message).next(NextStep::Verify));
+        }
+        several => {
+            let names = with_commas(several.iter().take(10).map(|it| it.name.short()));
+            let message = format!("Several refs were moved without a decision: {names}.");
+            let next = NextStep::Do("name one of them with --ref REF".to_owned());
+            return Err(Error::new(Code::WhichRef, message).next(next));
+        }
+    };
+    if let Some(typed) = &request.value
+        && !is_value(session, typed, first.found)?
+    {
+        let message = format!(
+            "The move of {} does not end at {typed:?}. Nothing was signed.",
+            first.name
+        );
+        let next = format!(
+            "look again: git quorum acknowledge --all --ref {}",
+            shell_word(first.name.as_str())
+        );
+        return Err(Error::new(Code::RefMoved, message).next(NextStep::Do(next)));
+    }
+    read(first)
+}
+
+/// Returns the first move of a ref, if it lacks a decision and `--ratify` does not apply.
+fn undecided_move<'a>(books: &'a Books<'a>, name: &RefName) -> Option<FirstMove<'a>> {
+    let first = FirstMove::of(books, name)?;
+    let is_undecided = match first.start {
+        _ if first.handover().is_some() => false,
+        Some(_) => first.has_moved(),
+        None => !first.commits().is_empty(),
+    };
+    is_undecided.then_some(first)
+}
+
+fn is_value(session: &Session, typed: &str, value: Option<Oid>) -> Result<bool> {
+    let Some(value) = value else {
+        return Ok(typed == ABSENT);
+    };
+    // The name of an annotated tag resolves to its commit.
+    Ok(typed == value.to_string() || session.repo.resolve(typed)? == Some(value))
+}
+
+impl Session {
+    /// Returns a note for each ref that this clone has seen leave its start, until a quorum has dealt
+    /// with that. Every daily command asks this, so it reads nothing more without such a sighting.
+    pub(crate) fn notes_on_first_moves(&self) -> Result<Vec<Note>> {
+        let dag = self.loaded.tally.dag();
+        let mut names = Vec::new();
+        for noted in self.noted()? {
+            if let Seen::Sighting(sighting) = noted.seen
+                && dag.charter(sighting.after).is_some()
+            {
+                names.push(sighting.name);
+            }
+        }
+        if names.is_empty() {
+            return Ok(Vec::new());
+        }
+        let values = self.ref_values(names.iter().map(RefName::as_str))?;
+        let known = names
+            .iter()
+            .filter_map(|it| Some((it.clone(), *values.get(it.as_str())?)));
+        let books = Books {
+            ledgers: vec![self.book(&known.clone().collect())?],
+            objects: self.loaded.objects(),
+            values: known.collect(),
+        };
+        let mut notes = Vec::new();
+        for first in names.iter().filter_map(|it| FirstMove::of(&books, it)) {
+            if first.handover().is_none()
+                && first.has_moved()
+                && !first.is_undone()
+                && !first.acknowledgement().counts
+            {
+                notes.push(Note::ToDo(format!(
+                    "{} was moved without a decision, before its first one. No approval accepts that, \
+                     so `git quorum verify` can fail until the members undo or accept it.\n\
+                     To see the commits: git quorum acknowledge --all --ref {}",
+                    first.name,
+                    shell_word(first.name.as_str())
+                )));
+            }
+        }
+        Ok(notes)
+    }
+}
