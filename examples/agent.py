@@ -19,9 +19,15 @@ from typing import Any
 SECRET = re.compile(r"^\+.*(password|secret)\s*=", re.IGNORECASE | re.MULTILINE)
 
 
-def find_problem(patch: str) -> str | None:
-    """Returns the reason to reject a patch, or None to approve it."""
-    return "It adds a password." if SECRET.search(patch) else None
+def find_problem(change: Any) -> str | None:
+    """Returns the reason to reject a change, or None to approve it."""
+    if SECRET.search(change["patch"]["text"]):
+        return "It adds a password."
+    # An approval says that its member was shown these, so do not pass over them.
+    for old in change["earlier"]["shown"]:
+        if old["applies"] and old["link"] == "same-change" and old["rejections"]:
+            return f"The same change was rejected as {old['change_id'][:12]}."
+    return None
 
 
 class Refused(Exception):
@@ -49,11 +55,11 @@ def quorum(*args: str) -> Any:
 
 
 def review(proposal: str, approves_all: bool) -> None:
-    """Reads a proposal's patch, and signs a verdict."""
-    diff = quorum("diff", proposal, "--full")
-    if not diff["stat"] or diff["is_cut"]:
+    """Reads a proposal, and signs a verdict. The view also has its messages and its discussion."""
+    change = quorum("show", proposal, "--full")
+    if not change.get("patch", {}).get("stat"):
         raise Refused(f"{proposal[:12]} has no patch that I can read, so a person must review it.")
-    problem = None if approves_all else find_problem(diff["text"])
+    problem = None if approves_all else find_problem(change)
     verdict = "reject" if problem else "approve"
     quorum(verdict, proposal, f"--message={problem or 'I found no problem.'}")
     print(verdict, proposal[:12], flush=True)

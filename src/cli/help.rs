@@ -22,7 +22,7 @@ const SUMMARY: &[(&str, &[&str])] = &[
     (
         "Push signed proposals, and review them",
         &[
-            "propose", "next", "diff", "approve", "reject", "status", "watch",
+            "propose", "next", "show", "approve", "reject", "status", "watch",
         ],
     ),
     ("Verify who approved what", &["verify", "why", "audit"]),
@@ -162,6 +162,10 @@ pub const SETTINGS: &[Row] = &[
     (
         "color.quorum, color.ui",
         "Colours, as Git reads them: auto, always, never.",
+    ),
+    (
+        "core.pager, pager.quorum, color.pager",
+        "The pager of `show` and `diff` on a terminal, as Git reads them. `git --no-pager quorum` uses none.",
     ),
 ];
 

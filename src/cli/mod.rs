@@ -16,6 +16,7 @@ mod hints;
 mod logging;
 mod notes;
 mod output;
+mod pager;
 mod panel_health;
 mod people;
 mod person;

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use super::clean::clean_json;
 use super::hints::{self, Hint};
+use super::pager::Pager;
 use super::progress;
 use super::style::{Role, Text};
 use crate::client::{Code, Error, Exit, Retry};
@@ -27,6 +28,7 @@ pub struct Reply {
     document: Option<Vec<u8>>,
     notes: Vec<String>,
     next: Option<Hint>,
+    pager: Option<Pager>,
 }
 
 impl Reply {
@@ -48,6 +50,7 @@ impl Reply {
             document: None,
             notes: Vec::new(),
             next: None,
+            pager: None,
         }
     }
 
@@ -58,6 +61,11 @@ impl Reply {
             document: Some(document.into()),
             ..self
         }
+    }
+
+    /// The same reply, whose text goes through a pager if there is one.
+    pub(super) fn with_pager(self, pager: Option<Pager>) -> Self {
+        Self { pager, ..self }
     }
 
     /// The same reply with the next step. Only its command is printed, so a note has its warning.
@@ -308,15 +316,32 @@ fn print_reply(reply: &Reply) -> std::io::Result<()> {
         print_notes(&reply.notes)?;
         return std::io::stdout().lock().write_all(document);
     }
+    if let Some(pager) = &reply.pager {
+        // The pager owns the terminal, so the notes go through it too.
+        let mut lines = vec![reply.text.clone().trimmed()];
+        lines.extend(reply.notes.iter().map(|note| note_line(note)));
+        lines.extend(reply.next.as_ref().map(next_line));
+        if pager.show(&Text::lines(lines))? {
+            return Ok(());
+        }
+    }
     let answered = print_text(&reply.text);
     // The notes go to standard error, so they matter even if nobody reads the answer to its end.
     print_notes(&reply.notes)?;
     answered?;
-    let Some(hint) = &reply.next else {
-        return Ok(());
-    };
+    match &reply.next {
+        Some(hint) => print_text(&next_line(hint)),
+        None => Ok(()),
+    }
+}
+
+fn next_line(hint: &Hint) -> Text {
     let next = quote::line(hint.command.as_ref().unwrap_or(&hint.text));
-    print_text(&Text::of(Role::Hint, "next:").with(Role::Plain, format!(" {next}")))
+    Text::of(Role::Hint, "next:").with(Role::Plain, format!(" {next}"))
+}
+
+fn note_line(note: &str) -> Text {
+    Text::of(Role::Hint, "note:").with(Role::Plain, format!(" {}", quote::continued(note)))
 }
 
 /// Prints text to standard output, unless it is empty.
@@ -330,7 +355,7 @@ fn print_text(text: &Text) -> std::io::Result<()> {
 
 fn print_notes(notes: &[String]) -> std::io::Result<()> {
     for note in notes {
-        print_labelled(Role::Hint, "note:", &quote::continued(note))?;
+        writeln!(anstream::stderr().lock(), "{}", note_line(note).coloured())?;
     }
     Ok(())
 }

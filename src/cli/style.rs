@@ -47,6 +47,10 @@ pub enum Role {
     Hint,
     /// Lines and frames.
     Faint,
+    /// A title, or the header of a file in a patch.
+    Heading,
+    /// The line that says where a hunk of a patch is.
+    Hunk,
 }
 
 /// Colours of `--help`.
@@ -77,6 +81,8 @@ impl Role {
             Role::Error => AnsiColor::Red.on_default().effects(Effects::BOLD),
             Role::Hint => AnsiColor::Cyan.on_default().effects(Effects::BOLD),
             Role::Faint => Style::new().effects(Effects::DIMMED),
+            Role::Heading => Style::new().effects(Effects::BOLD),
+            Role::Hunk => AnsiColor::Cyan.on_default(),
         }
     }
 }
@@ -213,8 +219,21 @@ pub fn apply_settings(repo: &Repo) -> Result<(), RepoError> {
         Some(own) => Some(own),
         None => repo.config("color.ui")?,
     };
-    choose(setting.as_deref().map_or(When::Auto, when_of_setting));
+    let when = setting.as_deref().map_or(When::Auto, when_of_setting);
+    // After `git --paginate`, the output is a pipe to a pager on a terminal.
+    let is_paged = std::env::var_os("GIT_PAGER_IN_USE").is_some_and(|it| it == "true");
+    if when == When::Auto && is_paged && pager_has_colours(repo)? {
+        choose(When::Always);
+    } else {
+        choose(when);
+    }
     Ok(())
+}
+
+/// Returns whether Git's settings let colours through a pager.
+pub fn pager_has_colours(repo: &Repo) -> Result<bool, RepoError> {
+    let setting = repo.config("color.pager")?;
+    Ok(setting.is_none_or(|it| when_of_setting(&it) != When::Never))
 }
 
 /// Whether the environment decides about colours, regardless of the terminal.

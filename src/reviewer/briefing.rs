@@ -1,24 +1,19 @@
 //! The sections of a prompt that say what is known already: findings, and the last version.
 //! Everything in them is quoted, so that nothing passes for a line of the patch.
 
-use std::collections::BTreeSet;
-
 use super::reading::Reading;
 use crate::client::Result;
 use crate::client::changes::diff::patch_of;
+use crate::client::changes::facts::removed_since;
 use crate::client::changes::finding_state::{Mark, TrackedFinding};
 use crate::client::excerpt::clipped;
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};
 use crate::quote;
-use crate::repo::objects::changed_lines::LineCounts;
-use crate::repo::objects::patch::{LineKind, Patch, Pathspecs, TextOptions};
+use crate::repo::objects::patch::{Pathspecs, TextOptions};
 
 /// How many bytes of untrusted text a section has.
 const SECTION_BYTES: usize = 16_000;
-
-/// How many bytes of a patch are searched for removed lines.
-const COMPARED_BYTES: usize = 1 << 20;
 
 pub(super) const EARLIER: &str = "Earlier findings
 Reviewers found this in rejected changes of the same files. Report each one that still holds.";
@@ -52,6 +47,11 @@ pub(super) fn section(intro: &str, text: &str) -> String {
     }
     let text = clipped(text.to_owned(), SECTION_BYTES);
     format!("\n# {intro}{}\n", quote::indented(&text))
+}
+
+/// Returns a section with each of these texts on a new line.
+pub(super) fn section_of_lines(intro: &str, lines: &[String]) -> String {
+    section(intro, &lines.join("\n"))
 }
 
 /// Returns a section with a line for each finding, and for each reason of a dismissal.
@@ -118,42 +118,6 @@ fn without_markers(patch: &str, base: Oid) -> String {
 
 /// Returns the lines that have landed since the version `old`, and that the version `new` removes.
 pub(super) fn undone(session: &Session, old: EntryId, new: EntryId) -> Result<String> {
-    let (before, now) = (session.view(old)?, session.view(new)?);
-    if before.from == now.from {
-        return Ok(String::new());
-    }
-    let landed = session
-        .repo
-        .patch(before.from, now.from, Pathspecs::default())?;
-    let own = session.repo.patch(now.from, now.to, Pathspecs::default())?;
-    let is_added: fn(LineKind) -> bool = |it| matches!(it, LineKind::Added { .. });
-    let is_removed: fn(LineKind) -> bool = |it| matches!(it, LineKind::Removed { .. });
-    let added = net_lines(&landed, is_added, is_removed)?;
-    let removed = net_lines(&own, is_removed, is_added)?;
-    Ok(section(REMOVED, &String::from_iter(&added & &removed)))
-}
-
-/// Returns the wanted lines of a patch, each after its path. A line that is only moved or indented
-/// has an opposite somewhere in the patch, and is left out.
-fn net_lines(
-    patch: &Patch,
-    is_wanted: fn(LineKind) -> bool,
-    is_opposite: fn(LineKind) -> bool,
-) -> Result<BTreeSet<String>> {
-    let files = patch.numbered(COMPARED_BYTES)?;
-    let all = files.iter().flat_map(|file| &file.lines);
-    let mut opposites = LineCounts::of(
-        all.filter(|it| is_opposite(it.kind))
-            .map(|it| it.text.as_str()),
-    );
-    let mut lines = BTreeSet::new();
-    for file in &files {
-        for line in file.lines.iter().filter(|it| is_wanted(it.kind)) {
-            let is_moved = opposites.take(&line.text);
-            if !is_moved {
-                lines.insert(format!("{}: {}\n", file.stat.path, line.text.trim()));
-            }
-        }
-    }
-    Ok(lines)
+    let lines = removed_since(session, old, new)?;
+    Ok(section_of_lines(REMOVED, &lines))
 }

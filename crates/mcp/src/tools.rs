@@ -77,7 +77,8 @@ pub const TOOLS: &[Tool] = &[
     },
     Tool {
         name: "show",
-        description: "Show a proposal's files, description, reviews and comments.",
+        description: "Show all that a review needs: messages, earlier rejections, discussion, \
+                      warnings and the patch. Read all pages.",
         effect: Effect::Reads,
         parameters: &[
             ID,
@@ -86,7 +87,7 @@ pub const TOOLS: &[Tool] = &[
                 Text,
                 "The id of an earlier proposal to compare with",
             ),
-            optional("full", Flag, "Do not cut texts"),
+            optional("full", Flag, "Cut nothing, and show the whole patch"),
             PAGE,
         ],
     },
@@ -109,7 +110,7 @@ pub const TOOLS: &[Tool] = &[
         description: "Propose a commit for the protected branch, and approve it. Commit first.",
         effect: Effect::Appends,
         parameters: &[
-            optional("title", Text, "One line. Required without replaces or wait"),
+            optional("title", Text, "One line. Default: from the commits"),
             optional(
                 "wait",
                 Flag,
@@ -138,7 +139,7 @@ pub const TOOLS: &[Tool] = &[
     },
     Tool {
         name: "review",
-        description: "Sign your verdict on a proposal or an answer. Read show and diff first.",
+        description: "Sign your verdict on a proposal or an answer. Read show first.",
         effect: Effect::Appends,
         parameters: &[
             ID,
@@ -171,7 +172,7 @@ pub const TOOLS: &[Tool] = &[
     Tool {
         name: "check",
         description: "Sign the result of a check. Without result, run the charter's command \
-                      first. That runs proposed code with your rights, so read diff before.",
+                      first. That runs proposed code with your rights, so read show before.",
         effect: Effect::RunsCode,
         parameters: &[
             ID,

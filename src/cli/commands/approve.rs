@@ -1,9 +1,8 @@
 //! `git quorum approve`: the short form of an approving review.
 
-use super::review::{ApprovalArgs, JudgementArgs, judge};
+use super::review::{ApprovalArgs, JudgementArgs, Reviewed, judge};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::client::changes::response::ProposalAnswer;
 use crate::ledger::Verdict;
 
 /// Approve a proposal, and push.
@@ -32,7 +31,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<ProposalAnswer>();
+pub const DATA: Data = Data::of::<Reviewed>();
 
 pub fn run(args: ApproveArgs) -> CommandResult {
     judge(args.judgement, Verdict::Approve, args.approval)

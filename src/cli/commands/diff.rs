@@ -2,22 +2,24 @@
 
 use std::io::IsTerminal as _;
 
+use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
 use crate::cli::{CommandResult, shell};
-use crate::client::changes::diff::{ProposalDiff, diff_with};
+use crate::client::changes::change_view::PATCH_BYTES;
+use crate::client::changes::diff::{ProposalDiff, diff_with, step_after_look};
 use crate::client::{Code, Error, NextStep};
 use crate::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
-
-/// How much of a patch is shown without `--full`, in bytes.
-const SHOWN_BYTES: usize = 24_000;
 
 /// Show what a proposal changes, as a patch.
 ///
 /// A bar stands before each line of the patch, and invisible characters are escaped. No file
 /// attribute or setting can hide a change. A long patch is cut, and then names every file that it
-/// leaves out.
+/// leaves out. On a terminal, the patch goes through Git's pager.
+///
+/// To review a change, use `git quorum show`, which also has its messages and its discussion.
 #[derive(Debug, clap::Args)]
 pub struct DiffArgs {
     /// The proposal's id; the first digits are enough.
@@ -61,7 +63,7 @@ pub fn run(args: DiffArgs) -> CommandResult {
     };
     let is_whole = args.full || args.patch;
     let options = TextOptions {
-        limit: if is_whole { usize::MAX } else { SHOWN_BYTES },
+        limit: if is_whole { usize::MAX } else { PATCH_BYTES },
         as_text: args.text,
     };
     let since = args.since.as_deref();
@@ -92,10 +94,22 @@ pub fn run(args: DiffArgs) -> CommandResult {
     }
     if args.stat && patch.is_some() {
         answer.next = Some(view.read_whole());
+    } else if is_only_a_name(view, &args) && !shell::is_json() {
+        answer.next = step_after_look(&session, view.id)?;
     } else {
         notes.extend(patch::warnings(&view.stat));
     }
-    Ok(reply(answer, |view| text_of(view, &args), never)?.with_notes(notes))
+    let reply = reply(answer, |view| text_of(view, &args), never)?;
+    Ok(reply
+        .with_notes(notes)
+        .with_pager(Pager::of(&session.repo)?))
+}
+
+/// Returns whether the patch is a whole project that is decided already, and was not asked for.
+fn is_only_a_name(view: &ProposalDiff, args: &DiffArgs) -> bool {
+    let asks_for_files = args.full || args.stat || args.since.is_some() || !args.paths.is_empty();
+    let from = view.background.accepts.map_or(view.from, |it| it.decided);
+    !asks_for_files && view.background.names_decided_commit(from)
 }
 
 /// The bytes of `--patch`. A terminal gets escapes, because raw bytes could move its cursor.
@@ -117,7 +131,13 @@ fn danger(view: &ProposalDiff) -> Option<&'static str> {
     }
 }
 
-fn text_of(view: &ProposalDiff, args: &DiffArgs) -> String {
+fn text_of(view: &ProposalDiff, args: &DiffArgs) -> Text {
+    let background = patch::indented(&patch::background(&view.background));
+    if is_only_a_name(view, args) {
+        let id = view.change_id.short();
+        let files = format!("\n    all files of that commit: git quorum diff {id} --full");
+        return Text::from(format!("{id} brings in nothing new{background}{files}"));
+    }
     let is_charter = view.from.is_none() && view.to.is_none();
     let what = match danger(view) {
         Some(danger) => danger,
@@ -133,11 +153,11 @@ fn text_of(view: &ProposalDiff, args: &DiffArgs) -> String {
     if let Some(value) = view.merged_with {
         text += &format!(" merged with {}", value.short());
     }
-    text += &patch::indented(&patch::background(&view.background));
+    let mut text = Text::from(text + &background);
     if args.stat && !is_charter {
-        text += &patch::stat_lines(&view.stat);
+        text.push_str(&patch::stat_lines(&view.stat));
     } else {
-        text += &patch::lines(&view.text, &view.stat);
+        text.append(patch::lines(&view.text, &view.stat));
     }
     text
 }

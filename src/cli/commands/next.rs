@@ -18,13 +18,14 @@ use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
 use crate::client::changes::show::charter_difference;
-use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_with_requests};
+use crate::client::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
 use crate::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::quote;
 use crate::service::attention::{attention, dismiss};
 use crate::service::health::{PanelHealth, PanelState};
+use crate::wording::counted;
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings or the charter of its first task.
@@ -45,9 +46,9 @@ const NEW_TASKS_SHOWN: usize = 6;
 /// that were rejected or conflict. Without --wait, the command only reads this clone, and also lists
 /// votes and landings.
 ///
-/// With --wait it syncs, votes, renews and lands, until something new needs your
-/// judgement. Its output ends with the command that waits again. If the remote is unreachable, it
-/// keeps trying. Beside your `git quorum watch` in the same clone it only reads.
+/// With --wait it syncs, votes, renews and lands, until something new needs your judgement, or your
+/// last open change ends. It names your changes that have landed since the last wait. If the remote is
+/// unreachable, it keeps trying. Beside your `git quorum watch` in the same clone it only reads.
 ///
 /// In a clone with a panel of its own, the command fetches from the panel first. It also lists what
 /// needs the owner.
@@ -101,6 +102,9 @@ pub struct Listed {
     /// How the wait ended. Absent without --wait.
     #[serde(flatten)]
     state: Option<InboxState>,
+    /// What became of changes meanwhile. Absent without --wait.
+    #[serde(flatten)]
+    news: Option<News>,
 }
 
 /// A change that waits for another one.
@@ -114,7 +118,7 @@ struct ListedStack {
 
 /// Something that a member can do now, and how.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-struct ListedTask {
+pub struct ListedTask {
     #[serde(flatten)]
     task: Task,
     /// The pull request of the proposal. Absent if it has none.
@@ -153,6 +157,7 @@ impl Listed {
             for_owner: None,
             forge_branches: Vec::new(),
             state: None,
+            news: None,
         }
     }
 
@@ -211,9 +216,13 @@ impl Listed {
     }
 }
 
-fn with_command(task: Task) -> ListedTask {
+pub fn with_command(task: Task) -> ListedTask {
     let hint = hints::step(&task.step);
-    let command = hint.command.unwrap_or(hint.text);
+    let command = match task.step {
+        // Only a clean merge is a task to approve, so the reason needs no filling in.
+        NextStep::Approve(id) => format!("git quorum approve {} -m 'A clean merge.'", id.short()),
+        _ => hint.command.unwrap_or(hint.text),
+    };
     ListedTask {
         task,
         request: None,
@@ -339,12 +348,14 @@ fn wait(args: NextArgs) -> CommandResult {
         ..WriteOptions::default()
     };
     let repo = shell::open_repo()?;
-    let (found, requests) = await_with_requests(&repo, &shell::context(), &options, &request)?;
+    let waited = await_news(&repo, &shell::context(), &options, &request)?;
+    let found = waited.answer;
     let mut listed = Listed {
         state: Some(found.view.state),
+        news: Some(waited.news),
         ..Listed::of(found.view.agenda)
     };
-    listed.add_requests(&requests);
+    listed.add_requests(&waited.requests);
     let mut text = inbox_text(&listed);
     let mut next = found.next;
     // An idle member gets this output again and again, so it has one line.
@@ -361,10 +372,19 @@ fn wait(args: NextArgs) -> CommandResult {
     )
 }
 
-/// What failed, the new tasks, and a line about all others.
+/// What landed and what failed, the new tasks, and a line about all others.
 fn inbox_text(listed: &Listed) -> String {
     let mut lines = Vec::new();
     let mut rest = Vec::new();
+    let no_news = News::default();
+    let news = listed.news.as_ref().unwrap_or(&no_news);
+    for change in &news.landed {
+        let title = quoted_title(&change.title);
+        lines.push(format!(
+            "your change {} {title} has landed",
+            change.change_id.short()
+        ));
+    }
     if let Some(state) = &listed.state {
         lines.extend(state.outage.iter().map(outage_line));
         if let Some(reason) = &state.not_landed {
@@ -378,8 +398,17 @@ fn inbox_text(listed: &Listed) -> String {
     if listed.tasks.shown.is_empty() {
         let what = if rest.is_empty() { "due" } else { "new" };
         rest.insert(0, format!("nothing {what}"));
-        if let Some(waiting) = waiting_text(listed.waiting) {
-            rest.push(waiting);
+        if news.own_open > 0 {
+            rest.push(format!(
+                "{} of yours still open",
+                counted(news.own_open, "change")
+            ));
+        } else if !news.landed.is_empty() {
+            rest.push("none of your changes is open".to_owned());
+        }
+        rest.extend(waiting_text(listed.waiting.saturating_sub(news.own_open)));
+        if news.was_idle {
+            rest.push("the team was idle".to_owned());
         }
     } else if listed.tasks.more > 0 {
         rest.insert(0, format!("… and {} more", listed.tasks.more));
@@ -449,10 +478,25 @@ fn tasks_text(listed: &Listed, room: usize) -> Text {
     Text::lines(lines)
 }
 
-/// A task in one line: what, why, and the command.
+/// The start of a title in quotation marks, which it cannot close.
+fn quoted_title(title: &str) -> String {
+    format!("\"{}\"", start_of(title, TITLE_CHARS).replace('"', "'"))
+}
+
+/// A task in one line: what, why, and the command. Its findings or its charter follow.
 fn line(listed: &ListedTask, longest_reason: usize) -> String {
-    let ListedTask { task, command, .. } = listed;
-    let mut title = format!("\"{}\"", start_of(&task.title, TITLE_CHARS));
+    format!(
+        "{}: {}{}",
+        summary(listed, longest_reason),
+        advice(listed),
+        details(listed)
+    )
+}
+
+/// What a task is, and why it is due.
+pub fn summary(listed: &ListedTask, longest_reason: usize) -> String {
+    let task = &listed.task;
+    let mut title = quoted_title(&task.title);
     let mut author = task.proposer.to_string();
     if let Some(request) = &listed.request {
         title = format!("#{} {title}", request.number);
@@ -465,7 +509,7 @@ fn line(listed: &ListedTask, longest_reason: usize) -> String {
         TaskKind::Revise => format!("fix {title}"),
         TaskKind::ProposeAgain => format!("propose {title} again"),
         TaskKind::Propose => format!("propose the stacked {title}"),
-        TaskKind::Vote => format!("vote for {title}"),
+        TaskKind::Vote => format!("send your automatic vote on {title}"),
         TaskKind::Land => format!("land {title}"),
         TaskKind::SpotCheck => format!("spot-check the decided {title} by {author}"),
         TaskKind::Comment => format!("read a comment on {title}"),
@@ -477,24 +521,33 @@ fn line(listed: &ListedTask, longest_reason: usize) -> String {
     } else {
         format!(" ({})", start_of(&task.reason, longest_reason))
     };
-    let mut advice = match &task.step {
+    what + &reason
+}
+
+/// The command of a task, with what the member does before or after it.
+pub fn advice(listed: &ListedTask) -> String {
+    let ListedTask { task, command, .. } = listed;
+    match &task.step {
         NextStep::Repeat(repeat) => hints::repeat_advice(*repeat),
         NextStep::CatchUp { .. } => hints::step(&task.step).text,
         NextStep::Withdraw(_) if task.kind == TaskKind::ProposeAgain => {
             format!("repeat the command that made it, and close the old one: {command}")
         }
         _ => command.clone(),
-    };
-    if let Some(CharterToReview { changes, approval }) = &listed.charter {
-        advice += &texts::patch::indented(changes);
-        advice += &format!("\n  if you agree with all of it: {approval}");
     }
-    let findings: Vec<_> = task
-        .findings
-        .iter()
-        .map(|signed| format!("{}, {}", signed.member, signed.finding))
-        .collect();
-    format!("{what}{reason}: {advice}") + &quote::indented(&findings.join("\n"))
+}
+
+/// The lines below a task.
+pub fn details(listed: &ListedTask) -> String {
+    let mut text = String::new();
+    if let Some(CharterToReview { changes, approval }) = &listed.charter {
+        text += &texts::patch::indented(changes);
+        text += &format!("\n  if you agree with all of it: {approval}");
+    }
+    for signed in &listed.task.findings {
+        text += &quote::indented(&format!("{}, {}", signed.member, signed.finding));
+    }
+    text
 }
 
 #[cfg(test)]

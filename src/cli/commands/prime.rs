@@ -20,6 +20,12 @@ const GUIDE: &str = include_str!("prime.txt");
 /// The guide for a member that only proposes.
 const AUTHOR_GUIDE: &str = include_str!("prime_author.txt");
 
+/// What the guide adds if the charter has a check.
+const CHECKS: &str = "
+Checks: \"tests pending\" needs nothing from you. Run a check only when it is your task:
+  git quorum check ID --name NAME
+";
+
 /// What the guide adds under a charter with objections.
 const OBJECTIONS: &str = "
 One rejection stops a change here. Reject only for a fault that you can name; approving ends your objection.
@@ -110,11 +116,31 @@ pub fn run(args: PrimeArgs) -> CommandResult {
     reply(Answer::yes(primer).next(step).notes(notes), text, never)
 }
 
+/// Returns the guide, with what this charter gives.
 fn full_guide(charter: &Charter) -> String {
+    let mut guide = GUIDE.replace("{LANDING}", what_a_landing_does(charter));
+    if !charter.version().has_comments {
+        let lines = guide.split_inclusive('\n');
+        guide = lines.filter(|it| !it.contains("quorum comment")).collect();
+    }
+    if !charter.rules().checks.is_empty() {
+        guide += CHECKS;
+    }
     if charter.policy().objections {
-        format!("{GUIDE}{OBJECTIONS}")
+        guide += OBJECTIONS;
+    }
+    guide
+}
+
+/// Says what becomes of a change when another one lands first.
+fn what_a_landing_does(charter: &Charter) -> &'static str {
+    if !charter.rules().carry_over {
+        "If another change lands first, yours must be proposed again"
+    } else if charter.workflow().lines.is_empty() {
+        "If others land first, yours keeps its ID and approvals unless they change the same file"
     } else {
-        GUIDE.to_owned()
+        "If others land first, yours keeps its ID and approvals unless they change the same or\n\
+         adjacent lines, or a file whose lines are not merged"
     }
 }
 

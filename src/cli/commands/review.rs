@@ -3,7 +3,9 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::next::{self, ListedTask};
 use super::trial::TrialArgs;
+use crate::charter::MemberName;
 use crate::charter::limits::COMMAND_BYTES;
 use crate::cli::notes::describe;
 use crate::cli::quoted_output::QuotedOutput;
@@ -14,11 +16,13 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, Reply, texts};
+use crate::client::changes::earlier_changes::note_on_unseen_rejection;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::{ReviewOptions, note_on_renewal, review_with};
 use crate::client::charter::workflow::parse_names;
+use crate::client::runtime::after_review::{AfterReview, after_review};
 use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
-use crate::client::{Writer, check_may_judge};
+use crate::client::{Answer, NextStep, Session, Writer, check_may_judge};
 use crate::ledger::{Review, Verdict};
 use crate::quote;
 use crate::service::panel::{ByHand, review_by_program};
@@ -29,6 +33,8 @@ use crate::service::panel::{ByHand, review_by_program};
 /// clone, and they must be what the proposal says. It is refused when the author has withdrawn or
 /// replaced the proposal, and when the rules permit no renewal after another decision. If the
 /// proposal conflicts with a decision, the output says so. The same review again adds nothing.
+///
+/// The output ends with your next task, or with the command that waits for one.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("verdict").args(["approve", "reject", "abstain"]))]
 #[command(group = clap::ArgGroup::new("word").required(true).multiple(true).args(["approve", "reject", "abstain", "run", "with"]))]
@@ -92,6 +98,16 @@ struct DryRun {
     prompt: String,
 }
 
+/// What came of a review, and what the member does next.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Reviewed {
+    #[serde(flatten)]
+    answer: ProposalAnswer,
+    /// The member's next task. Absent if nothing needs her now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next_task: Option<ListedTask>,
+}
+
 /// The proposal, the reasons, and who judges.
 #[derive(Debug, clap::Args)]
 pub struct JudgementArgs {
@@ -140,7 +156,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<ProposalAnswer, DryRun>();
+pub const DATA: Data = Data::either::<Reviewed, DryRun>();
 
 pub fn run(args: ReviewArgs) -> CommandResult {
     if let Some(reviewer) = &args.program.with {
@@ -194,7 +210,8 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
         text,
         verdict,
     };
-    let answer = match &args.run {
+    let member = writer.member().clone();
+    let (answer, session) = match &args.run {
         Some(line) => {
             request.proposal = writer.session().change(&args.id)?;
             let trial = args.trial.of(shell_command(line));
@@ -203,17 +220,66 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
             (tried.overrules, tried.overrides) = (said.overrules, said.overrides);
             let mut output = QuotedOutput::default();
             let print = &mut |piece: &[u8]| output.print(piece);
-            review_after_trial(writer, (&context, &options), tried, print, &mut notes).map_err(
-                |error| {
+            let answer = review_after_trial(writer, (&context, &options), tried, print, &mut notes)
+                .map_err(|error| {
                     Failure::from(error)
                         .or_obstacle(notes.iter().find_map(|it| it.file_obstacle()))
                         .with_notes(notes.iter().map(describe))
-                },
-            )?
+                })?;
+            (answer, shell::open_session(&context)?)
         }
-        None => review_with(&mut writer, request, &said)?,
+        None => (
+            review_with(&mut writer, request, &said)?,
+            writer.into_session(),
+        ),
     };
-    reply(answer.notes(notes), text_of, never)
+    if verdict == Verdict::Approve && member != answer.view.proposal.proposer {
+        notes.extend(note_on_unseen_rejection(&session, answer.view.id, &member));
+    }
+    reply_with_next_task(&session, &member, answer.notes(notes))
+}
+
+/// Ends the output with the member's next task, or with the command that waits for one.
+fn reply_with_next_task(
+    session: &Session,
+    member: &MemberName,
+    mut answer: Answer<ProposalAnswer>,
+) -> CommandResult {
+    // An owner has no loop, and the commands of the loop would act for the member of the clone.
+    let is_in_loop = !session.charter()?.1.is_owner(member)
+        && session.member()?.is_none_or(|own| own == *member);
+    let mut next_task = None;
+    if is_in_loop {
+        match after_review(session, member)? {
+            AfterReview::Wait(step) => answer.next = Some(step),
+            AfterReview::Task(task) => {
+                let step = task.step.clone();
+                let listed = next_task.insert(next::with_command(*task));
+                answer.next = Some(if shell::is_json() {
+                    step
+                } else {
+                    NextStep::Do(next::advice(listed))
+                });
+            }
+        }
+    }
+    reply(
+        answer.map(|answer| Reviewed { answer, next_task }),
+        reviewed_text,
+        never,
+    )
+}
+
+fn reviewed_text(reviewed: &Reviewed) -> Text {
+    let mut text = text_of(&reviewed.answer);
+    if let Some(task) = &reviewed.next_task {
+        let summary = next::summary(task, usize::MAX);
+        text.push_str(&format!(
+            "\nyour next task: {summary}{}",
+            next::details(task)
+        ));
+    }
+    text
 }
 
 /// Refuses a command that cannot be a line of evidence. An empty command would always pass.

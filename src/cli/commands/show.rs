@@ -1,85 +1,117 @@
-//! `git quorum show`: an entry or a proposal with everything that is known. Does no network.
+//! `git quorum show`: all that the review of a proposal needs, or an entry. Does no network.
 
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
-use crate::cli::texts::shown::{changed_files, shown_text};
+use crate::cli::texts::shown::shown_text;
 use crate::cli::{CommandResult, shell};
-use crate::client::NextStep;
-use crate::client::changes::show::{Shown, show};
-use crate::client::changes::since::{Since, since, since_up_to};
+use crate::client::changes::change_view::{
+    ChangeView, PATCH_BYTES, PatchView, Reader, change_view,
+};
+use crate::client::changes::since::{Since, since_up_to};
+use crate::client::{Session, parse_name};
 
-/// Show what a proposal changes and what members said about it, or show an entry.
+/// Show all that you need to review a proposal, or show an entry.
 ///
-/// With --since, show what changed between two versions of a proposal: the files with other
-/// contents, and the difference.
+/// The output has the description and the commit messages, earlier rejections of the same content
+/// with their replies, the reviews and comments, warnings, the checks, and the patch. A bar stands
+/// before what others wrote. On a terminal, it goes through Git's pager.
+///
+/// If you have reviewed an earlier version, the patch has only what is new. If you wrote or have
+/// reviewed this version, it is left out. Your approval names the earlier rejections that you were
+/// shown here.
 #[derive(Debug, clap::Args)]
 pub struct ShowArgs {
-    /// The id of a proposal or entry; the first digits are enough.
+    /// The id of a proposal, of its commit, or of an entry; the first digits are enough.
     id: String,
-    /// Compare the proposal with this earlier one; the first digits of its id are enough.
+    /// Show only what is new in the patch since this earlier proposal.
     #[arg(long, value_name = "ID")]
     since: Option<String>,
-    /// Also print the entry, the votes, and all texts uncut. JSON always has them. With --since,
-    /// do not cut a long difference.
+    /// Leave nothing out: print the whole patch, all texts uncut, the votes and the entry.
     #[arg(long)]
     full: bool,
+    /// The member that reads [default: quorum.member of this clone].
+    #[arg(long, alias = "as", value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
+    member: Option<String>,
+}
+
+/// What changed between two versions of a proposal, and the newer one.
+#[derive(Debug, Serialize, JsonSchema)]
+struct Revision {
+    #[serde(flatten)]
+    since: Since,
+    /// The newer proposal as it is shown without --since, but without a patch.
+    change: ChangeView,
 }
 
 pub const EXAMPLES: Examples = &[
-    (
-        "git quorum show 1f3a",
-        "A proposal with its description, reviews and comments.",
-    ),
+    ("git quorum show 1f3a", "Read a change before you judge it."),
     (
         "git quorum show 1f3a --since 77b2",
         "What is new in 1f3a, for a reviewer of 77b2.",
     ),
 ];
 
-pub const DATA: Data = Data::either::<Shown, Since>();
+pub const DATA: Data = Data::either::<ChangeView, Revision>();
 
 pub fn run(args: ShowArgs) -> CommandResult {
     let session = shell::open_session_to_read()?;
-    let Some(old) = args.since else {
-        let answer = show(&session, &args.id)?;
-        let is_diff_next = matches!(answer.next, Some(NextStep::ReadPatch(_)));
-        return reply(
-            answer,
-            |shown| shown_text(shown, args.full, is_diff_next),
-            never,
-        );
+    let member = match args.member.as_deref() {
+        None | Some("") => session.member()?,
+        Some(name) => Some(parse_name(name)?),
     };
-    let answer = if args.full {
-        since_up_to(&session, &args.id, &old, usize::MAX)?
-    } else {
-        since(&session, &args.id, &old)?
+    let reader = Reader {
+        member: member.as_ref(),
+        wants_all: args.full,
+        has_patch: args.since.is_some(),
     };
-    let difference = answer.view.difference.as_ref();
-    let warnings = difference.map_or(Vec::new(), |it| patch::warnings(&it.stat));
-    let change = session.loaded.tally.ref_change(answer.view.id);
-    let is_rewrite = change.is_some_and(|change| change.rewrite);
-    Ok(reply(answer, |view| since_text(view, is_rewrite), never)?.with_notes(warnings))
+    let reply = match &args.since {
+        Some(old) => show_revision(&session, &args.id, old, reader)?,
+        None => show_change(&session, &args.id, reader)?,
+    };
+    Ok(reply.with_pager(Pager::of(&session.repo)?))
 }
 
-/// The changed files, then the patch.
-fn since_text(view: &Since, is_rewrite: bool) -> String {
-    let (id, mut old) = (view.id.short(), view.since.short());
-    if let Some(value) = view.merged_with {
-        old.push_str(&format!(" merged with {}", value.short()));
-    }
-    let mut text = if view.files.shown.is_empty() {
-        format!("{id} proposes the same contents as {old}")
+fn show_change(session: &Session, typed: &str, reader: Reader<'_>) -> CommandResult {
+    let answer = change_view(session, typed, reader)?;
+    let patch = answer
+        .view
+        .material
+        .as_ref()
+        .and_then(|it| it.patch.as_ref());
+    let warnings = patch.map_or(Vec::new(), |it| patch::warnings(&it.stat));
+    let text = shown_text(&answer.view, patch, reader.wants_all);
+    Ok(reply(answer, |_| text, never)?.with_notes(warnings))
+}
+
+fn show_revision(session: &Session, typed: &str, old: &str, reader: Reader<'_>) -> CommandResult {
+    let limit = if reader.wants_all {
+        usize::MAX
     } else {
-        format!("{id} differs from {old}:")
+        PATCH_BYTES
     };
-    if is_rewrite {
-        text += "\n    REWRITES HISTORY";
+    let mut answer = since_up_to(session, typed, old, limit)?;
+    let shown = change_view(session, typed, reader)?;
+    let patch = patch_of(&answer.view);
+    let text = shown_text(&shown.view, Some(&patch), reader.wants_all);
+    answer.notes = shown.notes;
+    let change = shown.view;
+    let revision = answer.map(|since| Revision { since, change });
+    Ok(reply(revision, |_| text, never)?.with_notes(patch::warnings(&patch.stat)))
+}
+
+fn patch_of(since: &Since) -> PatchView {
+    let difference = since.difference.as_ref();
+    PatchView {
+        since: Some(since.since),
+        merged_with: since.merged_with,
+        text: difference.map(|it| it.text.clone()).unwrap_or_default(),
+        // Files differ without a patch if one of the two deletes the ref.
+        is_cut: difference.map_or(!since.files.shown.is_empty(), |it| it.is_cut),
+        stat: difference.map(|it| it.stat.clone()).unwrap_or_default(),
     }
-    text += &patch::indented(&patch::background(&view.background));
-    text += &changed_files(&view.files);
-    if let Some(difference) = &view.difference {
-        text += &patch::lines(&difference.text, &difference.stat);
-    }
-    text
 }

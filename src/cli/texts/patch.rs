@@ -1,6 +1,7 @@
 //! A patch for a reviewer, with what it leaves out and what it cannot show.
 
 use super::proposal::ref_value;
+use crate::cli::style::{Role, Text};
 use crate::client::changes::background::{Background, ContainedChange};
 use crate::repo::objects::patch::{Coverage, FileStat, visible};
 use crate::store::NamedCommit;
@@ -9,23 +10,34 @@ use crate::wording::{counted, with_commas};
 /// The mode of an ordinary file.
 const USUAL_MODE: &str = "100644";
 
-/// The lines of a patch, each behind a bar. Then every file that the patch lacks.
-pub fn lines(patch: &str, stat: &[FileStat]) -> String {
-    let mut text = String::new();
+/// The lines of a patch, each behind a bar, in Git's colours. Then every file that the patch lacks.
+pub fn lines(patch: &str, stat: &[FileStat]) -> Text {
+    let mut text = Text::default();
+    let mut is_in_header = false;
     // `str::lines` would drop a carriage return at the end of a line.
     for line in patch.split_terminator('\n') {
-        text += "\n    | ";
-        text += &visible(line);
+        // Each line of a hunk begins with a sign or a space, so no content looks like these two.
+        let starts_hunk = line.starts_with("@@ ");
+        is_in_header = line.starts_with("diff --git ") || (is_in_header && !starts_hunk);
+        let role = match line.chars().next() {
+            _ if is_in_header => Role::Heading,
+            _ if starts_hunk => Role::Hunk,
+            Some('+') => Role::Good,
+            Some('-') => Role::Bad,
+            _ => Role::Plain,
+        };
+        text.push_str("\n    | ");
+        text.append(Text::of(role, visible(line)));
     }
     if left_out(stat).next().is_some() {
-        text += "\n    … and more, which is left out without --full:";
+        text.push_str("\n    … and more, which is left out without --full:");
     }
     for file in left_out(stat) {
         let part = match file.shown {
             Coverage::Start => "the rest of",
             Coverage::Whole | Coverage::Nothing => "all of",
         };
-        text += &format!("\n    {part} {}", file_line(file));
+        text.push_str(&format!("\n    {part} {}", file_line(file)));
     }
     text
 }
@@ -103,18 +115,20 @@ fn target(target: &NamedCommit) -> String {
 
 fn contained(change: &ContainedChange) -> String {
     let (id, state) = (change.change_id.short(), change.state);
-    if change.rejections.is_empty() {
-        return format!("contains {id} ({state}), whose commits would land with it");
-    }
     let members = with_commas(&change.rejections);
-    format!("CONTAINS {id} ({state}), WHICH WAS REJECTED by {members}")
+    match (change.is_revised, change.rejections.is_empty()) {
+        (true, true) => format!("revises {id}"),
+        (true, false) => format!("revises {id}, which {members} rejected"),
+        (false, true) => format!("contains {id} ({state}), whose commits would land with it"),
+        (false, false) => format!("CONTAINS {id} ({state}), WHICH WAS REJECTED by {members}"),
+    }
 }
 
 fn left_out(stat: &[FileStat]) -> impl Iterator<Item = &FileStat> {
     stat.iter().filter(|file| file.shown != Coverage::Whole)
 }
 
-fn file_line(file: &FileStat) -> String {
+pub fn file_line(file: &FileStat) -> String {
     format!("{} ({})", file.label, file_facts(file))
 }
 

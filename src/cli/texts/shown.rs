@@ -1,210 +1,263 @@
-//! A proposal for a reviewer. The change comes before its author's words, because a title that
-//! praises a change lowers what reviewers find.
+//! The one view of a change: its author's words, the discussion, the computed facts, and the patch.
+//!
+//! What others wrote stands behind a bar. Only a title or a path follows words of this program, at
+//! the end of their line.
 
+use super::judgements::{add_earlier_change, add_judgement};
+use super::page::{Page, REASON_CHARS, TEXT_CHARS};
 use super::{entry, patch, proposal, question};
-use crate::cli::style::Text;
-use crate::client::Bounded;
+use crate::cli::style::{Role, Text};
 use crate::client::changes::background::review_base;
-use crate::client::changes::forge::relayed::Relayed;
+use crate::client::changes::change_view::{ChangeView, PatchView, ReviewMaterial};
 use crate::client::changes::forge::repeated::Repeated;
 use crate::client::changes::proposal::ProposalView;
-use crate::client::changes::show::{AboutProposal, JudgementView, Shown};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{Statement, Verdict};
+use crate::client::changes::show::AboutProposal;
+use crate::client::{Bounded, SHOWN};
+use crate::id::Oid;
+use crate::ledger::Statement;
 use crate::quote;
 use crate::wording::counted;
 
-/// The short form cuts a description, an objection or a comment after this many characters.
-const TEXT_CHARS: usize = 600;
-
-/// The short form cuts the text of an approval or a passed check after this many characters.
-const SUPPORT_CHARS: usize = 240;
-
-/// An entry, or the proposal that it makes. `is_full` leaves nothing out. `is_diff_next` says that
-/// the output ends with the command that prints the patch.
-pub fn shown_text(shown: &Shown, is_full: bool, is_diff_next: bool) -> Text {
-    let Some(about) = &shown.about else {
-        return Text::from(entry::lines(&shown.entry));
+/// An entry, or the proposal that it makes. `patch` is the one to show. `is_full` leaves nothing out.
+pub fn shown_text(view: &ChangeView, patch: Option<&PatchView>, is_full: bool) -> Text {
+    let entry = &view.shown.entry;
+    let Some(about) = &view.shown.about else {
+        return Text::from(entry::lines(entry));
     };
-    let view = &about.proposal;
-    let content = shown.entry.statements.iter().find_map(Statement::content);
-    let change = content.and_then(|content| content.as_ref_change());
-    let description = quote::indented(content.map_or("", |content| content.text()));
+    let no_material = ReviewMaterial::default();
+    let material = view.material.as_ref().unwrap_or(&no_material);
+    let content = entry.statements.iter().find_map(Statement::content);
+    let description = content.map_or("", |it| it.text());
+    let is_rewrite = content
+        .and_then(|it| it.as_ref_change())
+        .is_some_and(|it| it.rewrite);
 
-    let mut page = Page {
-        text: what_changes(about),
-        is_full,
-        is_cut: false,
-    };
-    // Two whole commit ids would be a fifth of all that a reviewer reads.
-    if let Some(change) = change
-        && (is_full || change.rewrite || !is_diff_next)
-        && !about.is_false
-    {
-        page.text += &values(view, change.rewrite);
+    let mut page = Page::new(proposal::lines_with(&about.proposal, ""), is_full);
+    add_authors_words(&mut page, about, description);
+    add_commits(&mut page, &about.proposal, material, description);
+    add_discussion(&mut page, about, material);
+    page.section();
+    if is_rewrite {
+        page.line(Role::Bad, "REWRITES HISTORY");
     }
-    page.text += &proposal::conditions(&view.conditions);
-    page.text += &format!("\n    {} proposes: {}", view.author(), view.title);
-    // The text of an answer is what members approve, so they see all of it.
-    page.add(
-        &description,
-        if change.is_some() {
-            TEXT_CHARS
-        } else {
-            usize::MAX
-        },
-    );
-    if about.judgements.more > 0 {
-        page.text += &format!("\n    {} earlier judgements", about.judgements.more);
-    }
-    for repeated in Repeated::all_in(&about.judgements.shown) {
-        page.add_judgement(&repeated, view.id);
-    }
-    if is_full {
-        page.text += &proposal::votes(view.id, &about.rounds);
-        page.text += &format!("\n\n{}", entry::head(&shown.entry));
-    } else if page.is_cut {
-        page.text += &format!(
-            "\n    uncut: git quorum show {} --full",
-            view.change_id.short()
-        );
-    }
-    for discount in &shown.entry.discounted {
-        page.text += &format!(
-            "\n    a statement of its entry does not count: {}",
+    add_background(&mut page, about, material);
+    add_facts(&mut page, material);
+    add_checks(&mut page, about);
+    for discount in &entry.discounted {
+        let line = format!(
+            "a statement of its entry does not count: {}",
             discount.reason
         );
+        page.line(Role::Bad, line);
     }
-    let mut text = proposal::lines_with(view, "");
-    text.push_str(&page.text);
-    text
+    if page.is_cut {
+        let id = about.proposal.change_id.short();
+        page.line(Role::Plain, format!("uncut: git quorum show {id} --full"));
+    }
+    page.section();
+    if view.material.is_some()
+        && !about.is_false
+        && (is_full || is_rewrite || about.proposal.to.is_none())
+    {
+        page.lines(values(&about.proposal));
+    }
+    match patch {
+        Some(patch) => add_patch(&mut page, &about.proposal, patch),
+        None => add_files(&mut page, about, material),
+    }
+    if is_full {
+        page.section();
+        page.lines(proposal::votes(about.proposal.id, &about.rounds));
+        page.text.push_str(&format!("\n\n{}", entry::head(entry)));
+    }
+    page.text
 }
 
-/// Lines that are being written.
-struct Page {
-    text: String,
-    is_full: bool,
-    /// Whether the end of a text is left out.
-    is_cut: bool,
+fn add_authors_words(page: &mut Page, about: &AboutProposal, description: &str) {
+    let view = &about.proposal;
+    if !about.parts.is_empty() {
+        page.line(
+            Role::Heading,
+            format!("a batch of {}", counted(about.parts.len(), "change")),
+        );
+        for part in &about.parts {
+            let line = format!(
+                "carries {} by {}: {}",
+                part.id.short(),
+                part.proposer,
+                part.title
+            );
+            page.line(Role::Plain, line);
+        }
+        return;
+    }
+    // A title that praises a new charter must not come before what that charter does.
+    page.lines(patch::indented(&about.charter_changes));
+    page.line(
+        Role::Heading,
+        format!("{} proposes: {}", view.author(), view.title),
+    );
+    // The text of an answer is what members approve, so they see all of it.
+    let limit = match view.subject.ref_name() {
+        Some(_) => REASON_CHARS,
+        None => usize::MAX,
+    };
+    page.quoted(&quote::indented(description), limit);
+    page.lines(question::cited(&about.because));
 }
 
-impl Page {
-    /// Adds lines that are quoted already. The short form takes `limit` characters of them.
-    fn add(&mut self, quoted: &str, limit: usize) {
-        if self.is_full || quoted.chars().count() <= limit {
-            self.text += quoted;
+fn add_commits(page: &mut Page, view: &ProposalView, material: &ReviewMaterial, description: &str) {
+    if let Some(old) = material.revises {
+        page.line(Role::Plain, format!("revises {}", old.short()));
+    }
+    if let Some(message) = &material.tag_message {
+        page.line(Role::Plain, "the tag's message");
+        page.quoted(&quote::indented(message), REASON_CHARS);
+    }
+    if material.commits.more > 0 {
+        page.line(
+            Role::Plain,
+            counted(material.commits.more, "earlier commit"),
+        );
+        page.is_cut |= !page.is_full;
+    }
+    let said_above = format!("{}\n\n{description}", view.title);
+    for commit in &material.commits.shown {
+        let kind = if commit.is_merge { "merge" } else { "commit" };
+        let name = format!("{kind} {:.7}", commit.commit.to_string());
+        let message = commit.message.trim_end();
+        if !page.is_full && message == said_above.trim_end() {
+            page.line(Role::Id, format!("{name} has this message"));
+            continue;
+        }
+        page.line(Role::Id, name);
+        if page.is_full {
+            page.lines(quote::indented(&format!("Author: {}", commit.author)));
+        }
+        page.quoted(&quote::indented(message), REASON_CHARS);
+    }
+}
+
+/// Adds the earlier proposals, and then the reviews and comments on this one.
+fn add_discussion(page: &mut Page, about: &AboutProposal, material: &ReviewMaterial) {
+    for change in &material.earlier.shown {
+        page.section();
+        add_earlier_change(page, change, &about.proposal);
+    }
+    if material.earlier.more > 0 {
+        let more = counted(material.earlier.more, "more earlier proposal");
+        page.line(Role::Pending, format!("and {more}"));
+        page.is_cut |= !page.is_full;
+    }
+    page.section();
+    if about.judgements.more > 0 {
+        page.line(
+            Role::Faint,
+            format!("{} earlier judgements", about.judgements.more),
+        );
+    }
+    for repeated in Repeated::all_in(&about.judgements.shown) {
+        if !matches!(repeated.first.statement, Statement::Check(_)) {
+            add_judgement(page, &repeated, about.proposal.id);
+        }
+    }
+}
+
+fn add_background(page: &mut Page, about: &AboutProposal, material: &ReviewMaterial) {
+    let mut background = about.background.clone();
+    if let Some(contains) = &mut background.contains {
+        // The lines above have said what it revises.
+        contains.shown.retain(|it| !it.is_revised);
+    }
+    for fact in patch::background(&background) {
+        page.line(Role::Pending, fact);
+    }
+    for warning in &material.warnings {
+        page.line(Role::Bad, format!("warning: {}", quote::continued(warning)));
+    }
+}
+
+fn add_facts(page: &mut Page, material: &ReviewMaterial) {
+    let facts = &material.facts;
+    for (heading, items) in [
+        ("it undoes recent commits", &facts.undone_commits),
+        (
+            "it removes lines that landed after its first version",
+            &material.removed_lines.shown,
+        ),
+        ("it edits existing tests", &facts.test_edits),
+        ("it edits how the tests run", &facts.test_setup_edits),
+    ] {
+        if !items.is_empty() {
+            page.line(Role::Pending, heading);
+            page.quoted(&quote::indented(&items.join("\n")), REASON_CHARS);
+        }
+    }
+    for failure in &facts.earlier_failures {
+        page.line(Role::Pending, "an earlier version failed a check");
+        let report = page.start_and_end(failure);
+        page.quoted(&report, TEXT_CHARS);
+    }
+}
+
+fn add_checks(page: &mut Page, about: &AboutProposal) {
+    page.lines(proposal::conditions(&about.proposal.conditions));
+    for repeated in Repeated::all_in(&about.judgements.shown) {
+        if matches!(repeated.first.statement, Statement::Check(_)) {
+            add_judgement(page, &repeated, about.proposal.id);
+        }
+    }
+}
+
+fn add_patch(page: &mut Page, view: &ProposalView, patch: &PatchView) {
+    if let Some(since) = patch.since {
+        let mut old = since.short();
+        if let Some(value) = patch.merged_with {
+            old += &format!(" merged with {}", value.short());
+        }
+        let comparison = if patch.stat.is_empty() && !patch.is_cut {
+            format!("it proposes the same contents as {old}")
         } else {
-            self.text.extend(quoted.chars().take(limit).chain(['…']));
-            self.is_cut = true;
-        }
+            format!("only what differs from {old}")
+        };
+        let whole = format!(
+            "the whole patch: git quorum diff {}",
+            view.change_id.short()
+        );
+        page.line(Role::Heading, format!("{comparison}; {whole}"));
+    } else if patch.stat.is_empty() {
+        page.line(Role::Plain, "changes no file");
     }
+    let files = Bounded::first(Vec::from_iter(&patch.stat), SHOWN);
+    page.lines(changed_files(&files.map(patch::file_line)));
+    page.lines(patch::lines(&patch.text, &patch.stat));
+}
 
-    /// Quotes the text of a failure. The short form has its first line and its last ones, because
-    /// the text ends with the end of a log.
-    fn start_and_end(&mut self, text: &str) -> String {
-        let whole = quote::indented(text);
-        let Some((first, rest)) = text.split_once('\n') else {
-            return whole;
-        };
-        if self.is_full || whole.chars().count() <= TEXT_CHARS {
-            return whole;
-        }
-        self.is_cut = true;
-        let start = quote::indented(first) + "\n    | …";
-        let mut end = String::new();
-        for line in rest.lines().rev() {
-            let longer = quote::indented(line) + &end;
-            if !end.is_empty() && start.chars().count() + longer.chars().count() > TEXT_CHARS {
-                break;
-            }
-            end = longer;
-        }
-        start + &end
+/// Adds the names of the files in place of a patch, and says why or where that is.
+fn add_files(page: &mut Page, about: &AboutProposal, material: &ReviewMaterial) {
+    let view = &about.proposal;
+    if about.background.names_decided_commit(review_base(view)) {
+        page.line(
+            Role::Plain,
+            "it brings in nothing new, so there is no patch",
+        );
+        return;
     }
-
-    fn add_judgement(&mut self, repeated: &Repeated<'_, JudgementView>, version: EntryId) {
-        let judgement = repeated.first;
-        let limit = match &judgement.statement {
-            Statement::Review(review) if review.verdict == Verdict::Approve => SUPPORT_CHARS,
-            Statement::Check(check) if check.passed => SUPPORT_CHARS,
-            _ => TEXT_CHARS,
-        };
-        let (what, words) = match &judgement.statement {
-            Statement::Review(review) => {
-                let words = quote::indented(&review.text) + &entry::evidence(&review.evidence);
-                let adds_nothing = words.is_empty() && !judgement.is_taken_back;
-                match review.verdict {
-                    // The proposal's summary already names all approvers.
-                    Verdict::Approve if adds_nothing && !self.is_full => return,
-                    Verdict::Approve => match Relayed::of(&judgement.member, review) {
-                        Some(relayed) => (format!("records: {relayed}"), words),
-                        None => ("approves".to_owned(), words),
-                    },
-                    Verdict::Reject => ("rejects".to_owned(), words),
-                    Verdict::Abstain => ("abstains".to_owned(), words),
-                }
-            }
-            Statement::Check(check) => {
-                let is_old = check.proposal != version;
-                if is_old && check.passed && !self.is_full {
-                    return;
-                }
-                let result = entry::check_result(check);
-                let text = if check.passed {
-                    quote::indented(&check.text)
-                } else {
-                    self.start_and_end(&check.text)
-                };
-                let mut words = text + &entry::evidence(&check.evidence);
-                if self.is_full
-                    && let Some(log) = check.log
-                {
-                    words += &format!("\n    log: SHA-256 {log}");
-                }
-                let on = if is_old { " on another version" } else { "" };
-                (format!("reports that {} {result}{on}", check.name), words)
-            }
-            Statement::Comment(comment) => ("comments".to_owned(), quote::indented(&comment.text)),
-            Statement::Override(_) => ("overrides the quorum".to_owned(), String::new()),
-            Statement::Overrule(overrule) => {
-                (format!("overrules {}", overrule.member), String::new())
-            }
-            Statement::Withdraw(_) => ("withdraws it".to_owned(), String::new()),
-            Statement::Propose(_)
-            | Statement::ProposeCharter(_)
-            | Statement::ProposeAnswer(_)
-            | Statement::Ask(_)
-            | Statement::Forge(_)
-            | Statement::Prevote(_)
-            | Statement::Precommit(_) => return,
-        };
-        let mark = if judgement.is_taken_back {
-            "retracted: "
-        } else {
-            ""
-        };
-        self.text += &format!("\n    {mark}{}{} {what}", judgement.member, repeated.also());
-        self.add(&words, limit);
+    page.lines(changed_files(&about.files.clone().map(quote::path)));
+    if let Some(why) = &material.unreadable {
+        page.line(Role::Bad, format!("no patch: {}", quote::continued(why)));
+    } else if view.to.is_some() && !about.files.shown.is_empty() {
+        let id = view.change_id.short();
+        page.line(Role::Plain, format!("the patch: git quorum diff {id}"));
     }
 }
 
-fn what_changes(about: &AboutProposal) -> String {
-    let mut text = patch::indented(&patch::background(&about.background));
-    text += &patch::indented(&about.charter_changes);
-    text += &question::cited(&about.because);
-    for part in &about.parts {
-        let (id, title, by) = (part.id.short(), &part.title, &part.proposer);
-        text += &format!("\n    carries {id} \"{title}\" by {by}");
-    }
-    text + &changed_files(&about.files)
-}
-
-/// Changed files, one a line.
-pub fn changed_files(files: &Bounded<String>) -> String {
+/// Changed files that are quoted already, one a line.
+fn changed_files(files: &Bounded<String>) -> String {
     let lines = files
         .shown
         .iter()
-        .map(|file| format!("\n    changes {}", quote::path(file)));
+        .map(|file| format!("\n    changes {file}"));
     let mut text: String = lines.collect();
     if files.more > 0 {
         text.push_str(&format!("\n    and {}", counted(files.more, "more file")));
@@ -213,17 +266,12 @@ pub fn changed_files(files: &Bounded<String>) -> String {
 }
 
 /// The values of the ref before and after the change.
-fn values(view: &ProposalView, is_rewrite: bool) -> String {
-    let warning = if is_rewrite {
-        "\n    REWRITES HISTORY"
-    } else {
-        ""
-    };
+fn values(view: &ProposalView) -> String {
     match (review_base(view), view.to) {
         // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
-        (Some(from), Some(to)) => format!("{warning}\n    look at it: git diff {from} {to}"),
+        (Some(from), Some(to)) => format!("\n    look at it: git diff {from} {to}"),
         (from, to) => format!(
-            "{warning}\n    from {}\n    to   {}",
+            "\n    from {}\n    to   {}",
             value_or_absent(from),
             value_or_absent(to)
         ),

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::proposal::{ForcedMove, ProposalState, ProposalView};
+use super::successor::replaced_changes;
 use crate::charter::MemberName;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
@@ -38,11 +39,14 @@ pub struct ContainedChange {
     pub state: ProposalState,
     /// Members whose latest review rejects it.
     pub rejections: BTreeSet<MemberName>,
+    /// Whether the proposal is a revision of it.
+    pub is_revised: bool,
 }
 
 impl Background {
     /// Finds the background of a proposal, as far as its commits are here.
     pub(crate) fn of(session: &Session, view: &ProposalView) -> Result<Self> {
+        let revised = Vec::from_iter(replaced_changes(&session.loaded.tally, view.change_id));
         let mut changes = Vec::new();
         for change_id in session.loaded.changes_inside(view.id, review_base(view)) {
             let other = session.view(session.latest_version(change_id))?;
@@ -50,6 +54,7 @@ impl Background {
                 change_id,
                 state: other.state,
                 rejections: other.rejections,
+                is_revised: other.state == ProposalState::Withdrawn && revised.contains(&change_id),
             });
         }
         changes.sort_by_key(|change| change.rejections.is_empty());
@@ -58,6 +63,16 @@ impl Background {
             contains: (!changes.is_empty()).then(|| Bounded::first(changes, SHOWN)),
             target: session.loaded.named_commit(view.id),
         })
+    }
+
+    /// Returns whether the proposal only gives a new name to a commit that a quorum has decided.
+    /// `from` is the value at which its patch starts.
+    pub(crate) fn names_decided_commit(&self, from: Option<Oid>) -> bool {
+        from.is_none()
+            && self
+                .target
+                .as_ref()
+                .is_some_and(|it| it.decided_for.is_some())
     }
 }
 

@@ -6,6 +6,7 @@ use serde::Serialize;
 use super::background::{Background, review_base};
 use super::proposal::ProposalView;
 use super::show::charter_difference;
+use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::{Bounded, SHOWN};
@@ -172,8 +173,17 @@ pub(crate) fn check_fetched(session: &Session, commit: Oid) -> Result<()> {
 
 /// What a member does next that has looked at a change. A due review gets no ready-made verdict.
 pub(crate) fn step_after_look(session: &Session, id: EntryId) -> Result<Option<NextStep>> {
-    let (member, name) = (session.member()?, session.change_id(id).short());
-    if let Some(member) = &member
+    step_of_reader(session, id, session.member()?.as_ref())
+}
+
+/// The same as [`step_after_look`] for this member.
+pub(super) fn step_of_reader(
+    session: &Session,
+    id: EntryId,
+    member: Option<&MemberName>,
+) -> Result<Option<NextStep>> {
+    let name = session.change_id(id).short();
+    if let Some(member) = member
         && let drawn = session.due_spot_checks(member)?
         && drawn.iter().any(|due| due.proposal == id)
     {
@@ -183,7 +193,7 @@ pub(crate) fn step_after_look(session: &Session, id: EntryId) -> Result<Option<N
              if not: git quorum review {name} --abstain -m WHAT_YOU_CHECKED"
         ))));
     }
-    let usual = session.next_step(&session.view(id)?, member.as_ref());
+    let usual = session.next_step(&session.view(id)?, member);
     if matches!(usual, Some(NextStep::Review(_))) {
         let charter = session.loaded.tally.dag().charter(id);
         let seen = charter.map_or(String::new(), |it| format!(" --seen {}", it.digest.short()));

@@ -3,12 +3,13 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::earlier_rejections::{Link, RejectionSearch};
 use super::findings::SignedFinding;
 use super::lost::MERGES_TRIED;
 use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty, ProposalState};
-use super::successor::{replaced_by, replaced_changes};
+use super::successor::{replaced_by, reviewed_before};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -26,9 +27,6 @@ use crate::id::EntryId;
 
 /// How many tasks a response lists, unless the caller asks for all.
 pub const TASKS_SHOWN: usize = 4;
-
-/// How many revisions back a member's review is looked for.
-const REVISIONS: usize = 8;
 
 /// What waits for a member.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -106,7 +104,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     };
     let open = session.open_proposals(usize::MAX)?.shown;
     let mut agenda = session.agenda(&member, &open, limit)?;
-    session.name_contained_changes(&mut agenda.tasks.shown);
+    session.describe_reviews(&member, &mut agenda.tasks.shown);
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     let departure = match replacement(&session.loaded.tally, &member) {
         Some(new) => Some(how_to_go_on(&member, new)),
@@ -187,7 +185,7 @@ impl Session {
         // and their authors have waited longest. Proposals that passed their checks come next.
         to_review.sort_by_cached_key(|proposal| {
             (
-                self.reviewed_before(proposal, member).is_none(),
+                reviewed_before(&self.loaded.tally, proposal.id, member).is_none(),
                 !missing_checks(proposal).is_empty(),
             )
         });
@@ -219,30 +217,39 @@ impl Session {
         })
     }
 
-    /// Tells reviewers which other changes would land with a proposal. That reads its history, so
-    /// it is done only for the tasks that are shown.
-    pub(crate) fn name_contained_changes(&self, tasks: &mut [Task]) {
+    /// Adds to each review what only its commits show. That takes time, so it is done only for the
+    /// tasks that are shown.
+    pub(crate) fn describe_reviews(&self, member: &MemberName, tasks: &mut [Task]) {
         let tally = &self.loaded.tally;
+        let mut search = RejectionSearch::new(tally, self.loaded.objects());
         for task in tasks.iter_mut().filter(|it| it.kind == TaskKind::Review) {
-            let from = tally.ref_change(task.proposal).and_then(|it| it.from);
-            let mut inside = self.loaded.changes_inside(task.proposal, from);
-            inside.retain(|old| {
-                self.successor(*old).map(|it| self.change_id(it)) != Some(task.change_id)
-            });
-            if let Some(first) = inside.first() {
-                let more = if inside.len() > 1 { " and more" } else { "" };
-                let comma = if task.reason.is_empty() { "" } else { ", " };
-                task.reason = format!("contains {}{more}{comma}{}", first.short(), task.reason);
+            let rejections = search.applying(task.proposal);
+            if let Some(old) = self.cleanly_merged(task.proposal, member, &rejections) {
+                let old = old.short();
+                task.reason = format!("only Git's clean merge of {old}, which you approved");
+                task.step = NextStep::Approve(task.change_id);
+                continue;
             }
+            let mut reasons = Vec::from_iter(self.contained_in_words(task));
+            if let Some(same) = rejections.iter().find(|it| it.link == Link::SameChange) {
+                reasons.push(format!("rejected before as {}", same.change_id.short()));
+            }
+            if !task.reason.is_empty() {
+                reasons.push(task.reason.clone());
+            }
+            task.reason = reasons.join(", ");
         }
     }
 
-    /// The last proposal that this one revises and that the member has reviewed.
-    fn reviewed_before(&self, proposal: &ProposalView, member: &MemberName) -> Option<EntryId> {
-        let tally = &self.loaded.tally;
-        replaced_changes(tally, proposal.change_id)
-            .take(REVISIONS)
-            .find(|old| tally.ref_change(*old).is_some() && tally.opinion(member, *old).is_some())
+    /// Names the other changes that would land with a proposal. `None` if there are none.
+    fn contained_in_words(&self, task: &Task) -> Option<String> {
+        let from = self.loaded.tally.ref_change(task.proposal)?.from;
+        let mut inside = self.loaded.changes_inside(task.proposal, from);
+        inside.retain(|old| {
+            self.successor(*old).map(|it| self.change_id(it)) != Some(task.change_id)
+        });
+        let more = if inside.len() > 1 { " and more" } else { "" };
+        Some(format!("contains {}{more}", inside.first()?.short()))
     }
 
     fn comment_tasks(&self, proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
@@ -313,14 +320,23 @@ impl Session {
             }
         }
         let reason = start_of(&reasons.join(", "), REASON);
-        let step = match self.reviewed_before(proposal, member) {
-            Some(since) if proposal.to.is_some() => NextStep::ReviewSince {
-                proposal: proposal.change_id,
-                since,
-            },
+        let step = match reviewed_before(&self.loaded.tally, proposal.id, member) {
+            Some(since) if proposal.to.is_some() && self.has_commit_of(since) => {
+                NextStep::ReviewSince {
+                    proposal: proposal.change_id,
+                    since,
+                }
+            }
             _ => NextStep::Review(proposal.change_id),
         };
         Task::of(TaskKind::Review, proposal, reason, step)
+    }
+
+    /// Returns whether this clone has the commit of a proposal. Servers drop those of replaced ones.
+    fn has_commit_of(&self, id: EntryId) -> bool {
+        let commit = self.loaded.tally.ref_change(id).and_then(|it| it.to);
+        // If the objects cannot be read, showing the whole change reports the cause.
+        commit.is_some_and(|it| self.loaded.objects().contains(it).unwrap_or(false))
     }
 
     fn answer_task(&self, id: EntryId) -> Option<Task> {

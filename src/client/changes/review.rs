@@ -77,7 +77,7 @@ pub fn review_with(
         statements = amendments(writer, &review, options)?;
         let session = writer.session();
         ShownRejections::to(writer.member(), &session.repo)
-            .name_in(&mut review, session.change_id(id));
+            .name_in(&mut review, &session.loaded.tally);
     }
     if !statements.is_empty() || !repeats_latest_review(writer, &review)? {
         statements.insert(0, Statement::Review(review.clone()));

@@ -122,21 +122,30 @@ pub struct DecisionView {
 
 /// Shows the entry or proposal whose id begins with these digits.
 pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
+    show_to(session, typed, session.member()?.as_ref())
+}
+
+/// Does what [`show`] does, with the next step of this member.
+pub(super) fn show_to(
+    session: &Session,
+    typed: &str,
+    member: Option<&MemberName>,
+) -> Result<Answer<Shown>> {
     let tally = &session.loaded.tally;
     let ids = tally.dag().entries().map(|(_, entry)| entry.id);
     let id = match session.proposal_of_request(typed)? {
         Some(id) => id,
         None => find_id(typed, "entry", ids)
-            .or_else(|error| session.proposal_of_stacked(typed, error))?,
+            .or_else(|error| session.proposal_of_stacked(typed, error))
+            .or_else(|error| session.proposal_of_commit(typed, error))?,
     };
     // The entry is the one that was asked for, and its change may have later versions.
     let mut about = match tally.proposal(id) {
         Some(_) => Some(about(session, session.latest_version(id))?),
         None => None,
     };
-    let member = session.member()?;
     let usual_step = match &about {
-        Some(about) => session.next_step(&about.proposal, member.as_ref()),
+        Some(about) => session.next_step(&about.proposal, member),
         None => None,
     };
     let mut next = match usual_step {

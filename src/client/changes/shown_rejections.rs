@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
+use super::successor::earlier_versions;
 use crate::charter::MemberName;
+use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Review, limits};
 use crate::repo::Repo;
@@ -68,17 +70,25 @@ impl<'a> ShownRejections<'a> {
         }
     }
 
-    /// Returns the rejections that the member saw together with a change.
-    pub fn with(&self, change_id: EntryId) -> BTreeSet<EntryId> {
-        let start = format!("{change_id} ");
+    /// Returns the rejections that the member saw together with a change, or with an earlier version.
+    pub fn with(&self, tally: &Tally, id: EntryId) -> BTreeSet<EntryId> {
         let lines = self.lines();
-        let ids = lines.iter().filter_map(|line| line.strip_prefix(&start));
-        ids.filter_map(|id| id.parse().ok()).collect()
+        let mut shown = BTreeSet::new();
+        if lines.is_empty() {
+            return shown;
+        }
+        let first = tally.first_version(id);
+        for version in earlier_versions(tally, first).into_iter().chain([first]) {
+            let start = format!("{version} ");
+            let ids = lines.iter().filter_map(|line| line.strip_prefix(&start));
+            shown.extend(ids.filter_map(|id| id.parse::<EntryId>().ok()));
+        }
+        shown
     }
 
     /// Adds to an approval the rejections that its member saw, as far as its evidence has room.
-    pub fn name_in(&self, approval: &mut Review, change_id: EntryId) {
-        let unnamed = Vec::from_iter(&self.with(change_id) - &named_in(approval));
+    pub fn name_in(&self, approval: &mut Review, tally: &Tally) {
+        let unnamed = Vec::from_iter(&self.with(tally, approval.proposal) - &named_in(approval));
         let room = limits::EVIDENCE.saturating_sub(approval.evidence.len());
         for ids in unnamed.chunks(IDS_IN_A_LINE).take(room) {
             let words = Vec::from_iter(ids.iter().map(EntryId::to_string));

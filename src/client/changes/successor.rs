@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::consensus::{Proposal, Tally};
 use crate::id::EntryId;
@@ -90,6 +91,12 @@ pub(super) fn earlier_versions(tally: &Tally, first: EntryId) -> Vec<EntryId> {
     versions.sort_by_key(|it| Reverse(dag.find(*it)));
     versions.dedup();
     versions
+}
+
+/// Returns the last change that a proposal revises, and that the member has reviewed.
+pub(super) fn reviewed_before(tally: &Tally, id: EntryId, member: &MemberName) -> Option<EntryId> {
+    replaced_changes(tally, tally.first_version(id))
+        .find(|old| tally.ref_change(*old).is_some() && tally.opinion(member, *old).is_some())
 }
 
 /// Returns the changes that replace a change, directly or through others, the newest first.

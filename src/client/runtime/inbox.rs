@@ -6,6 +6,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::inbox_memory::InboxMemory;
 use super::landing::Lander;
 pub use super::member_loop::Outage;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
@@ -14,11 +15,12 @@ use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
 use crate::client::changes::next::{Agenda, Task, TaskKind};
 use crate::client::changes::pending::record_owed;
+use crate::client::changes::proposal::{ProposalState, ProposalView};
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::client::{Bounded, Context, Identity, NextStep, SeenTasks, WriteOptions};
 use crate::consensus::Subject;
-use crate::id::Digest;
+use crate::id::{Digest, EntryId};
 use crate::repo::Repo;
 
 /// The longest pause between two polls of the remote.
@@ -38,7 +40,7 @@ pub struct AwaitTasks {
 /// What a wait found.
 #[derive(Debug, Clone)]
 pub struct Inbox {
-    /// The new tasks. There are none if the time is over.
+    /// The new tasks. There are none if the time is over, or the member's last change has ended.
     pub agenda: Agenda,
     /// What else the caller should know.
     pub state: InboxState,
@@ -57,8 +59,37 @@ pub struct InboxState {
     pub not_landed: Option<String>,
 }
 
-/// Waits until the member has a new task that needs judgement, or until the time is over. Both
-/// answers are yes. Only reads while a `watch` of the member runs in the same clone.
+/// What a wait found about changes that need no judgement.
+#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
+pub(crate) struct News {
+    /// The member's changes that have landed since the last wait in this clone.
+    pub landed: Vec<LandedChange>,
+    /// How many of the member's changes are on their way.
+    pub own_open: usize,
+    /// Whether the wait took its whole time, and no change of any member was open during it.
+    pub was_idle: bool,
+}
+
+/// A change that has landed.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct LandedChange {
+    /// The id of its first version.
+    pub change_id: EntryId,
+    /// Its title.
+    pub title: String,
+}
+
+/// All that a wait found.
+pub(crate) struct WaitResult {
+    pub answer: Answer<Inbox>,
+    /// The pull requests of the tasks.
+    pub requests: Requests,
+    pub news: News,
+}
+
+/// Waits until the member has a new task that needs judgement, until the last of her open changes
+/// ends, or until the time is over. All answers are yes.
+/// Only reads while a `watch` of the member runs in the same clone.
 ///
 /// # Errors
 /// When a retry cannot help, for example because the member was removed.
@@ -68,16 +99,16 @@ pub fn await_tasks(
     options: &WriteOptions,
     request: &AwaitTasks,
 ) -> Result<Answer<Inbox>> {
-    await_with_requests(repo, context, options, request).map(|(answer, _)| answer)
+    await_news(repo, context, options, request).map(|found| found.answer)
 }
 
-/// The same as [`await_tasks`], and also returns the pull requests of the tasks.
-pub(crate) fn await_with_requests(
+/// The same as [`await_tasks`], with all that the wait found.
+pub(crate) fn await_news(
     repo: &Repo,
     context: &Context,
     options: &WriteOptions,
     request: &AwaitTasks,
-) -> Result<(Answer<Inbox>, Requests)> {
+) -> Result<WaitResult> {
     let plan = LoopOptions {
         interval: INTERVAL,
         timeout: Some(request.timeout),
@@ -87,31 +118,66 @@ pub(crate) fn await_with_requests(
     let name = Identity::resolve(repo, options)?.member;
     member.plan.lander = member.session.may_land().then(Lander::default);
     member.plan.yields_to_watch_of = Some(name.clone());
+    let open_at_start = member.session.open_ids()?;
+    let mut memory = InboxMemory::read(&member.session, &name);
+    let mut had_own = memory.track(&member.session, &open_at_start);
+    let mut was_idle = open_at_start.is_empty() && !request.timeout.is_zero();
     member.run(|step| {
         if step.tick.is_skipped && !step.is_last {
             return Ok(ControlFlow::Continue(()));
         }
-        let is_last = step.is_last;
-        let (answer, requests) = new_tasks(step, context, &name, request)?;
-        if is_last || !answer.view.agenda.tasks.shown.is_empty() {
-            return Ok(ControlFlow::Break((answer, requests)));
+        let session = &step.member.session;
+        session.refresh_queue()?;
+        let open = session.open_proposals(usize::MAX)?.shown;
+        record_owed(session, &*context.clock, &open);
+        let answer = new_tasks(&step, &name, &open, request)?;
+        let agenda = &answer.view.agenda;
+        let own = open
+            .iter()
+            .filter(|it| it.proposer == name && it.parts.is_empty());
+        let own_open = own.count() + agenda.stacked.len();
+        let has_ended = had_own && own_open == 0;
+        had_own = own_open > 0;
+        was_idle &= open.is_empty() && step.outage.is_none();
+        if !step.is_last && !has_ended && agenda.tasks.shown.is_empty() {
+            return Ok(ControlFlow::Continue(()));
         }
-        Ok(ControlFlow::Continue(()))
+        let ended = memory.finish_wait(session, &open, &answer.view.state.seen);
+        let news = News {
+            landed: landed_among(session, &ended)?,
+            own_open,
+            was_idle: was_idle && step.is_last,
+        };
+        let requests = session.requests_of(agenda)?;
+        Ok(ControlFlow::Break(WaitResult {
+            answer,
+            requests,
+            news,
+        }))
     })
+}
+
+fn landed_among(session: &Session, changes: &[EntryId]) -> Result<Vec<LandedChange>> {
+    let mut landed = Vec::new();
+    for &change_id in changes {
+        let view = session.view_without_rivals(session.latest_version(change_id))?;
+        if matches!(view.state, ProposalState::Landed | ProposalState::Contained) {
+            let title = view.title;
+            landed.push(LandedChange { change_id, title });
+        }
+    }
+    Ok(landed)
 }
 
 /// Reads the tasks of a member, and leaves out those that it was shown before.
 fn new_tasks(
-    step: AfterTick<'_, '_>,
-    context: &Context,
+    step: &AfterTick<'_, '_>,
     member: &MemberName,
+    open: &[ProposalView],
     request: &AwaitTasks,
-) -> Result<(Answer<Inbox>, Requests)> {
+) -> Result<Answer<Inbox>> {
     let session = &step.member.session;
-    session.refresh_queue()?;
-    let open = session.open_proposals(usize::MAX)?.shown;
-    record_owed(session, &*context.clock, &open);
-    let all = session.agenda(member, &open, usize::MAX)?;
+    let all = session.agenda(member, open, usize::MAX)?;
 
     let mut seen = SeenTasks::default();
     let mut tasks = Bounded::default();
@@ -130,27 +196,25 @@ fn new_tasks(
             Some(_) => tasks.more += 1,
         }
     }
-    session.name_contained_changes(&mut tasks.shown);
+    session.describe_reviews(member, &mut tasks.shown);
     let state = InboxState {
         seen: seen.to_string(),
         still_due,
-        outage: step.outage,
-        not_landed: step.not_landed,
+        outage: step.outage.clone(),
+        not_landed: step.not_landed.clone(),
     };
     let next = NextStep::AwaitTasks(Some(state.seen.clone()));
     let agenda = Agenda { tasks, ..all };
-    let requests = session.requests_of(&agenda)?;
-    let answer = Answer::yes(Inbox { agenda, state })
+    Ok(Answer::yes(Inbox { agenda, state })
         .next(next)
-        .notes(session.daily_notes(Some(member)));
-    Ok((answer, requests))
+        .notes(session.daily_notes(Some(member))))
 }
 
 /// Returns a digest that stays the same while a task asks for the same judgement, also across
 /// renewals. Returns `None` for a task that needs no judgement.
 ///
 /// The member's own last word is part of it. So a task that was done and is due again is new.
-fn identify(session: &Session, member: &MemberName, task: &Task) -> Option<Digest> {
+pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> Option<Digest> {
     let tally = &session.loaded.tally;
     let matter = match task.kind {
         TaskKind::Vote | TaskKind::Land | TaskKind::Propose => return None,

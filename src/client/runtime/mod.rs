@@ -4,9 +4,11 @@
 //! it in a clone. [`watch`], [`wait`], [`inbox`] and `propose_wait` differ only in when they stop.
 //! Behind a service, an author sleeps on a `subscription` in place of polls.
 
+pub(crate) mod after_review;
 pub mod events;
 pub(crate) mod follow;
 pub mod inbox;
+mod inbox_memory;
 pub mod jobs;
 pub(crate) mod landing;
 mod lane_ends;

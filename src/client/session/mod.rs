@@ -14,6 +14,7 @@ mod panel_elsewhere;
 mod panel_news;
 pub(crate) mod participant;
 pub(crate) mod project;
+mod proposed_commit;
 pub(crate) mod published;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;
@@ -361,6 +362,13 @@ impl Session {
     /// The id of the proposal that begins with these digits. `#17` or the address of a pull request
     /// names the newest proposal of that request.
     pub fn proposal(&self, typed: &str) -> Result<EntryId> {
+        self.proposal_by_id(typed)
+            .or_else(|error| self.proposal_of_commit(typed, error))
+            .map_err(|error| self.or_not_fetched(error))
+    }
+
+    /// The same as [`Session::proposal`], but the id of a commit names nothing.
+    pub(crate) fn proposal_by_id(&self, typed: &str) -> Result<EntryId> {
         if let Some(id) = self.proposal_of_request(typed)? {
             return Ok(id);
         }
@@ -372,9 +380,7 @@ impl Session {
             .flat_map(|lowest| self.loaded.tally.proposals_from(lowest))
             .map(|proposal| proposal.id)
             .take_while(|id| id.to_string().starts_with(&digits));
-        find_id(typed, "proposal", ids)
-            .or_else(|error| self.proposal_of_stacked(typed, error))
-            .map_err(|error| self.or_not_fetched(error))
+        find_id(typed, "proposal", ids).or_else(|error| self.proposal_of_stacked(typed, error))
     }
 
     /// Turns "not found" into "incomplete" if the last fetch left something out, because the

@@ -1,4 +1,4 @@
-//! Reads and changes Git's settings, and finds the editor and the hooks that they name.
+//! Reads and changes Git's settings, and finds the editor, the pager and the hooks that they name.
 
 pub(super) mod cache;
 pub(super) mod config;
@@ -6,4 +6,5 @@ mod editor;
 pub(super) mod hooks;
 pub(super) mod hooks_off;
 mod own;
+mod pager;
 mod worktree;

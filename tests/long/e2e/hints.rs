@@ -367,9 +367,13 @@ fn the_next_step_depends_on_who_asks() {
     let look = format!("git quorum show {}", &proposal[..12]);
     assert_eq!(next(bob, &["sync"]), look);
     assert_eq!(next(bob, &["status", &proposal]), look);
-    assert!(next(bob, &["show", &proposal]).starts_with("git quorum diff "));
+    assert_eq!(
+        next(bob, &["show", &proposal]),
+        "",
+        "a verdict needs a choice"
+    );
     let rejected = next(carol, &["review", &proposal, "--reject", "-m", "no"]);
-    assert!(rejected.starts_with("git quorum wait "), "{rejected}");
+    assert_eq!(rejected, "git quorum next --wait");
     bob.sync();
     let task = bob.ok(&["next"])["tasks"]["shown"][0].clone();
     assert_eq!(

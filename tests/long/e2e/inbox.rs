@@ -62,7 +62,7 @@ fn comments_rejections_and_questions_reach_those_whom_they_concern() {
     alice.ok(&["comment", &one, "-m", &"Because. ".repeat(200)]);
     assert_eq!(tasks(&look(alice), "kind"), json!([]));
     assert_eq!(tasks(&look(bob), "kind"), json!(["review", "comment"]));
-    assert!(bob.run(&["show", &one]).out.len() < 1200);
+    assert!(bob.run(&["show", &one]).out.len() < 1600);
     assert_eq!(
         bob.run(&["show", &one, "--full"])
             .out

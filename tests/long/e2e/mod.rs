@@ -53,6 +53,7 @@ mod remotes;
 mod renewed_by_others;
 mod restore;
 mod reviewers;
+mod reviewing;
 mod runners;
 mod running;
 mod runtime;

@@ -9,7 +9,7 @@ fn a_long_revision_can_be_read_to_its_end() {
     let team = Team::with_seats(&FOUR, 1);
     let alice = &team.seats[0];
     let old = alice.propose("one");
-    alice.commit("one", &format!("{}the end", "a line\n".repeat(2000)));
+    alice.commit("one", &format!("{}the end", "a line\n".repeat(4000)));
     let new = id(&alice.ok(&["propose", "--replaces", &old]));
     let cut = alice.run(&["show", &new, "--since", &old]).out;
     assert!(

@@ -334,8 +334,8 @@ fn suggest_other_branch(
 /// # Errors
 /// If several proposals, or a proposal and a commit, begin with them.
 fn proposal_with_prefix(session: &Session, typed: &str) -> Result<Option<EntryId>> {
-    let id = match session.change(typed) {
-        Ok(id) => id,
+    let id = match session.proposal_by_id(typed) {
+        Ok(id) => session.latest_version(id),
         Err(error) if error.code == Code::Ambiguous => return Err(error),
         Err(_) => return Ok(None),
     };

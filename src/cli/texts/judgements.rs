@@ -1,0 +1,157 @@
+//! What members said about a proposal, and about the earlier ones that bear on it.
+
+use super::entry;
+use super::page::{Page, REASON_CHARS, TEXT_CHARS};
+use crate::cli::style::Role;
+use crate::client::changes::earlier_changes::EarlierChange;
+use crate::client::changes::earlier_rejections::Link;
+use crate::client::changes::forge::relayed::Relayed;
+use crate::client::changes::forge::repeated::Repeated;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::show::JudgementView;
+use crate::client::changes::shown_rejections::is_list_of_rejections;
+use crate::id::EntryId;
+use crate::ledger::{Statement, Verdict};
+use crate::quote;
+use crate::wording::counted;
+
+/// The short form cuts the text of an approval or a passed check after this many characters.
+const SUPPORT_CHARS: usize = 240;
+
+/// Adds a review, a comment or a report. `version` is the proposal that is shown.
+pub(super) fn add_judgement(
+    page: &mut Page,
+    repeated: &Repeated<'_, JudgementView>,
+    version: EntryId,
+) {
+    let judgement = repeated.first;
+    let limit = match &judgement.statement {
+        Statement::Review(review) if review.verdict == Verdict::Approve => SUPPORT_CHARS,
+        Statement::Check(check) if check.passed => SUPPORT_CHARS,
+        Statement::Review(_) => REASON_CHARS,
+        _ => TEXT_CHARS,
+    };
+    let (what, words) = match &judgement.statement {
+        Statement::Review(review) => {
+            let mut evidence = review.evidence.clone();
+            evidence.retain(|line| page.is_full || !is_list_of_rejections(line));
+            let words = quote::indented(&review.text) + &entry::evidence(&evidence);
+            let adds_nothing = words.is_empty() && !judgement.is_taken_back;
+            match review.verdict {
+                // The proposal's summary already names all approvers.
+                Verdict::Approve if adds_nothing && !page.is_full => return,
+                Verdict::Approve => match Relayed::of(&judgement.member, review) {
+                    Some(relayed) => (format!("records: {relayed}"), words),
+                    None => ("approves".to_owned(), words),
+                },
+                Verdict::Reject => ("rejects".to_owned(), words),
+                Verdict::Abstain => ("abstains".to_owned(), words),
+            }
+        }
+        Statement::Check(check) => {
+            let is_old = check.proposal != version;
+            if is_old && check.passed && !page.is_full {
+                return;
+            }
+            let result = entry::check_result(check);
+            let text = if check.passed {
+                quote::indented(&check.text)
+            } else {
+                page.start_and_end(&check.text)
+            };
+            let mut words = text + &entry::evidence(&check.evidence);
+            if page.is_full
+                && let Some(log) = check.log
+            {
+                words += &format!("\n    log: SHA-256 {log}");
+            }
+            let on = if is_old { " on another version" } else { "" };
+            (format!("reports that {} {result}{on}", check.name), words)
+        }
+        Statement::Comment(comment) => ("comments".to_owned(), quote::indented(&comment.text)),
+        Statement::Override(_) => ("overrides the quorum".to_owned(), String::new()),
+        Statement::Overrule(overrule) => (format!("overrules {}", overrule.member), String::new()),
+        Statement::Withdraw(_) => ("withdraws it".to_owned(), String::new()),
+        Statement::Propose(_)
+        | Statement::ProposeCharter(_)
+        | Statement::ProposeAnswer(_)
+        | Statement::Ask(_)
+        | Statement::Forge(_)
+        | Statement::Prevote(_)
+        | Statement::Precommit(_) => return,
+    };
+    let mark = if judgement.is_taken_back {
+        "retracted: "
+    } else {
+        ""
+    };
+    let line = format!("{mark}{}{} {what}", judgement.member, repeated.also());
+    page.line(role_of(judgement), line);
+    page.quoted(&words, limit);
+}
+
+fn role_of(judgement: &JudgementView) -> Role {
+    match &judgement.statement {
+        _ if judgement.is_taken_back => Role::Faint,
+        Statement::Review(review) if review.verdict == Verdict::Approve => Role::Good,
+        Statement::Review(review) if review.verdict == Verdict::Reject => Role::Bad,
+        Statement::Check(check) if check.passed => Role::Good,
+        Statement::Check(_) => Role::Bad,
+        _ => Role::Heading,
+    }
+}
+
+/// Adds another proposal with its rejections and comments. `own` is the proposal that is shown.
+pub(super) fn add_earlier_change(page: &mut Page, change: &EarlierChange, own: &ProposalView) {
+    let mut heading = relation(change);
+    if change.proposer != own.proposer {
+        heading += &format!(" by {}", change.proposer);
+    }
+    if own.subject.ref_name() != Some(&change.name) {
+        heading += &format!(", for {}", change.name);
+    }
+    if change.title != own.title {
+        heading += &format!(": {}", change.title);
+    }
+    page.line(Role::Pending, heading);
+    let limit = if change.applies {
+        REASON_CHARS
+    } else {
+        TEXT_CHARS
+    };
+    for rejection in &change.rejections {
+        let member = &rejection.reasons.member;
+        match rejection.approved_later {
+            Some(later) => page.line(
+                Role::Heading,
+                format!("{member} rejected it, and then approved {}", later.short()),
+            ),
+            None => page.line(Role::Bad, format!("{member} rejected it")),
+        }
+        page.quoted(&quote::indented(&rejection.reasons.text), limit);
+    }
+    // The discussion of other work would only distract.
+    if !change.applies && !page.is_full {
+        return;
+    }
+    if change.comments.more > 0 {
+        page.line(
+            Role::Faint,
+            counted(change.comments.more, "earlier comment"),
+        );
+    }
+    for comment in &change.comments.shown {
+        page.line(Role::Heading, format!("{} commented on it", comment.member));
+        page.quoted(&quote::indented(&comment.text), TEXT_CHARS);
+    }
+}
+
+fn relation(change: &EarlierChange) -> String {
+    let id = change.change_id.short();
+    match (change.link, change.applies) {
+        (Link::SameChange, true) => format!("the same change was rejected before, as {id}"),
+        (Link::Replaced, true) => format!("on the earlier version {id}"),
+        (Link::Commit, true) => format!("it brings in the rejected commit of {id}"),
+        _ => format!("similar to the rejected {id}"),
+    }
+}

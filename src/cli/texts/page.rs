@@ -1,0 +1,86 @@
+//! The lines of a view while it is written: sections of our own lines, and quoted text that may be cut.
+
+use crate::cli::style::{Role, Text};
+use crate::quote;
+
+/// The short form cuts a comment or the report of a check after this many characters.
+pub(super) const TEXT_CHARS: usize = 800;
+
+/// The same for a description, a commit message and the reasons of a rejection.
+pub(super) const REASON_CHARS: usize = 3000;
+
+pub(super) struct Page {
+    pub text: Text,
+    /// Whether nothing is left out.
+    pub is_full: bool,
+    /// Whether something was left out.
+    pub is_cut: bool,
+    /// Whether an empty line comes before the next one.
+    needs_gap: bool,
+}
+
+impl Page {
+    pub fn new(start: Text, is_full: bool) -> Self {
+        Self {
+            text: start,
+            is_full,
+            is_cut: false,
+            needs_gap: false,
+        }
+    }
+
+    /// Begins a section. One that gets no lines leaves no trace.
+    pub fn section(&mut self) {
+        self.needs_gap = true;
+    }
+
+    /// Adds a line of this program.
+    pub fn line(&mut self, role: Role, line: impl Into<String>) {
+        self.lines(Text::from("\n    ").with(role, line));
+    }
+
+    /// Adds lines that each begin with a line break.
+    pub fn lines(&mut self, lines: impl Into<Text>) {
+        let lines = lines.into();
+        if lines.is_empty() {
+            return;
+        }
+        if std::mem::take(&mut self.needs_gap) {
+            self.text.push_str("\n");
+        }
+        self.text.append(lines);
+    }
+
+    /// Adds lines that are quoted already. The short form takes `limit` characters of them.
+    pub fn quoted(&mut self, quoted: &str, limit: usize) {
+        if self.is_full || quoted.chars().count() <= limit {
+            self.lines(quoted);
+        } else {
+            self.lines(String::from_iter(quoted.chars().take(limit).chain(['…'])));
+            self.is_cut = true;
+        }
+    }
+
+    /// Quotes the text of a failure. The short form has its first line and its last ones, because
+    /// the text ends with the end of a log.
+    pub fn start_and_end(&mut self, text: &str) -> String {
+        let whole = quote::indented(text);
+        let Some((first, rest)) = text.split_once('\n') else {
+            return whole;
+        };
+        if self.is_full || whole.chars().count() <= TEXT_CHARS {
+            return whole;
+        }
+        self.is_cut = true;
+        let start = quote::indented(first) + "\n    | …";
+        let mut end = String::new();
+        for line in rest.lines().rev() {
+            let longer = quote::indented(line) + &end;
+            if !end.is_empty() && start.chars().count() + longer.chars().count() > TEXT_CHARS {
+                break;
+            }
+            end = longer;
+        }
+        start + &end
+    }
+}

@@ -1,0 +1,54 @@
+//! Finds a proposal by the id of its commit.
+
+use std::collections::BTreeSet;
+
+use super::{CANDIDATES_SHOWN, Session};
+use crate::client::{Code, Error, NextStep, Result};
+use crate::id::{EntryId, Oid};
+use crate::quote;
+
+/// The fewest digits that are taken for a commit. Git prints no fewer.
+const COMMIT_DIGITS: usize = 7;
+
+impl Session {
+    /// Returns the change that proposes the commit with these digits. `error` says that no proposal
+    /// has them, and is returned if no commit has them either.
+    pub(crate) fn proposal_of_commit(&self, typed: &str, error: Error) -> Result<EntryId> {
+        if error.code != Code::NotFound || typed.len() < COMMIT_DIGITS {
+            return Err(error);
+        }
+        let changes = self.changes_of_commit(&typed.to_ascii_lowercase());
+        match (changes.first(), changes.len()) {
+            (None, _) => Err(error),
+            (Some(only), 1) => Ok(*only),
+            (Some(_), count) => {
+                let ids = quote::first_few(changes.iter().map(|id| id.short()), CANDIDATES_SHOWN);
+                let message = format!("{count} proposals have the commit {typed}: {ids}.");
+                let advice = "use the id of one of these proposals".to_owned();
+                Err(Error::new(Code::Ambiguous, message).next(NextStep::Do(advice)))
+            }
+        }
+    }
+
+    fn changes_of_commit(&self, digits: &str) -> BTreeSet<EntryId> {
+        let tally = &self.loaded.tally;
+        let has_digits = |commit: &Oid| commit.to_string().starts_with(digits);
+        let mut changes = BTreeSet::new();
+        for id in tally.proposals().map(|it| it.id) {
+            let value = tally.ref_change(id).and_then(|it| it.to);
+            if value.as_ref().is_some_and(has_digits) {
+                changes.insert(tally.first_version(id));
+            }
+        }
+        // A tool may have proposed a merge of the author's commit. Only its object shows that.
+        for id in tally.unsettled().map(|it| it.id) {
+            if let Some(change) = tally.ref_change(id)
+                && !change.is_renewal_or_batch()
+                && self.loaded.last_commits(change).iter().any(has_digits)
+            {
+                changes.insert(id);
+            }
+        }
+        changes
+    }
+}

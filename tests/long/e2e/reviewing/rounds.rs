@@ -1,0 +1,156 @@
+//! The loop of a reviewer: each output leads to the next task, and a wait tells what has landed.
+
+use std::time::{Duration, Instant};
+
+use serde_json::json;
+use testutils::fixtures::inbox::{look, tasks};
+use testutils::world::{Seat, Team, id};
+
+use super::{FOUR, assert_in_order, last_line};
+
+/// Runs the command that an output ends with.
+fn follow(seat: &Seat, output: &str) -> String {
+    seat.works(last_line(output).strip_prefix("next: ").unwrap())
+}
+
+#[test]
+fn a_verdict_ends_with_the_next_task_and_then_with_a_wait_that_repeats_nothing() {
+    let team = Team::with_seats(&FOUR, 3);
+    let [alice, bob, carol] = &team.seats[..] else {
+        panic!()
+    };
+    let own = bob.propose("own");
+    carol.ok(&["comment", &own, "-m", "Nice."]);
+    let one = alice.propose("one");
+    let two = carol.propose("two");
+    assert_eq!(
+        tasks(&look(bob), "kind"),
+        json!(["review", "review", "comment"])
+    );
+
+    let approved = bob.run(&["approve", &one, "-m", "Fine."]).out;
+    assert_in_order(&approved, &["your next task: review \"two\" by carol"]);
+    assert_in_order(&follow(bob, &approved), &["| +two", "next: judge it"]);
+    let rejected = bob.run(&["reject", &two, "-m", "No."]).out;
+    assert_in_order(
+        last_line(&rejected),
+        &["next: git quorum next --wait --since "],
+    );
+    let waited = follow(bob, &format!("{} --timeout 0", rejected.trim_end()));
+    assert!(waited.starts_with("nothing new"), "{waited}");
+
+    // The command alone would propose the rejected commit again, so the words come with it.
+    let fix = carol.run(&["approve", &own]).out;
+    assert!(!last_line(&fix).contains("quorum wait"), "{fix}");
+    let fix = carol.run(&["reject", &one, "-m", "No."]).out;
+    assert_in_order(
+        &fix,
+        &[
+            "your next task: fix \"two\"",
+            "next: commit the revision, then",
+        ],
+    );
+}
+
+#[test]
+fn a_wait_ends_with_the_last_change_of_its_member_and_names_each_landing_once() {
+    let team = Team::new(&["alice", "bob"]);
+    team.patience("50ms");
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let one = alice.propose("one");
+    let woken = std::thread::scope(|scope| {
+        let waiting = scope.spawn(|| alice.run(&["next", "--wait", "--timeout", "300"]));
+        bob.approve(&one);
+        while !waiting.is_finished() {
+            look(bob);
+        }
+        waiting.join().unwrap()
+    });
+    let landed = format!("your change {} \"one\" has landed", &one[..12]);
+    assert_in_order(&woken.out, &[&landed, "none of your changes is open"]);
+    assert!(!woken.out.contains("idle"), "{woken:?}");
+
+    let start = Instant::now();
+    let idle = alice.run(&["next", "--wait", "--timeout", "1"]).out;
+    assert!(start.elapsed() >= Duration::from_secs(1));
+    assert!(idle.starts_with("nothing due; the team was idle"), "{idle}");
+
+    let two = team.decide("two");
+    assert_eq!(
+        look(alice)["landed"],
+        json!([{"change_id": two, "title": "two"}])
+    );
+    assert_eq!(look(alice)["landed"], json!([]));
+}
+
+#[test]
+fn only_a_clean_merge_of_an_approved_change_is_offered_for_approval() {
+    let team = Team::new(&FOUR);
+    let [alice, bob, carol, dave] = &team.seats[..] else {
+        panic!()
+    };
+    let file = |first: &str, last: &str| format!("{first}\n{}{last}\n", "pass\n".repeat(9));
+    let land = |text: &str| {
+        alice.commit("code", text);
+        let change = id(&alice.ok(&["propose", "-m", "Code"]));
+        bob.approve(&change);
+        carol.approve(&change);
+        team.settle(&change);
+        alice.ok(&["land", &change]);
+        dave.git(&["fetch", "-q", "origin"]);
+    };
+    land(&file("first", "last"));
+    dave.git(&["checkout", "-q", "--detach", "origin/main"]);
+    dave.commit("code", &file("first", "mine"));
+    let mut change = id(&dave.ok(&["propose", "-m", "Mine"]));
+    bob.approve(&change);
+    land(&file("theirs", "last"));
+    dave.git(&["merge", "-q", "--no-edit", "origin/main"]);
+    let merge = dave.git(&["rev-parse", "HEAD"]);
+    let command_of = |seat: &Seat| {
+        tasks(&look(seat), "command")[0]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
+
+    // Two further commits cancel out, but both would land.
+    dave.commit("secret", "hunter2\n");
+    dave.git(&["revert", "--no-edit", "HEAD"]);
+    change = id(&dave.ok(&["propose", "--replaces", &change]));
+    assert!(command_of(bob).starts_with("git quorum show "));
+
+    dave.git(&["reset", "-q", "--hard", &merge]);
+    change = id(&dave.ok(&["propose", "--replaces", &change]));
+    assert!(command_of(carol).starts_with("git quorum show "));
+    let approval = command_of(bob);
+    assert_in_order(
+        &bob.run(&["next"]).out,
+        &["only Git's clean merge of", &approval],
+    );
+    bob.works(&approval);
+    assert_eq!(
+        bob.ok(&["show", &change])["proposal"]["approvals"],
+        json!(["bob", "dave"])
+    );
+}
+
+#[test]
+fn prime_promises_only_what_the_charter_gives() {
+    let guide = |team: Team| team.seats[0].run(&["prime"]).out;
+    let two = ["alice", "bob"];
+    let plain = guide(Team::new(&two));
+    assert_in_order(
+        &plain,
+        &["the team was idle", "unless they change the same file"],
+    );
+    assert!(!plain.contains("quorum check"), "{plain}");
+    let lines = guide(Team::with_options(
+        &two,
+        &["--check", "true", "--lines", "**"],
+    ));
+    assert_in_order(&lines, &["adjacent lines", "quorum check"]);
+    assert!(lines.len() < 2500, "{lines}");
+    assert!(!guide(Team::without_carry_over(&two)).contains("keeps its ID"));
+    assert!(!guide(Team::of_version_1(&two)).contains("quorum comment"));
+}

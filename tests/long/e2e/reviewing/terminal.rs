@@ -1,0 +1,71 @@
+//! A person reads a patch in Git's colours, and in Git's pager.
+
+use testutils::fixtures::comfort::finished;
+use testutils::world::{Team, id, script_args};
+
+use super::assert_in_order;
+
+#[test]
+fn a_patch_has_the_colours_of_git_and_its_content_chooses_none() {
+    let team = Team::new(&["alice", "bob"]);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    team.decide("old");
+    alice.commit("old", "++ b/header\n@@ -1 +1 @@\n\u{1b}[31m\n");
+    let change = id(&alice.ok(&["propose", "-m", "New"]));
+    bob.sync();
+    for command in ["show", "diff"] {
+        assert_in_order(
+            &bob.run(&[command, &change, "--color=always"]).out,
+            &[
+                "| \u{1b}[1m+++ b/old",
+                "| \u{1b}[36m@@ ",
+                "| \u{1b}[31m-old",
+                "| \u{1b}[32m+++ b/header",
+                "| \u{1b}[32m+@@ ",
+                "| \u{1b}[32m+\\u{1b}[31m",
+            ],
+        );
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_script), ignore = "needs script")]
+fn a_terminal_gets_the_pager_that_git_would_start() {
+    let team = Team::new(&["alice", "bob"]);
+    let bob = &team.seats[1];
+    let change = team.seats[0].propose("one");
+    bob.sync();
+    let at_terminal = |git_options: &str, command: &str| {
+        let mut script = bob.world.command("script", &bob.dir);
+        script
+            .env("TERM", "xterm")
+            .env("PATH", bob.world.path_with_program());
+        script.env_remove("GIT_PAGER").env_remove("NO_COLOR");
+        let line = format!("git {git_options} quorum {command} {change}");
+        finished(script.args(script_args(&line)))
+    };
+    bob.git(&["config", "core.pager", "sed \"s/^/$LESS>/\""]);
+    for command in ["show", "diff"] {
+        let paged = at_terminal("", command);
+        assert_in_order(&paged, &["FRX>    | \u{1b}[32m+one", "FRX>\u{1b}", "next:"]);
+    }
+    assert_in_order(
+        &at_terminal("--paginate", "show"),
+        &["\nFRX>    | \u{1b}[32m+one"],
+    );
+    assert_in_order(
+        &at_terminal("-c color.pager=false", "show"),
+        &["FRX>    | +one"],
+    );
+    for options in [
+        "--no-pager",
+        "-c pager.quorum=false",
+        "-c core.pager=no-such-pager",
+    ] {
+        assert_in_order(&at_terminal(options, "show"), &["\n    | \u{1b}[32m+one"]);
+    }
+    assert!(
+        !bob.run(&["show", &change]).out.contains('>'),
+        "a pipe gets no pager"
+    );
+}
