@@ -35,11 +35,13 @@ const PARAMETERS: &str = "GIT_CONFIG_PARAMETERS";
 ///
 /// Settings that are neither here nor in [`SET_ASIDE`], such as `diff.*`, mean nothing to commands
 /// of this program.
-const RESPECTED: [&str; 15] = [
+const RESPECTED: [&str; 17] = [
     // This program's own settings.
     "quorum.",
     "color.",
     "core.editor",
+    "core.pager",
+    "pager.quorum",
     // Whether git opens the repository.
     "safe.",
     // How git reaches remotes, and what it checks there.

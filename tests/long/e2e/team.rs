@@ -29,6 +29,16 @@ fn the_remote_says_which_branch_to_protect() {
 }
 
 #[test]
+fn a_team_can_have_people_beside_agents() {
+    let app = app();
+    app.no(2, "USAGE", &[&NEW[..], &["--human", "erin"]].concat());
+    app.ok(&[&NEW[..], &["--human", "bob"]].concat());
+    let charter = app.ok(&["charter", "show"]).to_string();
+    let kinds = Vec::from_iter(charter.split("\"kind\":\"").skip(1).map(|it| &it[..5]));
+    assert_eq!(kinds, ["agent", "human"], "{charter}");
+}
+
+#[test]
 fn a_watch_of_the_team_approves_nothing_and_goes_on_without_a_lost_member() {
     let app = app();
     let watch = ["team", "watch", "--once"];

@@ -48,4 +48,19 @@ impl Members {
         }
         Ok(members)
     }
+
+    /// Parses names that an option gives. Each must be one of these members.
+    pub fn named(&self, words: &[String]) -> Result<Vec<MemberName>> {
+        let mut names = Vec::new();
+        for word in words {
+            let name = parse_name(word)?;
+            if !self.here.contains(&name) && self.elsewhere.iter().all(|it| it.name != name) {
+                let message = format!("{name} is not among the members of the new team.");
+                let remedy = "name every member as an argument, also one that an option names";
+                return Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())));
+            }
+            names.push(name);
+        }
+        Ok(names)
+    }
 }

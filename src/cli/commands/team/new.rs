@@ -51,6 +51,9 @@ pub struct NewArgs {
     /// What the members are, for the audit: human or agent.
     #[arg(long, value_name = "KIND", default_value = "agent", value_parser = ["human", "agent"], hide_possible_values = true)]
     kind: String,
+    /// A member that is a person, in a team that also has agents. Repeat for each.
+    #[arg(long, value_name = "NAME", conflicts_with = "kind")]
+    human: Vec<String>,
     /// Create clones instead of worktrees, for containers.
     #[arg(long)]
     clones: bool,
@@ -119,6 +122,7 @@ pub fn run(args: NewArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let context = shell::context();
     let members = Members::parse(&args.names, OwnKey::requested(&repo)?.map(|it| it.public))?;
+    let humans = members.named(&args.human)?;
     let request = NewTeam {
         names: members.here,
         protect: None,
@@ -131,6 +135,7 @@ pub fn run(args: NewArgs) -> CommandResult {
     let options = TeamOptions {
         elsewhere: members.elsewhere,
         kind: parse_kind(&args.kind),
+        humans,
         protect: args
             .protect
             .iter()

@@ -145,6 +145,8 @@ pub(crate) struct TeamOptions {
     pub elsewhere: Vec<Elsewhere>,
     /// The kind of all members. `None` means agents.
     pub kind: Option<MemberKind>,
+    /// The members that are people, whatever `kind` says.
+    pub humans: Vec<MemberName>,
     /// Further refs to protect.
     pub protect: Vec<RefPattern>,
     /// Changes of the first charter's policy.
@@ -507,7 +509,11 @@ impl<'a> TeamPlan<'a> {
         let voter = |name: &MemberName, key| Member {
             domain: name.clone(),
             key,
-            kind: self.options.kind.unwrap_or(MemberKind::Agent),
+            kind: if self.options.humans.contains(name) {
+                MemberKind::Human
+            } else {
+                self.options.kind.unwrap_or(MemberKind::Agent)
+            },
             name: name.clone(),
             roles: Vec::new(),
             vote: true,

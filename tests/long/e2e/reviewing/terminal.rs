@@ -14,8 +14,9 @@ fn a_patch_has_the_colours_of_git_and_its_content_chooses_none() {
     let change = id(&alice.ok(&["propose", "-m", "New"]));
     bob.sync();
     for command in ["show", "diff"] {
+        let mut program = bob.world.command(testutils::program(), &bob.dir);
         assert_in_order(
-            &bob.run(&[command, &change, "--color=always"]).out,
+            &finished(program.args([command, &change, "--color=always"])),
             &[
                 "| \u{1b}[1m+++ b/old",
                 "| \u{1b}[36m@@ ",

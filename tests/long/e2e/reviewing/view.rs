@@ -25,7 +25,13 @@ fn one_command_shows_the_messages_the_discussion_the_facts_and_the_patch() {
         "-m",
         "The old value lost orders.",
     ]);
-    let new = id(&alice.ok(&["propose", "--replaces", &old, "--description", "Now on all days."]));
+    let new = id(&alice.ok(&[
+        "propose",
+        "--replaces",
+        &old,
+        "--description",
+        "Now on all days.",
+    ]));
 
     carol.sync();
     let whole = carol.run(&["show", &new]).out;
