@@ -43,6 +43,9 @@ static IS_DONE: AtomicBool = AtomicBool::new(false);
 /// Whether a signal is the usual way to end this command.
 static IS_EXPECTED: AtomicBool = AtomicBool::new(false);
 
+/// Whether a pager has the terminal.
+static IS_PAGING: AtomicBool = AtomicBool::new(false);
+
 /// The settings of the terminal while something is typed that must not be shown.
 static TERMINAL: Mutex<Option<Termios>> = Mutex::new(None);
 
@@ -90,10 +93,19 @@ fn end_on(signals: Vec<i32>) {
         return;
     };
     thread::spawn(move || {
-        if let Some(signal) = signals.forever().next() {
+        let is_ours = |signal: &i32| *signal != SIGINT || !IS_PAGING.load(Ordering::SeqCst);
+        if let Some(signal) = signals.forever().find(is_ours) {
             end(signal);
         }
     });
+}
+
+/// Leaves Ctrl-C to a pager while `wait` runs. There it only ends a search, as it does under Git.
+pub(crate) fn while_paging<T>(wait: impl FnOnce() -> T) -> T {
+    IS_PAGING.store(true, Ordering::SeqCst);
+    let result = wait();
+    IS_PAGING.store(false, Ordering::SeqCst);
+    result
 }
 
 /// Ends this process and its children as SIGTERM does, whatever its other threads wait for.

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use anstream::{AutoStream, ColorChoice};
 
 use super::style::{Text, pager_has_colours};
+use crate::interrupt;
 use crate::repo::{Repo, RepoError};
 
 /// What Git sets for a pager, unless the user has: quit after a short text, and pass colours on.
@@ -42,7 +43,9 @@ impl Pager {
     pub fn show(&self, text: &Text) -> io::Result<bool> {
         let mut shell = Command::new("sh");
         // The setting can contain options and quotation marks, so the shell reads it, as Git does.
-        shell.args(["-c", &self.command]).stdin(Stdio::piped());
+        // The trap keeps that shell waiting for the pager after Ctrl-C.
+        let script = format!("trap : INT; {}", self.command);
+        shell.args(["-c", &script]).stdin(Stdio::piped());
         for (name, value) in DEFAULTS {
             if std::env::var_os(name).is_none() {
                 shell.env(name, value);
@@ -55,11 +58,14 @@ impl Pager {
         if !self.has_colours {
             page = anstream::adapter::strip_str(&page).to_string();
         }
-        if let Some(mut input) = child.stdin.take() {
-            // The write fails if the reader leaves early, which is no error.
-            let _ = writeln!(input, "{page}");
-        }
-        let status = child.wait()?.code();
+        let ended = interrupt::while_paging(|| {
+            if let Some(mut input) = child.stdin.take() {
+                // The write fails if the reader leaves early, which is no error.
+                let _ = writeln!(input, "{page}");
+            }
+            child.wait()
+        });
+        let status = ended?.code();
         Ok(!status.is_some_and(|code| NOT_STARTED.contains(&code)))
     }
 }

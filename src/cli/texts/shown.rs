@@ -124,7 +124,7 @@ fn add_commits(page: &mut Page, view: &ProposalView, material: &ReviewMaterial, 
     let said_above = format!("{}\n\n{description}", view.title);
     for commit in &material.commits.shown {
         let kind = if commit.is_merge { "merge" } else { "commit" };
-        let name = format!("{kind} {:.7}", commit.commit.to_string());
+        let name = format!("{kind} {}", commit.commit.short());
         let message = commit.message.trim_end();
         if !page.is_full && message == said_above.trim_end() {
             page.line(Role::Id, format!("{name} has this message"));
@@ -230,6 +230,9 @@ fn add_patch(page: &mut Page, view: &ProposalView, patch: &PatchView) {
     }
     let files = Bounded::first(Vec::from_iter(&patch.stat), SHOWN);
     page.lines(changed_files(&files.map(patch::file_line)));
+    if patch.stat.len() > 1 {
+        page.section();
+    }
     page.lines(patch::lines(&patch.text, &patch.stat));
 }
 

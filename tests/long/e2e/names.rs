@@ -172,8 +172,7 @@ fn the_printed_diff_shows_the_proposal_whatever_tags_others_push() {
         !brief.contains(&to),
         "one way to the patch is enough: {brief}"
     );
-    let (_, short) = brief.split_once("next: git quorum diff ").unwrap();
-    assert!(bob.run(&["diff", short.trim()]).out.contains("+one"));
+    assert!(brief.contains("| +one"), "{brief}");
     let shown = bob.run(&["show", &proposal, "--full"]).out;
     let (_, command) = shown.split_once("look at it: git ").unwrap();
     let args: Vec<_> = command.lines().next().unwrap().split(' ').collect();

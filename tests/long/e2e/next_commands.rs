@@ -143,7 +143,6 @@ fn the_suggestions_work_from_a_proposal_to_its_landing() {
     follower.look_at(&change);
     follower.assert_ran(&[
         "show",
-        "diff",
         "approve",
         "reject",
         "check",

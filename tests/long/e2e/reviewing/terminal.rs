@@ -58,6 +58,8 @@ fn a_terminal_gets_the_pager_that_git_would_start() {
         &at_terminal("-c color.pager=false", "show"),
         &["FRX>    | +one"],
     );
+    let interrupted = "-c core.pager='read first; kill -INT $PPID; sleep 0.3; cat'";
+    assert_in_order(&at_terminal(interrupted, "show"), &["+one", "next:"]);
     for options in [
         "--no-pager",
         "-c pager.quorum=false",

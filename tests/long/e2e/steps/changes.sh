@@ -120,8 +120,13 @@ RunCheck() {
 }
 
 ReadPatch() {
-    for_review
-    reach show "$ID"
+    team 'alice bob carol dave'
+    propose a
+    MEMBERS='alice bob carol'
+    decide "$ID"
+    cd "$W/dave"
+    git quorum sync
+    reach spot-checks 100
     shows '+a'
 }
 
@@ -177,7 +182,8 @@ OthersCheck() {
 
 OthersSync() {
     for_review
-    reach approve "$ID" -m Fine
+    git quorum approve "$ID" -m Fine
+    reach status "$ID"
     limit_wait
     as alice wait "$ID" --timeout 120 &
     changes 'is decided "$ID"'
