@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use git_quorum_forge::GitAddress;
 
 use super::{Failure, environment, shell};
-use crate::client::{Code, has_service, own_sign_state, usual_remote};
+use crate::client::{Code, has_service, own_sign_state, service_remote};
 use crate::quote;
 use crate::repo::FileObstacle;
 
@@ -70,8 +70,8 @@ pub fn with_advice(failure: Failure) -> Failure {
 
 /// Returns the host and the port of this clone's service. `None` if it has none.
 fn service_address() -> Option<String> {
-    let repo = shell::open_repo().ok().filter(has_service)?;
-    let remote = usual_remote(&repo).ok()??;
+    let repo = shell::open_repo().ok()?;
+    let remote = service_remote(&repo)?;
     let url = repo.config(&format!("remote.{remote}.url")).ok()??;
     let server = GitAddress::parse(&url).http()?.printable_server()?;
     Some(quote::line(server))

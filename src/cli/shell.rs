@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use super::{Failure, environment, progress, style};
-use crate::client::{Context, Session, SystemClock, WriteOptions, has_service, usual_remote};
+use crate::client::{Context, Session, SystemClock, WriteOptions, service_remote};
 use crate::id::LedgerNonce;
 use crate::repo::{Environment, Repo};
 use crate::signer;
@@ -145,8 +145,7 @@ pub fn absolute(path: &Path) -> Result<PathBuf, Failure> {
 /// one, if the user has allowed that address.
 fn through_proxy(repo: Repo) -> Result<Repo, Failure> {
     if let Some(proxy) = environment::proxy_of_sandbox()
-        && has_service(&repo)
-        && let Some(remote) = usual_remote(&repo)?
+        && let Some(remote) = service_remote(&repo)
     {
         let mut git = Environment::of_process();
         git.set("GIT_CONFIG_COUNT", "1");

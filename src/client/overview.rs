@@ -7,6 +7,7 @@ use crate::audit::account::notices::is_for_accounts;
 use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::inherited::is_inheritance;
+use crate::client::changes::former_members::present_name;
 use crate::client::changes::lost::LostProposal;
 use crate::client::changes::next::own_name;
 use crate::client::changes::origins::Origins;
@@ -172,7 +173,8 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let mut waiting_for_authors = Bounded::default();
     if !mine {
         waiting_for_authors = session.lost_changes(limit, |it| {
-            Some(&it.author) != author.as_ref() || origins.is_elsewhere(session.change_id(it.id))
+            present_name(tally, &it.author) != author.as_ref()
+                || origins.is_elsewhere(session.change_id(it.id))
         })?;
     }
     let mut stacked = session.stacked_changes(if mine { author.as_ref() } else { None })?;
@@ -242,6 +244,7 @@ pub fn proposal_status(
     let proposal = Origins::of(session)?.label(session.view(id)?);
     let report = session.report(id)?;
     let next = session.next_step(&proposal, session.member()?.as_ref());
+    let notes = session.notes_on_setback(&proposal)?;
     let view = ProposalStatus {
         id,
         change_id: proposal.change_id,
@@ -252,7 +255,7 @@ pub fn proposal_status(
         opinions: report.opinions,
         discounted: discounted(session, Some(id), limit),
     };
-    Ok(session.daily_answer(view, next))
+    Ok(session.daily_answer(view, next).notes(notes))
 }
 
 /// Reads how far the change with these digits is. It may be stacked.

@@ -6,7 +6,6 @@
 pub(crate) mod agent_line;
 mod answer;
 mod answer_schema;
-pub(crate) mod binaries;
 mod briefing;
 mod conclusion;
 mod conventions;

@@ -96,12 +96,13 @@ impl PanelHealth {
             return Ok(None);
         };
         // `stop --remove` leaves the directory, but takes the marker and the clone's setting.
-        let is_removed = panel.service().is_some() && !panel.is_in_use() && !has_service(repo);
+        let is_connected = has_service(repo);
+        let is_removed = panel.service().is_some() && !panel.is_in_use() && !is_connected;
         // The service reports a record of a move that cannot be read.
         if let Ok(Some(record)) = Move::read(&panel)
             && !record.may_sign()
         {
-            if !has_service(repo) {
+            if !is_connected {
                 return Ok(None);
             }
             return Ok(PanelState::of_move(record.stage).map(Self::idle));

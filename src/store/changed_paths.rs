@@ -82,6 +82,11 @@ impl ChangedPaths {
         self.folded.keys().any(|path| other.meets(path))
     }
 
+    /// Returns whether a path of this change meets this one.
+    pub(crate) fn meets_path(&self, path: &[u8]) -> bool {
+        self.meets(&folded(path))
+    }
+
     /// Returns whether a path of this change meets a folded path.
     pub(super) fn meets(&self, path: &str) -> bool {
         self.folded.contains_key(path) || self.meets_as_directory(path)

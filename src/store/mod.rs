@@ -11,6 +11,7 @@ mod changed_paths;
 mod clearance;
 mod copies;
 mod deprecated;
+mod effect;
 mod exchange;
 mod fetch;
 mod file_merge;
@@ -73,6 +74,7 @@ pub use changed_paths::ChangedPaths;
 pub use clearance::{MergedOnto, merged_onto};
 #[allow(deprecated)]
 pub use deprecated::{Train, make_train, meets_later_change, push};
+pub(crate) use effect::has_effect;
 pub use exchange::{Exchange, ExchangeError, exchange, fetch_genesis, is_genesis_name, shown_refs};
 pub use file_plan::FileConflict;
 pub use forge_proposal::{ForgeDraft, local_proposal, request_proposal};

@@ -7,7 +7,15 @@ use crate::lines::{self, Merging};
 use crate::repo::objects::text_merge::merge_preferring_ours;
 use crate::repo::{ChangedFile, ObjectKind, Objects, RepoError, TreeFile, lock_command};
 
-/// Returns whether one change would conflict with the other, once both are merged onto the commit
+/// The first place at which two changes conflict.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Overlap {
+    pub path: Vec<u8>,
+    /// The line in the first change's file, counted from 1. `None` if its lines are not merged.
+    pub line: Option<usize>,
+}
+
+/// Returns where one change would conflict with the other, once both are merged onto the commit
 /// `onto`. `merging_of` says how the charter merges a path. Lines that cannot be read overlap.
 pub(crate) fn overlap(
     objects: &Objects,
@@ -15,12 +23,13 @@ pub(crate) fn overlap(
     onto: Oid,
     one: &ChangedPaths,
     other: &ChangedPaths,
-) -> bool {
+) -> Option<Overlap> {
     for ours in &one.files {
         let path = &ours.path;
         if !other.meets(&folded(path)) {
             continue;
         }
+        let mut line = None;
         if let Some(theirs) = other.sole_file(path)
             && let Some(merging) = merging_of(path)
             && lock_command(path).is_none()
@@ -28,16 +37,26 @@ pub(crate) fn overlap(
             && let Ok(Some(latest)) = text_of(objects, file)
             && let Ok(Some(first)) = merged_onto(objects, merging, ours, &latest)
             && let Ok(Some(second)) = merged_onto(objects, merging, theirs, &latest)
-            && lines::merge_as(merging, &latest, &second, &[first.as_slice()]).is_ok()
-            && objects
+        {
+            if lines::merge_as(merging, &latest, &second, &[&first]).is_err() {
+                line = first_conflict(merging, &latest, &first, &second);
+            } else if objects
                 .unmergeable_in(onto, &[path])
                 .is_ok_and(|it| it.is_empty())
-        {
-            continue;
+            {
+                continue;
+            }
         }
-        return true;
+        let path = path.clone();
+        return Some(Overlap { path, line });
     }
-    false
+    None
+}
+
+/// Returns the first line of `ours` that conflicts with `theirs`.
+fn first_conflict(merging: Merging, old: &[u8], ours: &[u8], theirs: &[u8]) -> Option<usize> {
+    let conflicts = lines::merge_as(merging, old, ours, &[theirs]).err()?;
+    Some(conflicts.first()?.lines.start)
 }
 
 /// Applies the edits of a file to its `latest` text. They win where they conflict.
@@ -57,7 +76,10 @@ fn merged_onto(
 }
 
 /// Returns `None` if the file is absent, or cannot be merged line by line.
-fn text_of(objects: &Objects, file: Option<TreeFile>) -> Result<Option<Vec<u8>>, RepoError> {
+pub(super) fn text_of(
+    objects: &Objects,
+    file: Option<TreeFile>,
+) -> Result<Option<Vec<u8>>, RepoError> {
     if let Some(file) = file
         && file.is_regular()
         && objects.size_of(file.oid)? <= lines::FILE_BYTES as u64
@@ -111,7 +133,7 @@ mod tests {
                 &change(one),
                 &change(other),
             );
-            assert_eq!(found, expected, "{path} {main} {one} {other}");
+            assert_eq!(found.is_some(), expected, "{path} {main} {one} {other}");
         }
     }
 
@@ -129,7 +151,7 @@ mod tests {
         let notes = change(commit("a\nb\nc\n", "Z\n"));
         let missing = sandbox.commit_text(&sandbox.bare("other"), &[], &[]);
         let found = [(base, &end), (missing, &end), (missing, &notes)].map(|(onto, other)| {
-            overlap(&objects, |_| Some(Merging::EqualEdits), onto, &top, other)
+            overlap(&objects, |_| Some(Merging::EqualEdits), onto, &top, other).is_some()
         });
         assert_eq!(found, [false, true, false]);
     }

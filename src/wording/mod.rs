@@ -7,6 +7,7 @@ mod charter;
 mod discount;
 mod fault;
 mod forge;
+mod merged_lines;
 mod names;
 mod policy;
 mod workflow;
@@ -18,7 +19,10 @@ pub use charter::{charter_changes, describe_condition, describe_scope};
 pub use discount::{discount_detail, discount_reason};
 pub use fault::{broken_slot, fault_kind, fault_rule, fault_sentence};
 pub(crate) use forge::describe_forge;
-pub(crate) use names::{and_more, counted, describe_threshold, duration, quorum_size, with_and};
+pub(crate) use merged_lines::{how_to_merge_lines, options_of_check};
+pub(crate) use names::{
+    and_more, counted, describe_threshold, duration, quorum_size, with_and, with_or,
+};
 pub use names::{kind_name, with_commas};
 pub(crate) use policy::describe_policy;
 pub use workflow::describe_workflow;

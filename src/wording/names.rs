@@ -27,9 +27,20 @@ pub fn with_commas(items: impl IntoIterator<Item = impl ToString>) -> String {
 
 /// Joins items as in "a, b and c".
 pub(crate) fn with_and(items: impl IntoIterator<Item = impl ToString>) -> String {
+    with_last("and", items)
+}
+
+/// Joins items as in "a, b or c".
+pub(crate) fn with_or(items: impl IntoIterator<Item = impl ToString>) -> String {
+    with_last("or", items)
+}
+
+fn with_last(word: &str, items: impl IntoIterator<Item = impl ToString>) -> String {
     let texts = Vec::from_iter(items.into_iter().map(|item| item.to_string()));
     match texts.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        Some((last, others)) if !others.is_empty() => {
+            format!("{} {word} {last}", others.join(", "))
+        }
         _ => texts.concat(),
     }
 }

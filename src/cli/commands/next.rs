@@ -37,6 +37,9 @@ const TITLE_CHARS: usize = 30;
 /// The longest reason in a line, in characters.
 const REASON_CHARS: usize = 60;
 
+/// The longest reason why a change must be proposed again, in characters.
+const CONFLICT_CHARS: usize = 300;
+
 /// How many new tasks a wait lists.
 const NEW_TASKS_SHOWN: usize = 6;
 
@@ -518,6 +521,12 @@ pub fn summary(listed: &ListedTask, longest_reason: usize) -> String {
     // The findings follow in full, so their start would only repeat them.
     let reason = if task.reason.is_empty() || !task.findings.is_empty() {
         String::new()
+    } else if task.kind == TaskKind::ProposeAgain {
+        // The file and the line of a conflict come last.
+        format!(
+            " ({})",
+            start_of(&task.reason, longest_reason.max(CONFLICT_CHARS))
+        )
     } else {
         format!(" ({})", start_of(&task.reason, longest_reason))
     };

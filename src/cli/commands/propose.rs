@@ -12,20 +12,19 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, progress, texts};
-use crate::client::changes::branch_change::{Head, pin_target, stopped_halfway};
-use crate::client::changes::guards::marker_warning;
+use crate::client::changes::branch_change::{
+    Head, NewCommits, pin_target, propose_branch, stopped_halfway,
+};
 use crate::client::changes::origins::Origins;
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::progress::Stage;
-use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, propose_with};
+use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, submit};
 use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use crate::client::session::author::with_proposer;
-use crate::client::{
-    Answer, Code, Context, NextStep, Note, Outcome, Session, WriteOptions, has_service,
-};
+use crate::client::{Answer, Code, Context, NextStep, Outcome, Session, WriteOptions, has_service};
 use crate::quote;
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
@@ -41,15 +40,16 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 ///
 /// The command signs the proposal, approves it, and pushes it.
 ///
-/// The commit must contain the value that the ref was decided to have last. With --merge a merge
-/// commit is built if it does not; the working tree stays as it is. A merge is also built if the value
-/// is not on the commit's first-parent line. The same proposal again adds nothing.
+/// If the branch has moved and Git merges cleanly, the command builds that merge; the working tree stays
+/// as it is. A conflict has exit status 4. So do an amended commit that has landed, and a merge that
+/// would bring another protected branch along. The same proposal again adds nothing.
 ///
 /// Under linear history, one commit is made of your commits, on top of that value. Their messages
 /// become the description. A commit that is built on an open proposal is stacked: nothing is signed
 /// until that one is decided. Then your next sync proposes it.
 ///
-/// With --replaces, the new proposal takes the place of an own one that was reviewed, rejected or
+/// New commits revise your change instead if it has a rejection or a failed check and you repeat its
+/// title, or if it cannot land and you give no title. With --replaces, the new proposal takes the place of an own one that was reviewed, rejected or
 /// overtaken. One entry withdraws the old proposal and makes the new one.
 ///
 /// With --wait, the command returns when the change has landed (exit status 0). It returns earlier if a
@@ -76,15 +76,9 @@ pub struct ProposeArgs {
     /// its id are enough. Implies --merge, unless that proposal rewrites history.
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
-    /// A title for reviewers: one line, at most 200 bytes [default with --replaces: the old title;
-    /// with --wait: that, or the subject of a commit]. After `start`, a single commit keeps its own.
-    #[arg(
-        short = 'm',
-        long,
-        value_name = "TITLE",
-        value_parser = parse_line,
-        required_unless_present_any = ["replaces", "wait"]
-    )]
+    /// A title for reviewers: one line, at most 200 bytes [default: the title of the replaced
+    /// change, or the subject of a commit]. After `start`, a single commit keeps its own.
+    #[arg(short = 'm', long, value_name = "TITLE", value_parser = parse_line)]
     title: Option<String>,
     /// Wait until the change has landed, or needs you or the person.
     #[arg(long, conflicts_with = "local")]
@@ -102,7 +96,8 @@ pub struct ProposeArgs {
     /// Read the description from a file, or from standard input if it is -.
     #[arg(short = 'F', long, value_name = "FILE", conflicts_with = "description")]
     file: Option<std::path::PathBuf>,
-    /// Merge the ref's value into the commit first. Fails on a conflict.
+    /// Merge the ref's value into the commit first, even where that needs your consent. Fails on a
+    /// conflict.
     #[arg(long, conflicts_with_all = ["rewrite", "delete"])]
     merge: bool,
     /// Propose a commit that does not contain the ref's value.
@@ -139,8 +134,8 @@ pub struct ProposeArgs {
 
 pub const EXAMPLES: Examples = &[
     (
-        "git quorum propose -m 'Say hello'",
-        "Propose HEAD for the only protected branch.",
+        "git quorum propose",
+        "Propose HEAD for the only protected branch, under the subject of its commit.",
     ),
     (
         "git quorum propose --wait -m 'Say hello'",
@@ -198,6 +193,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         overrides: args.overrides && owner.is_none(),
         asks_owner: args.ask_owner || owner.is_some(),
         joins_queue: args.wait && !args.overrides,
+        merges_if_moved: true,
     };
     if args.wait {
         let repo = shell::open_repo()?;
@@ -217,12 +213,18 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     }
     let session = Session::open(repo, &context)?;
     let (mut answer, writer) = with_proposer(session, &context, &write, |writer| {
-        propose_with(writer, &context, &request, &options)
+        let submitted = match &head {
+            Some(head) => propose_branch(
+                writer,
+                &context,
+                head,
+                (&request, &options),
+                NewCommits::Stack,
+            ),
+            None => submit(writer, &context, &request, &options),
+        };
+        submitted?.answer(writer)
     })?;
-    if let Some(head) = head {
-        let change = answer.view.proposal.change_id;
-        head.remember(writer.session(), change, request.title.clone())?;
-    }
     if let Some(owner) = owner {
         answer.view.proposal = owner.sign(answer.view.id, request.text.as_deref())?;
         answer.next = writer
@@ -246,21 +248,14 @@ fn run_and_wait(
     let mut must_explain = !depends_on_panel && !shell::is_json();
     let mut must_explain_landing = must_explain;
     let started = Instant::now();
-    let mut must_warn = true;
-    let mut answer = propose_and_wait(repo, writing, order, owner, |so_far, not_landed| {
+    let warn = |warning: &str| note_if_possible(warning.to_owned());
+    let mut answer = propose_and_wait(repo, writing, order, owner, warn, |so_far, not_landed| {
         if let Some(why) = not_landed
             && must_explain_landing
         {
             must_explain_landing = false;
             must_explain = false;
             note_if_possible(format!("The landing fails, and is tried again: {why}"));
-        }
-        // The author should hear of markers while she can still replace the change.
-        if must_warn && !shell::is_json() {
-            must_warn = false;
-            if let Some(warning) = marker_warning(repo, so_far.proposal.from, so_far.proposal.to) {
-                note_if_possible(warning);
-            }
         }
         let panel = panel_health::read(repo);
         let is_reading = panel
@@ -286,12 +281,6 @@ fn run_and_wait(
             _ => ControlFlow::Continue(()),
         }
     })?;
-    if must_warn {
-        let proposal = &answer.view.progress.proposal;
-        answer
-            .notes
-            .extend(marker_warning(repo, proposal.from, proposal.to).map(Note::ToDo));
-    }
     let delivery = await_delivery(repo, &answer.view.progress);
     let panel = panel_health::read(repo);
     if let Some(health) = &panel

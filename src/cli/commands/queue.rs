@@ -8,12 +8,9 @@ use crate::cli::{CommandResult, panel_health, shell, texts};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::queue::{Conflict, Queue, QueuedChange, queue};
 use crate::client::changes::status::Blocker;
-use crate::client::{Bounded, SHOWN, has_service};
+use crate::client::{SHOWN, has_service};
 use crate::quote;
 use crate::wording::and_more;
-
-/// How many parts of a batch are named.
-const PARTS_SHOWN: usize = 8;
 
 /// Show the queued changes of each protected ref, and which of them conflict.
 ///
@@ -101,17 +98,13 @@ fn proposal_text(proposal: &ProposalView) -> Text {
         ),
         _ => texts::proposal::waits_for(proposal).unwrap_or("nobody is left to ask".to_owned()),
     };
-    let title = &proposal.title;
-    let author = proposal.author();
+    let title = texts::proposal::title(proposal);
+    let maker = texts::proposal::maker(proposal);
     let mut text = texts::proposal::heading(proposal);
-    text.push_str(&format!(" {title}\n    by {author}; {waits_for}"));
+    text.push_str(&format!(" {title}\n    {maker}; {waits_for}"));
     text.push_str(&texts::request::line(proposal));
     for objection in &proposal.status.objections {
         text.push_str(&texts::proposal::objection_line(objection));
-    }
-    if !proposal.parts.is_empty() {
-        let parts = Bounded::first(proposal.parts.clone(), PARTS_SHOWN);
-        text.push_str(&format!("\n    carries {}", texts::proposal::ids(&parts)));
     }
     text
 }

@@ -14,7 +14,7 @@ use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
-use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
+use crate::client::{Answer, Bounded, Note, Result, SHOWN, Session, has_service};
 use crate::service::health::PanelHealth;
 use crate::wording::{and_more, counted, describe_threshold, duration};
 
@@ -85,7 +85,8 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let mut session = shell::open_session_to_read()?;
     let panel = panel_health::read(&session.repo);
     panel_health::catch_up_from_forge(&mut session, panel.as_ref())?;
-    if has_service(&session.repo) {
+    let is_shared = has_service(&session.repo);
+    if is_shared {
         panel_health::catch_up(&mut session, panel.as_ref())?;
     }
     if let Some(typed) = args.id {
@@ -98,20 +99,23 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let mut answer = overview(&session, limit, args.mine)?;
     let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
     let branches = session.forge_branches()?;
-    if has_service(&session.repo) || !(args.all || shell::is_json()) {
+    if is_shared || !(args.all || shell::is_json()) {
         // These warnings were news when the charter was made. Scripts find them among the data.
         answer
             .notes
             .retain(|note| !matches!(note, Note::Charter(_)));
     }
-    let is_shared = has_service(&session.repo);
     let mut lines = if is_shared && !has_trouble(&answer.view) {
         texts::plain_status::lines(&session, &answer.view, panel.as_ref())?
     } else if args.mine {
-        with_pending(proposals_text(&answer.view, is_shared), &owed, args.all)
+        with_pending(
+            proposals_text(&session, &answer.view, is_shared)?,
+            &owed,
+            args.all,
+        )
     } else {
         with_pending(
-            overview_text(&answer.view, &branches, args.all, is_shared),
+            overview_text(&session, &answer.view, &branches, args.all, is_shared)?,
             &owed,
             args.all,
         )
@@ -180,12 +184,13 @@ fn reply_with_panel<V: Serialize>(
 }
 
 fn pending_line(owed: &Owed) -> Text {
-    let what = match owed.kind {
-        OwedKind::Review => "review",
-        OwedKind::Check => "check",
-        OwedKind::Revision => "revision",
-        OwedKind::Vote => "vote",
-        OwedKind::Renewal => "renewal",
+    // Members do the first two by hand. An agent must not take the others for its own tasks.
+    let (what, is_automatic) = match owed.kind {
+        OwedKind::Review => ("review", false),
+        OwedKind::Revision => ("revision", false),
+        OwedKind::Check => ("run the checks of", true),
+        OwedKind::Vote => ("vote on", true),
+        OwedKind::Renewal => ("renew", true),
     };
     let time = match owed.seconds {
         0..60 => "under 1 min".to_owned(),
@@ -194,7 +199,11 @@ fn pending_line(owed: &Owed) -> Text {
     };
     let others = and_more(owed.others);
     let (member, id) = (&owed.member, owed.change_id.short());
-    Text::from(format!("{member}: {what} due for {time} ({id}{others})"))
+    Text::from(if is_automatic {
+        format!("{member}: waiting {time} for its watcher to {what} {id}{others}")
+    } else {
+        format!("{member}: {what} due for {time} ({id}{others})")
+    })
 }
 
 fn proposal_status_text(status: &ProposalStatus) -> Text {
@@ -205,7 +214,7 @@ fn proposal_status_text(status: &ProposalStatus) -> Text {
 }
 
 /// Open proposals, and the reader's rejected, stale and superseded ones.
-fn proposals_text(view: &Overview, is_shared: bool) -> Text {
+fn proposals_text(session: &Session, view: &Overview, is_shared: bool) -> Result<Text> {
     let mut lines = Vec::new();
     if view.proposals.shown.is_empty() {
         lines.push(Text::from("no open proposal"));
@@ -213,16 +222,17 @@ fn proposals_text(view: &Overview, is_shared: bool) -> Text {
     lines.extend(texts::proposal::open(&view.proposals));
     lines.extend(texts::proposal::open(&view.waiting_for_authors));
     lines.extend(view.stacked.iter().map(texts::proposal::lines));
-    lines.extend(texts::proposal::lost(&view.lost, is_shared));
-    Text::lines(lines)
+    lines.extend(texts::proposal::lost(session, &view.lost, is_shared)?);
+    Ok(Text::lines(lines))
 }
 
 fn overview_text(
+    session: &Session,
     view: &Overview,
     branches: &[ForgeBranchView],
     all: bool,
     is_shared: bool,
-) -> Text {
+) -> Result<Text> {
     let pinned = if view.pinned { "" } else { "  UNPINNED" };
     let mut lines = vec![Text::from(format!("ledger {}", view.ledger)).with(Role::Bad, pinned)];
     if all {
@@ -238,14 +248,14 @@ fn overview_text(
         view.subjects.more,
         "more refs: git quorum status --all",
     ));
-    lines.push(proposals_text(view, is_shared));
+    lines.push(proposals_text(session, view, is_shared)?);
     lines.extend(texts::question::unanswered(view.questions).map(Text::from));
     lines.extend(texts::fault::lines(&view.faults));
     for fork in &view.forks {
         let line = format!("the lane of {} is forked: {} tips", fork.member, fork.tips);
         lines.push(Text::of(Role::Bad, line));
     }
-    Text::lines(lines)
+    Ok(Text::lines(lines))
 }
 
 fn subject_line(subject: &SubjectView, branch: Option<&ForgeBranchView>, all: bool) -> String {

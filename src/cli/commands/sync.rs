@@ -7,7 +7,6 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
 use crate::client::Participant;
 use crate::client::changes::pending::record_owed;
-use crate::client::has_service;
 use crate::client::runtime::sync::{Synced, WaitingView, sync_ledger};
 use crate::wording::counted;
 
@@ -43,11 +42,12 @@ pub fn run(args: SyncArgs) -> CommandResult {
     let session = participant.into_session();
     let answer = synced.notes(session.follow_landings()?);
     record_owed(&session, &*context.clock, &answer.view.proposals.shown);
-    let is_alone = has_service(&session.repo);
-    reply(answer, |it| synced_text(it, is_alone), incomplete)
+    let is_alone = session.is_author_of_panel();
+    let lost = texts::proposal::lost(&session, &answer.view.lost, is_alone)?;
+    reply(answer, |it| synced_text(it, lost, is_alone), incomplete)
 }
 
-fn synced_text(synced: &Synced, is_alone: bool) -> Text {
+fn synced_text(synced: &Synced, lost: Vec<Text>, is_alone: bool) -> Text {
     let head = if is_alone {
         "synced with the panel".to_owned()
     } else {
@@ -63,12 +63,15 @@ fn synced_text(synced: &Synced, is_alone: bool) -> Text {
         let line = if renewal.parts.is_empty() {
             format!("renewed on the latest decision: {id} \"{title}\"")
         } else {
-            format!("carried over together: {id} \"{title}\"")
+            format!(
+                "made {id}, a batch of {}",
+                texts::question::ids(&renewal.parts)
+            )
         };
         lines.push(Text::from(line));
     }
     lines.extend(texts::proposal::open(&synced.proposals));
-    lines.extend(texts::proposal::lost(&synced.lost, is_alone));
+    lines.extend(lost);
     lines.extend(synced.waiting.iter().map(waiting_text).map(Text::from));
     if synced.tasks > 1 {
         let more = format!("{} things wait for you: git quorum next", synced.tasks);

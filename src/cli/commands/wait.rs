@@ -11,7 +11,6 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, progress, texts};
 use crate::client::runtime::wait::{Wait, Waited, wait};
 use crate::quote;
-use crate::wording::with_commas;
 
 /// Wait until a proposal is settled.
 ///
@@ -78,10 +77,9 @@ fn waiting_line(waited: &Waited) -> String {
         return format!("Waiting for {}: it {words}", proposal.change_id.short());
     }
     format!(
-        "Waiting for {}: {} from {}{}",
+        "Waiting for {}: it {}{}",
         waited.proposal.change_id.short(),
-        texts::proposal::needed(proposal),
-        with_commas(&proposal.missing),
+        texts::proposal::needs(proposal),
         objection(waited)
     )
 }
@@ -120,15 +118,12 @@ fn not_decided(waited: &Waited) -> String {
         );
     }
     if let Some(lost) = &waited.lost
-        && let Some(obstacle) = lost.obstacle()
+        && let Some(obstacle) = lost.obstacle_in(proposal)
     {
         if proposal.status.is_for_forge {
             return format!("Proposal {id} is not merged{objection}. It {obstacle}.");
         }
-        return format!(
-            "Proposal {id} is {}{objection}, and {obstacle}.",
-            proposal.state
-        );
+        return format!("Proposal {id} cannot land{objection}. It {obstacle}.");
     }
     if proposal.status.needs_person.is_some() {
         return format!("Proposal {id} needs the owner{objection}.");
@@ -143,8 +138,7 @@ fn not_decided(waited: &Waited) -> String {
         return format!("Proposal {id} is {}{objection}.", proposal.state);
     }
     format!(
-        "Proposal {id} is not decided yet{objection}. It needs {} from {}.",
-        texts::proposal::needed(proposal),
-        with_commas(&proposal.missing)
+        "Proposal {id} is not decided yet{objection}. It {}.",
+        texts::proposal::needs(proposal)
     )
 }

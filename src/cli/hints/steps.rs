@@ -202,9 +202,7 @@ pub fn step(next: &NextStep) -> Hint {
         }
         NextStep::Withdraw(id) => Hint::command(withdraw_command(*id)),
         NextStep::NameRef(name) => Hint::words(format!("name one: --onto {}", shell_word(name))),
-        NextStep::MergeOrRebase => Hint::words(
-            "--merge builds the merge; or rebase; or --rewrite, which DROPS the landed commits that yours lacks",
-        ),
+        NextStep::MergeOrRebase => Hint::words("--merge builds the merge; or rebase"),
         NextStep::ResolveConflict => Hint::words("merge or rebase by hand, then propose again"),
         NextStep::MergeByHand { commit, onto } => merge_by_hand(*commit, *onto, ""),
         NextStep::MergeByHandFor { commit, onto, name } => {
@@ -219,7 +217,7 @@ pub fn step(next: &NextStep) -> Hint {
         } => {
             let rebase = format!("git rebase --onto {onto} {after} {commit}");
             let Some(old) = replaces else {
-                let then = "resolve any conflicts, then: git quorum propose -m TITLE";
+                let then = "resolve any conflicts, then: git quorum propose";
                 return Hint::both(format!("{rebase}; {then}"), rebase);
             };
             // Lists of tasks show the command alone, and the rebase alone would not end the task.
@@ -600,7 +598,7 @@ fn loss_of(replacement: Replacement) -> Option<&'static str> {
 /// What an author does after a conflict. `option` is empty, or names the ref for `propose`.
 fn merge_by_hand(commit: Oid, onto: Oid, option: &str) -> Hint {
     let command = merge_command(commit, onto);
-    let then = "resolve the conflicts, commit, then: git quorum propose -m TITLE";
+    let then = "resolve the conflicts, commit, then: git quorum propose";
     Hint::both(format!("{command}\n{then}{option}"), command)
 }
 

@@ -153,9 +153,11 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
         }
         _ => {
             let stack = view.status.stack.as_ref();
-            lines.push(match stack.and_then(|it| it.obstacle.as_ref()) {
-                Some(why) => format!("{id} cannot go on: {}", quote::line(why)),
-                None => format!("{id} is {}, and cannot land", view.state),
+            let obstacle = stack.and_then(|it| it.obstacle.as_ref());
+            lines.push(match (obstacle, &progress.conflict) {
+                (Some(why), _) => format!("{id} cannot go on: {}", quote::line(why)),
+                (None, Some(conflict)) => format!("{id} {conflict}"),
+                (None, None) => format!("{id} is {}, and cannot land", view.state),
             });
         }
     }
@@ -259,11 +261,7 @@ fn pending(view: &ProposalView) -> String {
             "a finding is disputed".to_owned()
         }
         Some(Blocker::Stack) => "it is proposed next".to_owned(),
-        _ => format!(
-            "it needs {} from {}",
-            super::proposal::needed(view),
-            with_and(&view.missing)
-        ),
+        _ => format!("it {}", super::proposal::needs(view)),
     };
     match &view.status.no_result {
         Some(notice) => format!("{waits}; {}", quote::line(notice)),

@@ -2,20 +2,45 @@
 
 use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};
-use crate::client::Bounded;
 use crate::client::changes::forge::relayed::Relayed;
 use crate::client::changes::lost::LostProposal;
 use crate::client::changes::objection::{FailedCheck, ObjectionView};
 use crate::client::changes::proposal::{ForcedMove, ProposalState, ProposalView};
 use crate::client::changes::status::Blocker;
+use crate::client::{Bounded, Result, Session};
 use crate::consensus::{ConditionKind, ConditionReport, Need, RoundReport};
 use crate::id::{EntryId, Oid};
 use crate::quote;
-use crate::wording::{and_more, approval_count, counted, with_and, with_commas};
+use crate::wording::{approval_count, counted, with_and, with_commas, with_or};
 
-/// A proposal: id, state, subject and title; approvals and what is missing below; then its rivals.
+/// How many parts of a batch are named.
+const PARTS_NAMED: usize = 8;
+
+/// A proposal: id, state, subject and title; approvals and what is missing below.
 pub fn lines(proposal: &ProposalView) -> Text {
-    lines_with(proposal, &format!("  {}", proposal.title))
+    lines_with(proposal, &format!("  {}", title(proposal)))
+}
+
+/// Returns the title of a change. A batch is named by its parts.
+pub fn title(proposal: &ProposalView) -> String {
+    if proposal.parts.is_empty() {
+        return proposal.title.clone();
+    }
+    let Bounded { shown, more } = Bounded::first(proposal.parts.clone(), PARTS_NAMED);
+    let mut parts = Vec::from_iter(shown.iter().map(EntryId::short));
+    if more > 0 {
+        parts.push(format!("{more} more"));
+    }
+    format!("a batch of {}", with_and(parts))
+}
+
+/// Says who made a proposal. A member does not make a batch by hand.
+pub fn maker(proposal: &ProposalView) -> String {
+    if proposal.parts.is_empty() {
+        format!("by {}", proposal.author())
+    } else {
+        "made automatically".to_owned()
+    }
 }
 
 /// Returns the voters that approve a proposal, without those that only pass on a maintainer's act.
@@ -44,7 +69,7 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
             "\n    ACCEPTS A MOVE THAT NOBODY DECIDED: from {decided} to {found}"
         ));
     }
-    text.push_str(&format!("\n    by {}, ", proposal.author()));
+    text.push_str(&format!("\n    {}, ", maker(proposal)));
     if let Some(renewer) = &status.renewed_by {
         text.push_str(&format!("renewed by {renewer}, "));
     }
@@ -99,9 +124,6 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     if let Some(notice) = &status.no_result {
         text.push_str(&format!("\n    {}", quote::line(notice)));
     }
-    if !proposal.rivals.shown.is_empty() {
-        text.push_str(&format!("\n    rivals: {}", ids(&proposal.rival_changes)));
-    }
     text
 }
 
@@ -149,6 +171,7 @@ pub fn heading(proposal: &ProposalView) -> Text {
             ProposalState::Queued,
             Some(Blocker::FailedCheck | Blocker::Objection | Blocker::Person),
         ) => "open",
+        (ProposalState::Stale, _) if proposal.status.is_closed => "closed",
         (ProposalState::Withdrawn, _) if proposal.status.replaced_by.is_some() => "replaced",
         (state, _) => state.as_str(),
     };
@@ -176,9 +199,15 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
     {
         return Some(words);
     }
+    if status.is_closed {
+        return Some("its author is no longer a member".to_owned());
+    }
     if status.waits_for_author() {
+        if let Some(conflict) = &status.lost_to {
+            return Some(format!("{}; waits for its author", conflict.words()));
+        }
         let why = match status.blocker? {
-            Blocker::Conflict => "conflicts with a later decision, and ",
+            Blocker::Conflict => "conflicts with a change that went first, and ",
             Blocker::FailedCheck => "a check cannot pass, so it ",
             Blocker::MissingAnswer => "must cite an answer, and ",
             Blocker::Outdated => "its ref has moved on, so it ",
@@ -192,23 +221,48 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
     if proposal.missing.is_empty() {
         return None;
     }
-    let needs = format!(
-        "needs {} from {}",
-        needed(proposal),
-        with_commas(&proposal.missing)
-    );
+    let needs = needs(proposal);
     Some(match status.open_batch {
         Some(batch) => format!("in the batch {}, which {needs}", batch.short()),
         None => needs,
     })
 }
 
-/// Names what a proposal lacks. Nobody votes by hand, so the phase of a vote does not matter here.
-pub fn needed(proposal: &ProposalView) -> &'static str {
+/// Says what a proposal lacks and who can give it, as in "needs 1 more approval, from a or b".
+pub fn needs(proposal: &ProposalView) -> String {
+    let missing = &proposal.missing;
     match proposal.status.lacks.0 {
-        Need::Prevotes | Need::Precommits => "automatic votes",
-        _ => proposal.needs,
+        Need::Approvals => needs_approvals(proposal),
+        Need::Checks => format!("needs its checks, which {} can run", with_or(missing)),
+        // Nobody votes by hand, so the phase of a vote does not matter here.
+        Need::Prevotes | Need::Precommits => {
+            format!("needs automatic votes from {}", with_commas(missing))
+        }
+        _ => format!("needs {} from {}", proposal.needs, with_or(missing)),
     }
+}
+
+fn needs_approvals(proposal: &ProposalView) -> String {
+    let count = proposal.quorum.saturating_sub(proposal.approvals.len());
+    let mut members = Vec::from_iter(proposal.missing.difference(&proposal.rejections));
+    if members.len() < count.max(1) {
+        // It cannot go on unless a member changes its mind.
+        members = Vec::from_iter(&proposal.missing);
+    }
+    let has_requirement = proposal
+        .conditions
+        .iter()
+        .any(|it| it.kind == ConditionKind::Requirement && !it.satisfied);
+    if count == 0 || has_requirement || !proposal.status.objections.is_empty() {
+        // One approval may count for several of these, so there is no simple number.
+        return format!("needs more approval, which {} can give", with_or(members));
+    }
+    let from = if members.len() == count {
+        with_and(members)
+    } else {
+        with_or(members)
+    };
+    format!("needs {}, from {from}", counted(count, "more approval"))
 }
 
 /// The value of a ref. `None` means that the ref does not exist.
@@ -284,18 +338,17 @@ pub fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
 /// The user's rejected, stale and superseded proposals, in a line each: which, why, and what to do.
 ///
 /// If agents share the member, what to do depends on the worktree, and only `next` knows it.
-pub fn lost(lost: &Bounded<LostProposal>, is_shared: bool) -> Vec<Text> {
-    let mut texts: Vec<_> = lost
-        .shown
-        .iter()
-        .map(|it| lost_line(it, is_shared))
-        .collect();
+pub fn lost(session: &Session, lost: &Bounded<LostProposal>, is_shared: bool) -> Result<Vec<Text>> {
+    let mut texts = Vec::new();
+    for one in &lost.shown {
+        texts.push(lost_line(one, &session.view(one.id)?, is_shared));
+    }
     let what = "more that are rejected, stale or superseded: git quorum status --all";
     texts.extend(Text::left_out(lost.more, what));
-    texts
+    Ok(texts)
 }
 
-fn lost_line(lost: &LostProposal, is_shared: bool) -> Text {
+fn lost_line(lost: &LostProposal, view: &ProposalView, is_shared: bool) -> Text {
     let id = lost.change_id.short();
     if lost.waits_for_turn() {
         let advice = super::conflict_queue::DO_NOT_MERGE;
@@ -303,50 +356,26 @@ fn lost_line(lost: &LostProposal, is_shared: bool) -> Text {
         return Text::of(Role::Pending, format!("your proposal {id}")).with(Role::Plain, text);
     }
     let against = with_commas(&lost.rejections);
-    let why = match &lost.winner {
-        _ if !against.is_empty() => format!("was rejected by {against} ({})", lost.reason),
-        _ if !lost.reason.is_empty() => format!("cannot be decided ({})", lost.reason),
-        Some(winner) if lost.state != ProposalState::Stale => format!(
-            "was superseded by {} \"{}\" by {}",
-            winner.change_id.short(),
-            winner.title,
-            winner.proposer
-        ),
-        _ => format!("cannot be decided, because {:#} has moved on", lost.subject),
-    };
-    let obstacle = lost
-        .obstacle()
-        .map_or(String::new(), |words| format!(", and {words}"));
+    let mut reasons = Vec::new();
+    if !against.is_empty() && !view.status.is_closed {
+        reasons.push(format!("was rejected by {against} ({})", lost.reason));
+    } else if !lost.reason.is_empty() {
+        reasons.push(format!("cannot be decided ({})", lost.reason));
+    }
+    reasons.extend(lost.obstacle_in(view));
+    if reasons.is_empty() {
+        reasons.push(lost.why_overtaken());
+    }
+    let why = reasons.join(", and ");
     let again = match lost.repeat {
         None => String::new(),
         Some(_) if is_shared => "see git quorum next, or ".to_owned(),
         Some(repeat) => format!("{}, or ", repeat_advice(repeat)),
     };
     let text = format!(
-        " \"{}\" {why}{obstacle}: {again}{}",
+        " \"{}\" {why}: {again}{}",
         lost.title,
         withdraw_command(lost.change_id)
     );
     Text::of(Role::Bad, format!("your proposal {id}")).with(Role::Plain, text)
-}
-
-/// Short ids in a row, and how many more there are.
-pub fn ids(ids: &Bounded<EntryId>) -> String {
-    super::question::ids(&ids.shown) + &and_more(ids.more)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_long_list_of_rivals_is_cut() {
-        let ids_of = |count: u8, limit| {
-            let all = (0..count).map(|n| EntryId::new([n; 32])).collect();
-            ids(&Bounded::first(all, limit))
-        };
-        assert_eq!(ids_of(2, 8), "000000000000, 010101010101");
-        assert!(!ids_of(8, 8).contains("more"));
-        assert!(ids_of(200, 8).ends_with("070707070707 and 192 more"));
-    }
 }

@@ -5,7 +5,7 @@ use crate::analysis::absences::describe_absences;
 use crate::audit::weakening::{takes_override_from, weakenings};
 use crate::charter::{Charter, MemberName};
 use crate::client::session::Session;
-use crate::client::{Answer, NextStep, Note, has_service};
+use crate::client::{Answer, NextStep, Note};
 use crate::consensus::{Subject, own_tips};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
@@ -61,7 +61,7 @@ impl Session {
     /// Says how many members may be away under a proposed charter. `None` with a panel, whose
     /// members are all in one service.
     pub(crate) fn note_on_absences(&self, next: &Charter) -> Option<Note> {
-        if has_service(&self.repo) {
+        if self.is_author_of_panel() {
             return None;
         }
         Some(Note::ToDo(format!(

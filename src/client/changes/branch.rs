@@ -158,7 +158,7 @@ fn is_revised_elsewhere(session: &Session, id: EntryId) -> Result<bool> {
 }
 
 /// Returns whether a change is decided, and the value `from` has that decision.
-fn is_decided_within(session: &Session, id: EntryId, from: Oid) -> bool {
+pub(super) fn is_decided_within(session: &Session, id: EntryId, from: Oid) -> bool {
     let (decided, objects) = (session.decided_value(id), session.loaded.objects());
     // `from` is here with its history, so a commit that cannot be read is not part of it.
     decided.is_some_and(|to| objects.is_ancestor(to, from).unwrap_or(false))

@@ -5,19 +5,22 @@
 
 use super::branch::Branch;
 use super::forge::clearance::merge_of;
+use super::former_members::present_name;
 use super::known_queue::ask_for_queue;
 use super::origins::Origins;
 use super::progress::is_outdated;
 use super::proposal::{ProposalState, ProposalView};
-use super::propose::{Propose, ProposeOptions, Target, implied_ref, propose_with};
+use super::propose::{Propose, ProposeOptions, Submitted, Target, implied_ref, submit};
 use super::proposed_value::override_own;
 use super::squash::title_of;
 use super::squash_text::without_skip_ci;
 use super::stack_files::{BranchRecord, StackFiles};
+use super::status::Blocker;
+use super::undone::check_not_undone;
 use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Context, Error, NextStep, Result, Writer, has_service};
+use crate::client::{Code, Context, Error, NextStep, Result, Writer};
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
 use crate::repo::objects::history::CommitText;
@@ -177,20 +180,29 @@ fn detached_name(repo: &Repo) -> String {
     format!("HEAD of {}", worktree.display())
 }
 
-/// Makes sure that a branch is proposed as it is now, and returns the id of its change.
-///
-/// If the branch has a change already, new commits replace it. Without any, nothing is signed.
+/// What new commits on a branch do to its open change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NewCommits {
+    /// They replace it.
+    Replace,
+    /// They are stacked on it, unless they are plainly its revision.
+    Stack,
+}
+
+/// Makes sure that a branch is proposed as it is now. Without new commits, nothing is signed.
 pub(crate) fn propose_branch(
     writer: &mut Writer,
     context: &Context,
     head: &Head,
     (request, options): (&Propose, &ProposeOptions),
-) -> Result<EntryId> {
+    new_commits: NewCommits,
+) -> Result<Submitted> {
     let search = Search::new(writer.session(), writer.member(), head, request)?;
     let mut request = request.clone();
-    let own = match request.replaces {
-        Some(_) => None,
-        None => search.own_change()?,
+    let own = match (&request.replaces, new_commits) {
+        (Some(_), _) => None,
+        (None, NewCommits::Replace) => search.own_change()?,
+        (None, NewCommits::Stack) => search.change_to_go_on_with()?,
     };
     if let Some(view) = &own
         && request.title.is_none()
@@ -198,33 +210,44 @@ pub(crate) fn propose_branch(
         request.title = search.given_title(view).cloned();
     }
     let title = request.title.clone();
-    let id = match own {
+    let submitted = match own {
+        Some(view) if view.is_done() => {
+            check_not_undone(writer, &view)?;
+            match new_commits {
+                NewCommits::Replace => Submitted::as_before(view.change_id),
+                // This says why there is nothing to propose.
+                NewCommits::Stack => {
+                    request.title.get_or_insert(view.title);
+                    submit(writer, context, &request, options)?
+                }
+            }
+        }
         Some(view) if search.is_up_to_date(&view)? && !search.corrects_title(&view) => {
             if options.overrides && view.status.stack.is_none() {
                 override_own(writer, view.id, &view.title)?;
             }
-            view.change_id
+            Submitted::as_before(view.id)
         }
         Some(view) => {
             let has_same_files = search.has_files_of(&view)?;
             request.replaces = Some(view.change_id.to_string());
-            match propose_with(writer, context, &request, options) {
-                Ok(answer) => answer.view.id,
+            match submit(writer, context, &request, options) {
                 Err(error) if error.code == Code::NothingToPropose && has_same_files => {
-                    view.change_id
+                    Submitted::as_before(view.id)
                 }
-                Err(error) => return Err(error),
+                result => result?,
             }
         }
         None => {
             if request.title.is_none() && request.replaces.is_none() {
                 request.title = Some(search.title_of_commits()?);
             }
-            propose_with(writer, context, &request, options)?.view.id
+            submit(writer, context, &request, options)?
         }
     };
-    head.remember(writer.session(), id, title)?;
-    Ok(id)
+    let session = writer.session();
+    head.remember(session, session.change_id(submitted.id), title)?;
+    Ok(submitted)
 }
 
 fn adds_nothing_to(change: EntryId) -> Error {
@@ -281,6 +304,47 @@ impl<'a> Search<'a> {
         Ok(found)
     }
 
+    /// Returns the branch's change if the request is plainly about it, and not about one on top.
+    fn change_to_go_on_with(&self) -> Result<Option<ProposalView>> {
+        let has_title = self.request.title.is_some();
+        let view = match self.own_change() {
+            Ok(Some(view)) => view,
+            // With a title, she may propose the commit of another working tree as her own.
+            Err(error) if error.code != Code::NothingToPropose || !has_title => return Err(error),
+            _ => return Ok(None),
+        };
+        let is_meant = if view.is_done() {
+            true
+        } else if has_title {
+            let is_faulted = !view.rejections.is_empty()
+                || matches!(
+                    view.status.blocker,
+                    Some(Blocker::Objection | Blocker::FailedCheck)
+                );
+            is_faulted && !self.has_new_title(&view) && !self.is_up_to_date(&view)?
+        } else {
+            view.status.waits_for_author()
+                || is_outdated(&view)
+                || self.session.is_stopped(&view)
+                || self.is_up_to_date(&view)?
+                || self.has_amended(&view)?
+        };
+        Ok(is_meant.then_some(view))
+    }
+
+    /// Returns whether the branch has other commits in place of those of a change, under its subject.
+    fn has_amended(&self, view: &ProposalView) -> Result<bool> {
+        let old = self.session.commits_of(view.change_id)?;
+        let Some(&last) = old.first() else {
+            return Ok(false);
+        };
+        if old.iter().any(|it| self.commits.contains(it)) {
+            return Ok(false);
+        }
+        let objects = self.session.loaded.objects();
+        Ok(objects.commit_head(last)?.title == objects.commit_head(self.head.tip)?.title)
+    }
+
     fn known_change(&self) -> Result<Option<ProposalView>> {
         match self.recorded_change()? {
             None => self.contained_change(),
@@ -297,7 +361,8 @@ impl<'a> Search<'a> {
         let Ok(view) = self.session.change_view(record.change) else {
             return Ok(None);
         };
-        let is_own = if view.proposer != *self.member || view.state == ProposalState::Withdrawn {
+        let author = present_name(&self.session.loaded.tally, &view.proposer);
+        let is_own = if author != Some(self.member) || view.state == ProposalState::Withdrawn {
             false
         } else if view.is_done() {
             let tips = [Some(record.tip), self.session.decided_value(view.id)];
@@ -400,9 +465,6 @@ impl<'a> Search<'a> {
 
     /// Returns whether a change needs no new proposal: it has every commit, and can go on as it is.
     fn is_up_to_date(&self, view: &ProposalView) -> Result<bool> {
-        if view.is_done() {
-            return Ok(true);
-        }
         let is_recorded = self
             .record
             .as_ref()
@@ -417,7 +479,7 @@ impl<'a> Search<'a> {
     fn is_rejected_on_old_version(&self, view: &ProposalView) -> Result<bool> {
         let (session, tip) = (self.session, self.head.tip);
         if !view.rejections.is_empty()
-            && has_service(&session.repo)
+            && session.proposes_strictly()
             && let Some(change) = session.loaded.tally.ref_change(view.id)
             && let Some(from) = session.ref_value(change.name.as_str())?
         {

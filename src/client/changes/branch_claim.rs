@@ -1,13 +1,13 @@
-//! Signs the name of a change's branch (`ledger-spec/records.md`, section 6). All agents in a clone
-//! of `start` are one member, so nothing else in the ledger tells them apart.
+//! Signs the name of a change's branch (`ledger-spec/records.md`, section 6). The agents of a
+//! panel's author are one member, so nothing else in the ledger tells them apart.
 
 use super::notice_format::Notice;
 use super::propose_request::Target;
 use crate::charter::RefName;
-use crate::client::{Result, Writer, has_service};
+use crate::client::{Result, Writer};
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::repo::valid_ref_name;
+use crate::repo::{Repo, valid_ref_name};
 
 /// Returns the branch that the author of a change has named first.
 pub(crate) fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
@@ -34,18 +34,11 @@ pub(super) fn claim_target(writer: &mut Writer, id: EntryId, target: &Target) ->
 /// The same for a revision. The name of a protected branch would say nothing about the author.
 pub(super) fn claim_branch(writer: &mut Writer, id: EntryId, revision: &str) -> Result<()> {
     let session = writer.session();
-    let repo = &session.repo;
-    if !has_service(repo) {
+    if !session.is_author_of_panel() {
         return Ok(());
     }
-    let named = format!("refs/heads/{}", RefName::shorten(revision));
-    let branch = match revision {
-        "HEAD" | "@" => repo.head()?,
-        _ if valid_ref_name(&named) && repo.read(&named)?.is_some() => Some(named),
-        _ => None,
-    };
     // Git allows characters in a name that a ledger refuses, and that must not stop the proposal.
-    if let Some(branch) = branch
+    if let Some(branch) = local_branch(&session.repo, revision)?
         && !session.covers(&branch)?
         && branch
             .chars()
@@ -57,4 +50,14 @@ pub(super) fn claim_branch(writer: &mut Writer, id: EntryId, revision: &str) -> 
         )?;
     }
     Ok(())
+}
+
+/// Returns the full name of the local branch that a revision names, if it names one.
+pub(super) fn local_branch(repo: &Repo, revision: &str) -> Result<Option<String>> {
+    let named = format!("refs/heads/{}", RefName::shorten(revision));
+    Ok(match revision {
+        "HEAD" | "@" => repo.head()?,
+        _ if valid_ref_name(&named) && repo.read(&named)?.is_some() => Some(named),
+        _ => None,
+    })
 }

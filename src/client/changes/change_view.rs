@@ -187,6 +187,7 @@ fn read_commits(
     material.commits = commit_messages(objects, review_base(&first), to, limit)?;
     if proposal.is_under_way() || proposal.state.is_lost() {
         material.facts = Facts::of(session, first.id);
+        material.warnings = session.warnings(&first)?;
         if let Some(oldest) = replaced_changes(&session.loaded.tally, first.id).last() {
             // As with the other facts, the review goes on if the commits are too large to compare.
             let lines = removed_since(session, oldest, first.id).unwrap_or_default();

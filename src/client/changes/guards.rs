@@ -5,11 +5,11 @@ use std::fmt;
 
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
-use crate::client::{Code, Error, NextStep, Result, has_service};
+use crate::client::{Code, Error, NextStep, Result};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::quote;
-use crate::repo::{Carried, Objects, Repo, SubmodulePointer, lock_command};
+use crate::repo::{Carried, Objects, SubmodulePointer, lock_command};
 use crate::store::Carrier;
 
 /// How many characters of a path are named. A status shows only the start of a notice.
@@ -34,6 +34,8 @@ pub(crate) enum HazardKind {
     /// Only the change names the address of the submodule, so a panel does not contact it.
     NewAddress,
     Unpushed,
+    /// This clone does not have the commit of the submodule.
+    UnknownCommit,
     /// The address of the submodule gave no answer.
     Unreachable,
     /// A binary file that is not media.
@@ -72,13 +74,18 @@ impl fmt::Display for Hazard {
             ),
             HazardKind::NewAddress => write!(
                 f,
-                "the submodule {path} has a new address, so the panel cannot check that its \
+                "the submodule {path} has a new address, so nobody has checked that its \
                  commit was pushed"
             ),
             HazardKind::Unpushed => write!(
                 f,
                 "the commit of the submodule {path} was never pushed, so no clone could fetch \
                  it; run `git push` in the submodule"
+            ),
+            HazardKind::UnknownCommit => write!(
+                f,
+                "this clone lacks the commit of the submodule {path}; run `git fetch` in the \
+                 submodule to check that it was pushed"
             ),
             HazardKind::Unreachable => write!(
                 f,
@@ -87,74 +94,60 @@ impl fmt::Display for Hazard {
             ),
             HazardKind::Binary => write!(
                 f,
-                "no reviewer can read the binary file {path}; to allow such files, the owner can \
-                 mark them as linguist-generated in .gitattributes"
+                "no reviewer can read the binary file {path}; to allow such files, first land a \
+                 .gitattributes that marks them linguist-generated"
             ),
             HazardKind::LfsFile => write!(
                 f,
-                "no reviewer can read {path} in Git LFS; to allow such files, the owner can mark \
-                 them as linguist-generated in .gitattributes"
+                "no reviewer can read {path} in Git LFS; to allow such files, first land a \
+                 .gitattributes that marks them linguist-generated"
             ),
         }
     }
 }
 
 /// What the objects of a change show.
-pub(crate) enum Inspection {
-    Hazard(Hazard),
-    /// It is safe if the commits of these submodules were pushed. Each has an address.
-    Submodules(Vec<SubmodulePointer>),
+pub(crate) struct Inspection {
+    /// Links first, then conflict markers, then submodules without an address.
+    pub hazards: Vec<Hazard>,
+    /// The submodules that are safe if their commits were pushed. Each has an address.
+    pub submodules: Vec<SubmodulePointer>,
 }
 
 pub(crate) fn inspect(objects: &Objects, from: Option<Oid>, to: Oid) -> Result<Inspection> {
-    if let Some(path) = objects.escaping_links(from, to)?.first() {
-        return Ok(Inspection::Hazard(HazardKind::EscapingLink.at(path)));
+    let mut hazards = Vec::new();
+    for path in objects.escaping_links(from, to)? {
+        hazards.push(HazardKind::EscapingLink.at(&path));
     }
     // All files of a new ref would count as added.
-    if let Some(from) = from
-        && let Some(place) = objects.new_conflict_markers(from, to)?.first()
-    {
-        let kind = HazardKind::ConflictMarker { line: place.line };
-        return Ok(Inspection::Hazard(kind.at(&place.path)));
+    if let Some(from) = from {
+        for marker in objects.new_conflict_markers(from, to)? {
+            hazards.push(HazardKind::ConflictMarker { line: marker.line }.at(&marker.path));
+        }
     }
-    let pointers = objects.changed_submodules(from, to)?;
-    Ok(match pointers.iter().find(|it| it.address.is_none()) {
-        Some(pointer) => Inspection::Hazard(HazardKind::NoAddress.at(&pointer.path)),
-        None => Inspection::Submodules(pointers),
+    let mut submodules = Vec::new();
+    for pointer in objects.changed_submodules(from, to)? {
+        match pointer.address {
+            Some(_) => submodules.push(pointer),
+            None => hazards.push(HazardKind::NoAddress.at(&pointer.path)),
+        }
+    }
+    Ok(Inspection {
+        hazards,
+        submodules,
     })
-}
-
-/// Warns of the conflict markers in a change, where no panel may hold it.
-pub(crate) fn marker_warning(repo: &Repo, from: Option<Oid>, to: Option<Oid>) -> Option<String> {
-    if has_service(repo) {
-        return None;
-    }
-    // A warning must not fail its command, and reading the patch reports missing commits.
-    let places = repo.objects().ok()?.new_conflict_markers(from?, to?).ok()?;
-    if places.is_empty() {
-        return None;
-    }
-    let named = places
-        .iter()
-        .map(|it| format!("{}:{}", quote::path(&it.path), it.line));
-    Some(format!(
-        "The change adds conflict markers at {}. Unless they are intended, its author should \
-         resolve the conflict and replace the proposal.",
-        quote::first_few(named, 5)
-    ))
 }
 
 /// Fails if the author's clone shows that a panel would leave a change to the owner, and that the
 /// author can cure it. Uses no network.
 pub(super) fn refuse_hazard(session: &Session, from: Option<Oid>, to: Oid) -> Result<()> {
-    match inspect(session.loaded.objects(), from, to)? {
-        Inspection::Hazard(hazard) => return Err(refusal(&hazard)),
-        Inspection::Submodules(pointers) => {
-            for pointer in pointers {
-                if session.repo.has_unpushed_in_submodule(pointer.commit)? {
-                    return Err(refusal(&HazardKind::Unpushed.at(&pointer.path)));
-                }
-            }
+    let inspection = inspect(session.loaded.objects(), from, to)?;
+    if let Some(hazard) = inspection.hazards.first() {
+        return Err(refusal(hazard));
+    }
+    for pointer in inspection.submodules {
+        if session.repo.is_pushed_in_submodule(pointer.commit)? == Some(false) {
+            return Err(refusal(&HazardKind::Unpushed.at(&pointer.path)));
         }
     }
     Ok(())
@@ -263,7 +256,8 @@ mod tests {
     #[test]
     fn a_status_has_room_for_each_cure() {
         use HazardKind::{
-            Binary, EscapingLink, LfsFile, NewAddress, NoAddress, Unpushed, Unreachable,
+            Binary, EscapingLink, LfsFile, NewAddress, NoAddress, UnknownCommit, Unpushed,
+            Unreachable,
         };
         for kind in [
             EscapingLink,
@@ -271,6 +265,7 @@ mod tests {
             NoAddress,
             NewAddress,
             Unpushed,
+            UnknownCommit,
             Unreachable,
             Binary,
             LfsFile,

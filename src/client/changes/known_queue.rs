@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use super::conflict_queue::{ConflictQueue, QUEUE_HEADER};
 use super::stack_files::StackFiles;
-use crate::client::session::service::{has_service, with_limits_for};
-use crate::client::session::{REMOTE_KEY, Session};
+use crate::client::session::Session;
+use crate::client::session::service::{service_remote, with_limits_for};
 use crate::client::{Error, Result};
 use crate::id::EntryId;
 use crate::repo::Repo;
@@ -16,12 +16,13 @@ fn path_in(repo: &Repo) -> PathBuf {
     repo.worktree_git_dir().join("quorum").join("line")
 }
 
-/// Returns the queue as this working tree of a service last heard it. `None` if the service has
-/// none.
+/// Returns the queue as this working tree of a service last heard it. `None` without a
+/// service, or if it has no queue.
 ///
 /// Until the first answer the queue counts as empty, so that no command advises a merge out of
 /// turn.
 pub(super) fn known_queue(repo: &Repo) -> Option<ConflictQueue> {
+    service_remote(repo)?;
     match std::fs::read_to_string(path_in(repo)) {
         Ok(text) => ConflictQueue::from_names(text.lines()),
         Err(_) => Some(ConflictQueue::default()),
@@ -35,12 +36,9 @@ pub(super) fn known_queue(repo: &Repo) -> Option<ConflictQueue> {
 /// # Errors
 /// If the answer cannot be saved, because the author would then never hear of her turn.
 pub(super) fn ask_for_queue(repo: &Repo, change: Option<EntryId>) -> Result<Option<ConflictQueue>> {
-    let Some(remote) = repo.config(REMOTE_KEY)? else {
+    let Some(remote) = service_remote(repo) else {
         return Ok(None);
     };
-    if !has_service(repo) {
-        return Ok(None);
-    }
     let value = change.map_or("none".to_owned(), |id| id.to_string());
     let header = format!("{QUEUE_HEADER}: {value}");
     let Ok(refs) = with_limits_for(repo, &remote).ask_service(&remote, &header) else {
@@ -62,7 +60,7 @@ impl Session {
     /// Updates the queue for a command that lists changes. That counts as a poll for the change of
     /// the branch that is checked out.
     pub(crate) fn refresh_queue(&self) -> Result<()> {
-        if !has_service(&self.repo) || self.loaded.tally.unsettled().all(|it| it.is_for_forge()) {
+        if self.loaded.tally.unsettled().all(|it| it.is_for_forge()) {
             return Ok(());
         }
         let record = match self.repo.head()? {
@@ -83,7 +81,7 @@ impl Session {
     /// Updates the queue for a command that waits for a change, if the result depends on it: the
     /// change conflicts, or the wait `is_over` and must say why. `repo` must have no deadline.
     pub(crate) fn refresh_queue_for(&self, repo: &Repo, id: EntryId, is_over: bool) -> Result<()> {
-        if !has_service(repo) {
+        if service_remote(repo).is_none() {
             return Ok(());
         }
         let lowest = self.changes_below(id)?.pop().unwrap_or(id);

@@ -15,10 +15,12 @@ use crate::charter::MemberName;
 use crate::client::error::Result;
 use crate::client::list::Bounded;
 use crate::client::next_step::{NextStep, Repeat, Replacement};
+use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote;
+use crate::store::holds_first_versions;
 
 /// For how many lost proposals a response tries the merge. Each costs some milliseconds.
 pub(super) const MERGES_TRIED: usize = 4;
@@ -44,7 +46,7 @@ pub struct LostProposal {
     /// Members whose latest review rejects it.
     pub rejections: BTreeSet<MemberName>,
     /// Who rejects the proposal or reports a check that cannot pass, and the start of the latest
-    /// reason. For a change that the forge would merge, also why it is stale. Empty otherwise.
+    /// reason. For a change that the forge would merge, or of a former member, also why it is stale. Empty otherwise.
     pub reason: String,
     /// The files that conflict with the value that the ref will have. Empty unless the next step is
     /// to merge both.
@@ -85,6 +87,14 @@ impl LostProposal {
         }
     }
 
+    /// The same as [`Self::obstacle`], and names the other change if its view knows that.
+    pub(crate) fn obstacle_in(&self, view: &ProposalView) -> Option<String> {
+        match &view.status.lost_to {
+            Some(conflict) => Some(conflict.words()),
+            None => self.obstacle(),
+        }
+    }
+
     /// The files and lines that conflict, quoted and in a row. `None` if none is known.
     fn conflict_places(&self) -> Option<String> {
         let lines = self.conflicting_lines.clone().unwrap_or_default();
@@ -109,6 +119,26 @@ impl LostProposal {
             None
         } else {
             Some(places.join(", "))
+        }
+    }
+
+    /// Says why it must be proposed again although nothing is wrong with it, as [`Self::obstacle`] does.
+    pub(crate) fn why_overtaken(&self) -> String {
+        match &self.winner {
+            Some(Winner {
+                change_id,
+                title,
+                proposer,
+                ..
+            }) if self.state != ProposalState::Stale => {
+                let id = change_id.short();
+                let title = quote::line(title);
+                format!("must be proposed again, because {id} \"{title}\" by {proposer} went first")
+            }
+            _ => format!(
+                "must be proposed again, because {:#} has moved on",
+                self.subject
+            ),
         }
     }
 
@@ -196,6 +226,11 @@ impl Session {
             repeat,
             reason: if needs_revision {
                 self.objection(view.id)
+            } else if view.status.is_closed {
+                format!(
+                    "made with the key of {}; read it before you propose it again",
+                    view.proposer
+                )
             } else if view.status.is_for_forge && view.state == ProposalState::Stale {
                 why_stale(tally, view.id)
             } else {
@@ -216,6 +251,25 @@ impl Session {
             self.find_conflicts(&mut lost);
         }
         lost
+    }
+
+    /// Returns what else the author of a lost change should know. Empty for other members.
+    pub(crate) fn notes_on_setback(&self, change: &ProposalView) -> Result<Vec<Note>> {
+        if self.member()?.as_ref() != Some(&change.proposer) || self.is_author_of_panel() {
+            return Ok(Vec::new());
+        }
+        let mut notes = Vec::from_iter(change.status.lost_to.as_ref().and_then(|it| it.advice()));
+        if change.state == ProposalState::Rejected
+            && change.to.is_some()
+            && holds_first_versions(&self.loaded.tally)
+        {
+            notes.push(format!(
+                "The server keeps a rejected commit until you replace its change, or run: git quorum \
+                 withdraw {}",
+                change.change_id.short()
+            ));
+        }
+        Ok(notes.into_iter().map(Note::ToDo).collect())
     }
 
     /// Whether the author built on a change that was decided later. Then the proposal has the lines

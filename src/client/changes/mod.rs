@@ -1,8 +1,11 @@
 //! Changes on their way to a protected ref: proposing, reading, judging and landing them.
 
 pub(crate) mod alerts;
+mod amended;
 pub(crate) mod attention;
 pub mod background;
+pub(crate) mod binaries;
+mod borrowed;
 mod branch;
 pub(crate) mod branch_change;
 pub(crate) mod branch_claim;
@@ -16,6 +19,7 @@ pub mod comment;
 pub(crate) mod comments;
 pub(crate) mod commit_messages;
 pub(crate) mod conflict_queue;
+pub(crate) mod conflicts;
 pub mod diff;
 pub(crate) mod draft;
 pub(crate) mod earlier_changes;
@@ -27,6 +31,7 @@ pub(crate) mod finding_likeness;
 pub(crate) mod finding_state;
 pub mod findings;
 pub mod forge;
+pub(crate) mod former_members;
 pub(crate) mod guards;
 mod known_queue;
 pub mod land;
@@ -78,6 +83,8 @@ pub(crate) mod successor;
 pub(crate) mod test_edits;
 mod test_files;
 pub(crate) mod test_result;
+mod undone;
+pub(crate) mod warnings;
 mod way_to_change;
 pub(crate) mod withdrawn;
 

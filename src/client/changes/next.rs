@@ -8,7 +8,7 @@ use super::findings::SignedFinding;
 use super::lost::MERGES_TRIED;
 use super::origins::Origins;
 use super::proposal::ProposalView;
-use super::status::{Blocker, Duty, ProposalState};
+use super::status::{Blocker, Duty};
 use super::successor::{replaced_by, reviewed_before};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
@@ -360,22 +360,18 @@ impl Session {
 
     fn lost_task(&self, proposal: &ProposalView, tries_merge: bool) -> Task {
         let lost = self.lost_proposal(proposal, tries_merge);
-        let obstacle = lost.obstacle().unwrap_or_default();
         let step = self.for_own_branch(lost.next(), proposal, Some(&proposal.proposer));
         let needs_revision = proposal.status.due_from(&Duty::Revise).next().is_some();
-        let reason = match &lost.winner {
-            _ if lost.waits_for_turn() => {
-                "it waits in the conflict queue, so do not merge yet".to_owned()
-            }
-            _ if !lost.reason.is_empty() && !needs_revision => lost.reason.clone(),
+        let reason = if lost.waits_for_turn() {
+            "it waits in the conflict queue, so do not merge yet".to_owned()
+        } else if lost.reason.is_empty() {
+            lost.obstacle_in(proposal)
+                .unwrap_or_else(|| lost.why_overtaken())
+        } else if needs_revision {
             // An objection comes before a conflict: members would object to the same commit again.
-            _ if !lost.reason.is_empty() => return self.revise_task(proposal, step),
-            _ if !obstacle.is_empty() => obstacle,
-            Some(winner) if lost.state != ProposalState::Stale => {
-                let (id, proposer) = (winner.change_id.short(), &winner.proposer);
-                format!("was superseded by {id} by {proposer}")
-            }
-            _ => format!("{} has moved on", lost.subject),
+            return self.revise_task(proposal, step);
+        } else {
+            lost.reason
         };
         Task::of(TaskKind::ProposeAgain, proposal, reason, step)
     }
@@ -410,6 +406,7 @@ impl Task {
 fn stacked_task(change: &ProposalView) -> Option<Task> {
     let stack = change.status.stack.as_ref()?;
     let (kind, reason) = match &stack.obstacle {
+        _ if stack.is_stuck_below => return None,
         Some(why) => (TaskKind::ProposeAgain, why.clone()),
         None if stack.step == NextStep::Sync => (TaskKind::Propose, String::new()),
         None => return None,

@@ -1,13 +1,14 @@
-//! Where the changes of a clone of `start` were proposed. All its agents are one member, so only the
-//! working tree tells whose a change is.
+//! Where the changes of a panel's author were proposed. All agents of her clone are one member, so
+//! only the working tree tells whose a change is.
 
 use std::collections::BTreeMap;
 
+use super::former_members::present_name;
 use super::proposal::ProposalView;
 use super::stack_files::{StackFiles, Stage};
 use super::status::Origin;
 use crate::charter::{MemberName, RefName};
-use crate::client::{Bounded, Result, Session, has_service};
+use crate::client::{Bounded, Result, Session};
 use crate::id::EntryId;
 
 /// How the name of a branch begins on which an agent takes over a change.
@@ -21,7 +22,7 @@ impl Origins {
     /// Finds none in other clones, whose working trees may belong to members that review each other.
     pub fn of(session: &Session) -> Result<Self> {
         let (repo, mut origins) = (&session.repo, Self::default());
-        if !has_service(repo) {
+        if !session.is_author_of_panel() {
             return Ok(origins);
         }
         let (head, here) = (repo.head()?, repo.worktree_git_dir().canonicalize().ok());
@@ -80,7 +81,8 @@ impl Origins {
         limit: usize,
     ) -> Result<Bounded<ProposalView>> {
         session.lost_changes(limit, |it| {
-            it.author == *member && !self.is_elsewhere(session.change_id(it.id))
+            present_name(&session.loaded.tally, &it.author) == Some(member)
+                && !self.is_elsewhere(session.change_id(it.id))
         })
     }
 }

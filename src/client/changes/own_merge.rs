@@ -38,19 +38,24 @@ impl Merger<'_> {
         if let Some(merged) = self.merged_before(ours, theirs)? {
             return Ok(merged);
         }
-        let (session, member) = (self.writer.session(), self.writer.member());
-        let ident = Ident {
-            name: member.to_string(),
-            email: format!("{member}@git-quorum.invalid"),
-            seconds: self.seconds,
-        };
+        let session = self.writer.session();
         let message = format!("Merge: {}\n", self.title);
         match session
             .repo
-            .merge_except_lock_files(ours, theirs, &message, &ident)?
+            .merge_except_lock_files(ours, theirs, &message, &self.ident())?
         {
             MergeOutcome::Commit(merged) => Ok(merged),
             MergeOutcome::Conflict(paths) => Err(self.conflict(ours, theirs, &paths)?),
+        }
+    }
+
+    /// Returns the author and committer of the member's merges.
+    pub(super) fn ident(&self) -> Ident {
+        let member = self.writer.member();
+        Ident {
+            name: member.to_string(),
+            email: format!("{member}@git-quorum.invalid"),
+            seconds: self.seconds,
         }
     }
 

@@ -20,7 +20,7 @@ use crate::audit::cherry_picks::tool_commits;
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::client::session::Session;
-use crate::client::{Code, NextStep, Result, has_service};
+use crate::client::{Code, NextStep, Result};
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
@@ -91,7 +91,7 @@ pub(crate) struct Progress {
     /// Whether advice may act on `HEAD`. Not if its author has proposed something else.
     #[serde(skip)]
     pub is_checked_out: bool,
-    /// Where it conflicts when its turn has come, in words that follow its id.
+    /// Where it conflicts if its author must resolve that now, in words that follow its id.
     #[serde(skip)]
     pub conflict: Option<String>,
     /// The rejections and the failed checks that stop it.
@@ -177,8 +177,8 @@ impl Progress {
             }
             _ => progress.complaints = complaints(session, deciding)?,
         }
-        if stage == Stage::Outdated && deciding.status.line.is_some() {
-            progress.conflict = session.lost_proposal(deciding, true).obstacle();
+        if stage == Stage::Outdated && deciding.status.blocker == Some(Blocker::Conflict) {
+            progress.conflict = session.lost_proposal(deciding, true).obstacle_in(deciding);
         }
         if stage == Stage::FailedCheck && built_on.is_none() {
             progress.branch_lacks = lacking_base(session, deciding, &progress.results)?;
@@ -274,7 +274,7 @@ fn stage_of(session: &Session, view: &ProposalView) -> Stage {
         (_, Some(Blocker::FailedCheck)) if awaits_retry(session, view) => Stage::Pending,
         (_, Some(Blocker::FailedCheck)) => Stage::FailedCheck,
         // The panel hears the dispute, or leaves it to the owner.
-        _ if has_service(&session.repo) && is_objection_disputed(session, view) => Stage::Pending,
+        _ if session.is_author_of_panel() && is_objection_disputed(session, view) => Stage::Pending,
         (ProposalState::Rejected, _) => Stage::Objection,
         (state, Some(Blocker::Objection)) if state.is_lost() || session.is_stopped(view) => {
             Stage::Objection
@@ -288,7 +288,7 @@ fn stage_of(session: &Session, view: &ProposalView) -> Stage {
 
 fn awaits_retry(session: &Session, view: &ProposalView) -> bool {
     view.state.is_open()
-        && has_service(&session.repo)
+        && session.is_author_of_panel()
         && !due_retries(&session.loaded.tally, view.id).is_empty()
 }
 

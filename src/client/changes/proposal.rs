@@ -18,7 +18,6 @@ use crate::client::design::DesignText;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::Session;
-use crate::client::session::service::has_service;
 use crate::client::withdrawn_question::withdraws_question;
 use crate::consensus::{ConditionKind, ConditionReport, Proposal, ProposalReport, State, Subject};
 use crate::id::{EntryId, Oid};
@@ -152,6 +151,7 @@ impl Session {
             view.rivals = self.conflicting_rivals(proposal, known);
             view.rival_changes = view.rivals.clone().map(|rival| self.change_id(rival));
         }
+        view.status.lost_to = self.lost_to(&view);
         view
     }
 
@@ -219,7 +219,7 @@ impl Session {
     fn origin_of_design(&self, id: EntryId) -> Option<Origin> {
         let answer = self.loaded.tally.content_of(id)?.as_answer()?;
         let branch = DesignText::of(answer)?.branch?;
-        has_service(&self.repo).then(|| Origin {
+        self.is_author_of_panel().then(|| Origin {
             branch: branch.to_owned(),
             is_elsewhere: false,
         })

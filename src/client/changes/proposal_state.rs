@@ -20,7 +20,7 @@ pub enum ProposalState {
     Rejected,
     /// Its proposer withdrew or replaced it.
     Withdrawn,
-    /// Its ref has moved on, or is no longer protected.
+    /// Its ref has moved on or is no longer protected, or its author is no longer a member.
     Stale,
     /// Everybody has approved it who must, and a rival was decided. Tools renew it when its
     /// turn comes.

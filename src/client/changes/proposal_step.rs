@@ -6,7 +6,7 @@ use super::status::{Blocker, Duty};
 use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
-use crate::client::{NextStep, Repeat, Replacement, Result, has_service};
+use crate::client::{NextStep, Repeat, Replacement, Result};
 use crate::id::Oid;
 
 /// The setting that says that a landing account moves protected refs.
@@ -23,7 +23,7 @@ impl Session {
         Some(self.for_own_branch(step, proposal, member))
     }
 
-    /// Leads the author in a clone of `start` to `propose --wait`, if the change is checked out.
+    /// Leads an author without a vote to `propose --wait`, if the change is checked out.
     /// Otherwise a step that would act on other work gives way to one that leads to the change.
     pub(crate) fn for_own_branch(
         &self,
@@ -31,7 +31,11 @@ impl Session {
         proposal: &ProposalView,
         member: Option<&MemberName>,
     ) -> NextStep {
-        if !has_service(&self.repo) || member != Some(&proposal.proposer) {
+        // A voter must go on reviewing, so its loop is `next --wait`.
+        let votes = self
+            .charter()
+            .is_ok_and(|it| it.1.votes(&proposal.proposer));
+        if votes || member != Some(&proposal.proposer) {
             return step;
         }
         if let Ok(Some(head)) = self.repo.resolve("HEAD")

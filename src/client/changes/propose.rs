@@ -9,7 +9,8 @@ use super::branch::Branch;
 use super::branch_claim::claim_target;
 use super::draft::Wanted;
 use super::forge::clearance::{forge_state, is_final};
-use super::guards::{marker_warning, refuse_hazard};
+use super::former_members::is_inherited;
+use super::guards::refuse_hazard;
 use super::merged::shown_paths;
 use super::origins::Origins;
 use super::overruling::check_may_override;
@@ -25,7 +26,6 @@ use crate::charter::{History, RefName};
 use crate::client::answer::Answer;
 use crate::client::design::is_design_decision;
 use crate::client::error::{Error, Result};
-use crate::client::has_service;
 use crate::client::session::Session;
 use crate::client::session::machines::Machine;
 use crate::client::session::writer::Writer;
@@ -90,7 +90,6 @@ impl Proposed {
     fn of_change(writer: &Writer, id: EntryId, existing: bool) -> Result<Answer<Self>> {
         let session = writer.session();
         let Some(proposal) = session.stacked(&id.to_string())? else {
-            let id = session.proposal(&id.to_string())?;
             let objections = session.loaded.tally.objections(id).into_iter();
             let passed = objections.filter(|it| it.rejected != session.change_id(id));
             let notes = passed.map(|it| Note::ObjectionPassed {
@@ -102,6 +101,57 @@ impl Proposed {
         let objects = session.loaded.objects();
         let paths = objects.changed_paths(proposal.from, proposal.to)?;
         Ok(Self::of(writer, proposal, shown_paths(&paths), existing))
+    }
+}
+
+/// A change that `propose` has signed or stacked, or has found as it is.
+pub(crate) struct Submitted {
+    pub id: EntryId,
+    /// Whether the member had asked for the same before.
+    existing: bool,
+    replaces: Option<EntryId>,
+    notes: Vec<Note>,
+}
+
+impl Submitted {
+    pub(super) fn as_before(id: EntryId) -> Self {
+        Self {
+            id,
+            existing: true,
+            replaces: None,
+            notes: Vec::new(),
+        }
+    }
+
+    /// Returns what the author should hear while she can still replace the change.
+    pub fn warnings(&self, session: &Session) -> Vec<String> {
+        // The change is signed by now, so a warning that cannot be made must not fail the command.
+        self.read_warnings(session).unwrap_or_else(|error| {
+            tracing::warn!(%error, "the change was not inspected");
+            Vec::new()
+        })
+    }
+
+    fn read_warnings(&self, session: &Session) -> Result<Vec<String>> {
+        let view = match session.stacked(&self.id.to_string())? {
+            Some(view) => view,
+            None => session.view_without_rivals(self.id)?,
+        };
+        let mut warnings = session.warnings(&view)?;
+        if !self.existing {
+            warnings.extend(session.conflicts_with_open_changes(&view)?);
+        }
+        Ok(warnings)
+    }
+
+    pub fn answer(self, writer: &Writer) -> Result<Answer<Proposed>> {
+        let warnings = self.warnings(writer.session());
+        let mut answer = Proposed::of_change(writer, self.id, self.existing)?;
+        answer.view.replaces = self.replaces;
+        Ok(answer
+            .notes(self.notes)
+            .notes(warnings.into_iter().map(Note::ToDo))
+            .notes(note_on_machines(writer.session())?))
     }
 }
 
@@ -128,6 +178,16 @@ pub fn propose_with(
     request: &Propose,
     options: &ProposeOptions,
 ) -> Result<Answer<Proposed>> {
+    submit(writer, context, request, options)?.answer(writer)
+}
+
+/// The same as [`propose_with`], without a view of the result.
+pub(crate) fn submit(
+    writer: &mut Writer,
+    context: &Context,
+    request: &Propose,
+    options: &ProposeOptions,
+) -> Result<Submitted> {
     if options.overrides {
         check_may_override(writer)?;
     }
@@ -160,7 +220,7 @@ pub fn propose_with(
         if options.overrides {
             override_own(writer, id, &title)?;
         }
-        return Proposed::answer(writer, id, true);
+        return Ok(Submitted::as_before(id));
     }
 
     let session = writer.session();
@@ -170,33 +230,32 @@ pub fn propose_with(
         (None, None) => (None, None),
     };
     let intent = intent_of(session, (request, options), title, inherited)?;
-    let merges = intent.name.as_str().starts_with("refs/heads/")
-        && session.loaded.tally.period(&intent.name).is_none()
-        && request.replaces.is_some()
-        && !replaced.as_ref().is_some_and(|old| old.change.rewrite);
-    let target = match &request.target {
-        // The ref may have moved on while the author revised.
-        Target::Commit(revision) if merges => Target::Merge(revision.clone()),
-        target => target.clone(),
+    let keep_commits =
+        options.keep_commits || replaced.as_ref().is_some_and(|it| it.kept_commits(session));
+    // The ref may have moved on while the author revised.
+    let is_revision = old.is_some() && !replaced.as_ref().is_some_and(|it| it.change.rewrite);
+    let merges_if_moved = match old {
+        Some(_) => is_revision,
+        None => options.merges_if_moved && !keep_commits && may_merge_unasked(session, request)?,
     };
     let order = Order {
         intent: &intent,
-        target: &target,
+        target: &request.target,
         ratify: request.ratify,
-        keep_commits: options.keep_commits
-            || replaced.as_ref().is_some_and(|it| it.kept_commits(session)),
+        keep_commits,
+        merges_if_moved,
         replaces: old.as_slice(),
         joins_queue: options.joins_queue,
         seconds: context.clock.entry_time(),
     };
     let prepared = order
         .prepare(writer)
-        .map_err(|error| fit_conflict(error, &session.repo, &target))
+        .map_err(|error| fit_conflict(error, &session.repo, &request.target))
         .map_err(|error| keep_replacing(error, old))?;
     if let (Prepared::Ready(ready), Some(replaced)) = (&prepared, &replaced) {
         check_differs(replaced, &ready.wanted)?;
     }
-    if has_service(&session.repo) && !options.asks_owner && !options.overrides {
+    if session.proposes_strictly() && !options.asks_owner && !options.overrides {
         check_guards(session, &prepared)?;
     }
     let (id, existing, notes) = carry_out(writer, &order, prepared)?;
@@ -207,14 +266,17 @@ pub fn propose_with(
         return Err(mention_signature(error, writer, id));
     }
     propose_stacked(writer)?;
-    let mut answer = Proposed::of_change(writer, id, existing)?;
-    answer.view.replaces = replaced.map(|replaced| replaced.id).or(old);
-    let proposal = &answer.view.proposal;
-    let warning = marker_warning(&writer.session().repo, proposal.from, proposal.to);
-    Ok(answer
-        .notes(notes)
-        .notes(warning.map(Note::ToDo))
-        .notes(note_on_machines(writer.session())?))
+    let session = writer.session();
+    Ok(Submitted {
+        // A stacked change may have become a proposal just now.
+        id: match session.stacked(&id.to_string())? {
+            Some(_) => id,
+            None => session.proposal(&id.to_string())?,
+        },
+        existing,
+        replaces: replaced.map(|replaced| replaced.id).or(old),
+        notes,
+    })
 }
 
 /// A single panel keeps a change private until its reviewers have approved it.
@@ -252,10 +314,10 @@ fn mention_signature(mut error: Error, writer: &Writer, id: EntryId) -> Error {
     error
 }
 
-/// In a clone of `start`, an author resolves a conflict on the branch that she has checked out.
+/// An author resolves a conflict on the branch that she has checked out.
 fn fit_conflict(mut error: Error, repo: &Repo, target: &Target) -> Error {
     if let Target::Commit(revision) | Target::Merge(revision) = target
-        && has_service(repo)
+        && !matches!(error.next.as_deref(), Some(NextStep::MergeByHandFor { .. }))
         && repo.resolve(revision).ok() == repo.resolve("HEAD").ok()
     {
         error.next = error.next.map(|step| Box::new(step.on_own_branch()));
@@ -327,21 +389,35 @@ fn carry_out(
     }
 }
 
-/// The ref of a request that names none.
-pub(super) fn implied_ref(session: &Session, target: &Target) -> Result<RefName> {
-    let mut own = None;
+/// Returns whether a new change may be merged with its branch, although its author has not asked.
+fn may_merge_unasked(session: &Session, request: &Propose) -> Result<bool> {
+    // Without `carry_over`, a team wants no merges that its authors have not seen.
+    if !session.charter()?.1.rules().carry_over {
+        return Ok(false);
+    }
+    // If the branch is only a guess, a refusal makes her name it.
+    Ok(request.onto.is_some()
+        || !session.protects_several_branches()?
+        || own_branch(session, &request.target)?.is_some())
+}
+
+/// Returns the protected branch that a target was made on. `None` if that is unclear, and if the
+/// charter leaves no choice.
+fn own_branch(session: &Session, target: &Target) -> Result<Option<String>> {
     if let Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision) = target
         && revision != "HEAD"
         && let Some(name) = session.branch_of(revision)?
         // A commit that its branch has already is meant for another one.
         && !has_commit(session, &name, revision)?
     {
-        own = Some(name);
+        return Ok(Some(name));
     }
-    if own.is_none() {
-        own = session.branch_of("HEAD")?;
-    }
-    let Some(own) = own else {
+    session.branch_of("HEAD")
+}
+
+/// The ref of a request that names none.
+pub(super) fn implied_ref(session: &Session, target: &Target) -> Result<RefName> {
+    let Some(own) = own_branch(session, target)? else {
         return choose_ref(session, None);
     };
     // What happens to be checked out does not choose the branch to delete.
@@ -448,6 +524,7 @@ fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
     let author = tally.proposal(id).map(|proposal| &proposal.author);
     if let Some(author) = author
         && author != writer.member()
+        && !is_inherited(writer, id)
     {
         let message = format!("Proposal {short} is by {author}, so only {author} can replace it.");
         return Err(Error::new(Code::WouldNotCount, message).next(NextStep::Show(id)));

@@ -55,4 +55,6 @@ pub struct ProposeOptions {
     pub asks_owner: bool,
     /// Whether a commit that conflicts with the ref joins the conflict queue, instead of failing.
     pub(crate) joins_queue: bool,
+    /// Whether [`Target::Commit`] is merged with a branch that has moved, where that loses nothing.
+    pub(crate) merges_if_moved: bool,
 }

@@ -1,10 +1,13 @@
 //! Finds the value that `propose` asks for, and signs the proposal.
 
+use super::amended::check_not_amended;
+use super::borrowed::Borrowed;
 use super::branch::Branch;
 use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
 use super::forge::clearance::forge_state;
 use super::forge::local_change::{cannot_stack, check_options, starting_commit};
+use super::former_members::{give_up_once, giving_up};
 use super::known_queue::ask_for_queue;
 use super::old_base::old_bases;
 use super::own_hooks;
@@ -18,12 +21,13 @@ use super::stack_files::{Intent, Lower, StackFiles, Stage, stacked_id};
 use super::status::ProposalState;
 use crate::charter::{History, RefName};
 use crate::client::error::{Error, Result};
+use crate::client::excerpt::clipped;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::client::{Code, NextStep, Note, has_service};
+use crate::client::{Code, NextStep, Note};
 use crate::consensus::{Slot, State, Subject};
 use crate::id::{EntryId, Oid};
-use crate::ledger::{Statement, Withdraw};
+use crate::ledger::limits;
 use crate::quote::shell_word;
 use crate::store::{Fit, holds_first_versions};
 
@@ -33,6 +37,9 @@ pub(super) struct Order<'a> {
     pub target: &'a Target,
     pub ratify: bool,
     pub keep_commits: bool,
+    /// Whether [`Target::Commit`] is merged with a branch that has moved, although the author has not
+    /// asked for a merge.
+    pub merges_if_moved: bool,
     /// The changes that it does not wait for, because it replaces them.
     pub replaces: &'a [EntryId],
     /// Whether a conflict with the ref leads to a place in the conflict queue, if the service has
@@ -149,7 +156,7 @@ impl Order<'_> {
             && !matches!(self.target, Target::Rewrite(_))
         {
             if is_undone || !name.as_str().starts_with("refs/heads/") {
-                let to = containing(&self.merger(writer), self.target, from, commit)?;
+                let to = containing(&self.merger(writer), self.asks_for_merge(), from, commit)?;
                 if to != commit && is_undone {
                     check_forced_move(name, moved, Some(from), self.ratify)?;
                 }
@@ -163,6 +170,10 @@ impl Order<'_> {
         }
         check_file_sizes(session, ready.wanted.from, ready.wanted.to)?;
         Ok(Prepared::Ready(Box::new(ready)))
+    }
+
+    fn asks_for_merge(&self) -> bool {
+        matches!(self.target, Target::Merge(_))
     }
 
     fn merger<'a>(&'a self, writer: &'a Writer) -> Merger<'a> {
@@ -227,11 +238,20 @@ impl Order<'_> {
             _ => from,
         };
         ready.wanted.from = Some(parent);
+        // Reviewers must see a ratification now: nothing lands before it.
+        let lower = if self.keep_commits || self.ratify {
+            None
+        } else {
+            self.lower(writer, &branch, from)?
+        };
+        let mut old = vec![from];
+        old.extend(branch.landed.iter().chain(&lower).map(|it| it.commit));
+        let borrowed = Borrowed::find(session, &intent.name, &old, commit)?;
         let mut squash = None;
         if squashes {
             let whole = squash.insert(Squash::of(session, &branch, parent)?);
             // The commit may land as it is, and its cherry-pick gets the title. Both must agree.
-            if has_service(&session.repo)
+            if session.proposes_strictly()
                 && let Some(subject) = whole.only_subject()
             {
                 ready.wanted.title = subject;
@@ -240,15 +260,35 @@ impl Order<'_> {
             if let (Some(end), None) = (ready.wanted.title.find('\n'), &intent.description) {
                 ready.wanted.title.truncate(end);
             }
+            if let Some(borrowed) = &borrowed
+                && !whole.is_needless()?
+            {
+                // Reviewers could not tell that from the one commit.
+                let text = format!("{borrowed}\n\n{}", ready.wanted.text);
+                ready.wanted.text = clipped(text.trim_end().to_owned(), limits::TEXT_BYTES);
+                ready.notes.push(Note::ToDo(borrowed.to_string()));
+            }
         }
         if let Some(id) = self.open_already(writer, &branch, &ready.wanted, squashes)? {
             return Ok(Some(Prepared::Open(id)));
         }
-        // Reviewers must see a ratification now: nothing lands before it.
-        if !self.keep_commits
-            && !self.ratify
-            && let Some(lower) = self.lower(writer, &branch, from)?
+        let has_moved = !session.loaded.objects().is_ancestor(from, commit)?;
+        let needs_squash = match &squash {
+            Some(squash) => !squash.is_needless()?,
+            None => false,
+        };
+        if let Some(borrowed) = borrowed
+            && (has_moved || needs_squash)
+            && !self.asks_for_merge()
         {
+            let consent = match (needs_squash && period.is_none(), has_moved) {
+                (true, true) => "--merge --keep-commits",
+                (true, false) => "--keep-commits",
+                (false, _) => "--merge",
+            };
+            return Err(borrowed.refusal(from, commit, consent));
+        }
+        if let Some(lower) = lower {
             return match &period {
                 Some(period) => Err(cannot_stack(period, lower.id)),
                 None => Ok(Some(Prepared::Waits { commit, lower })),
@@ -257,12 +297,23 @@ impl Order<'_> {
         let repeated = branch.repeated.iter().map(|it| it.id);
         ready.notes.extend(repeated.map(Note::DecidedBefore));
         let merger = self.merger(writer);
+        if let Target::Commit(revision) = self.target
+            && has_moved
+            && period.is_none()
+            && (squashes || self.merges_if_moved)
+        {
+            check_not_amended(&merger, revision, &branch, from, squashes)?;
+        }
         if let Some(squash) = squash {
             squash_into(ready, &merger, &squash, &branch, parent)?;
             self.inherit_sources(session, &branch, ready)?;
             return Ok(None);
         }
-        let to = containing(&merger, self.target, from, commit)?;
+        let merges = self.asks_for_merge()
+            || (self.merges_if_moved
+                && has_moved
+                && session.repo.have_common_history(from, commit)?);
+        let to = containing(&merger, merges, from, commit)?;
         ready.wanted.to = Some(to);
         if let Some(merged) = merger.keep_first_parent_line(from, to)? {
             ready.wanted.to = Some(merged);
@@ -320,7 +371,7 @@ impl Order<'_> {
         for &Lower { id, commit } in &branch.open {
             if commit == branch.tip
                 && !self.replaces.contains(&id)
-                && (squashes || stage == Some(Stage::Proposed(id)))
+                && (squashes || self.merges_if_moved || stage == Some(Stage::Proposed(id)))
                 && tally.proposal(id).is_some_and(|it| it.author == *member)
                 && let Some(old) = tally.ref_change(id)
                 && (&old.title, &old.text) == (&wanted.title, &wanted.text)
@@ -349,7 +400,7 @@ fn squash_into(
             None => contained(name, tip),
         });
     }
-    let keeps_subject = !has_service(&session.repo) || squash.has_subject(&ready.wanted.title);
+    let keeps_subject = !session.proposes_strictly() || squash.has_subject(&ready.wanted.title);
     if keeps_subject && squash.is_needless()? {
         return Ok(());
     }
@@ -362,7 +413,7 @@ fn squash_into(
     }
     if let Some(old) = branch.repeated.first()
         && old.commit != tip
-        && has_service(&session.repo)
+        && session.proposes_strictly()
     {
         // What the author has taken out of that change would come back.
         let message = format!(
@@ -442,14 +493,14 @@ fn landed_already(name: &RefName, landed: Lower, from: Oid) -> Error {
     Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice))
 }
 
-/// Returns a commit that contains `from` and `commit`, as far as the target permits.
-fn containing(merger: &Merger<'_>, target: &Target, from: Oid, commit: Oid) -> Result<Oid> {
+/// Returns a commit that contains `from` and `commit`. Only with `merges` can that be a new one.
+fn containing(merger: &Merger<'_>, merges: bool, from: Oid, commit: Oid) -> Result<Oid> {
     let (session, name) = (merger.writer.session(), merger.name);
     let objects = session.loaded.objects();
     if objects.is_ancestor(from, commit)? {
         return Ok(commit);
     }
-    if !matches!(target, Target::Merge(_)) {
+    if !merges {
         return Err(not_descendant(session, name, from, commit)?);
     }
     if objects.is_ancestor(commit, from)? {
@@ -466,12 +517,15 @@ fn not_descendant(session: &Session, name: &RefName, from: Oid, commit: Oid) -> 
     let message =
         format!("{commit} is not a descendant of {from}, the value that {name} will have.");
     let error = Error::new(Code::NotDescendant, message);
-    if !session.protects_several_branches()? {
+    let advice = if !session.repo.have_common_history(from, commit)? {
+        "they have no common history; --rewrite proposes yours, and DROPS all landed commits"
+    } else if session.protects_several_branches()? {
+        // The commit may be meant for another branch.
+        "--onto BRANCH names another protected branch; for this one, --merge builds the merge; or \
+         rebase"
+    } else {
         return Ok(error.next(NextStep::MergeOrRebase));
-    }
-    // The commit may be meant for another branch.
-    let advice = "--onto BRANCH names another protected branch; for this one, --merge builds the \
-                  merge; or rebase; or --rewrite, which DROPS the landed commits that yours lacks";
+    };
     Ok(error.next(NextStep::Do(advice.to_owned())))
 }
 
@@ -501,19 +555,20 @@ impl Ready {
         }
         own_hooks::check_push(writer.workspace(), &self.wanted, self.commit)?;
         let proposal = bind(writer.session(), self.wanted)?;
-        let withdrawal = withdraws.map(|proposal| Statement::Withdraw(Withdraw { proposal }));
+        let withdrawal = match withdraws {
+            Some(old) => giving_up(writer, old)?,
+            None => None,
+        };
         Ok((append_proposal(writer, proposal, withdrawal)?, false))
     }
 }
 
 /// Withdraws a proposal, unless it is withdrawn.
 pub(super) fn withdraw_once(writer: &mut Writer, id: Option<EntryId>) -> Result<()> {
-    if let Some(proposal) = id
-        && !writer.session().loaded.tally.is_withdrawn(proposal)
-    {
-        writer.append(vec![Statement::Withdraw(Withdraw { proposal })], None)?;
+    match id {
+        Some(id) => give_up_once(writer, id),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// Adds the proposer's own approval or override, as far as it wants one.

@@ -8,9 +8,8 @@ use crate::client::session::Session;
 use crate::consensus::{Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::repo::RepoError;
-use crate::store::{Carrier, FileConflict, Fit};
-use crate::store::{Carrying, Claim};
+use crate::repo::{Carried, RepoError};
+use crate::store::{Carrier, Carrying, Claim, FileConflict, Fit, has_effect};
 
 /// What the next proposal about a ref builds on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -198,7 +197,7 @@ impl Session {
 
     /// Returns whether a ref with this value has everything that a change would bring.
     ///
-    /// Each file of the change must have the contents that the change gave it. If the value also
+    /// Each file of the change must have all of its edits. If the value also
     /// contains the commit, others may have gone on from there. Then it is enough that the file is
     /// not as it was before the change: that would mean that somebody reverted the change.
     fn brings_nothing(&self, change: &RefProposal, value: Oid) -> Result<bool, RepoError> {
@@ -207,21 +206,12 @@ impl Session {
         let (Some(from), Some(to), false) = (change.from, change.to, change.rewrite) else {
             return Ok(false);
         };
+        if !objects.is_ancestor(objects.behind_plain_merge(Some(from), to), value)? {
+            return has_effect(objects, value, Carried { from, to });
+        }
         let brought = objects.changed_paths(Some(from), Some(to))?;
-        let authors_commit = objects.behind_plain_merge(Some(from), to);
-        let missing = if objects.is_ancestor(authors_commit, value)? {
-            let since = objects.changed_paths(Some(from), Some(value))?;
-            // The lists are sorted.
-            brought
-                .iter()
-                .any(|path| since.binary_search(path).is_err())
-        } else {
-            let others = objects.changed_paths(Some(to), Some(value))?;
-            brought.is_empty()
-                || brought
-                    .iter()
-                    .any(|path| others.binary_search(path).is_ok())
-        };
-        Ok(!missing)
+        let since = objects.changed_paths(Some(from), Some(value))?;
+        // The lists are sorted.
+        Ok(brought.iter().all(|path| since.binary_search(path).is_ok()))
     }
 }

@@ -7,7 +7,7 @@ use crate::audit::evidence_line::EvidenceLine;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::client::{Code, Error, NextStep, Result, has_service};
+use crate::client::{Code, Error, NextStep, Result};
 use crate::consensus::{CheckResult, Tally};
 use crate::id::EntryId;
 use crate::ledger::Statement;
@@ -32,7 +32,7 @@ pub(crate) struct DueRetry {
 pub(crate) fn ask_for_retry(writer: &mut Writer, change: EntryId) -> Result<()> {
     let session = writer.session();
     let tally = &session.loaded.tally;
-    if !has_service(&session.repo) || tally.is_for_forge(change) {
+    if !session.is_author_of_panel() || tally.is_for_forge(change) {
         let message = format!(
             "{} is proposed, but no check runs again. --retry needs a panel from `git quorum \
              start` that lands changes itself.",
@@ -53,7 +53,7 @@ impl Session {
     /// Returns whether the author of a change can still ask for one more run.
     pub(super) fn may_retry(&self, change: EntryId) -> bool {
         let tally = &self.loaded.tally;
-        has_service(&self.repo)
+        self.is_author_of_panel()
             && !is_retried(tally, change)
             && !failed_runs(tally, change).is_empty()
     }

@@ -8,7 +8,6 @@ use serde::Serialize;
 use super::background::{Background, review_base};
 use super::cited_answers::CitedAnswer;
 use super::forge::repeated::Repeatable;
-use super::guards::marker_warning;
 use super::merged::shown_paths;
 use super::notices::{is_bookkeeping, standing_comments};
 use super::origins::Origins;
@@ -166,11 +165,6 @@ pub(super) fn show_to(
         if member.is_some() && about.proposal.state.is_open() {
             next = Some(NextStep::RejectFalse { proposal, field });
         }
-    }
-    if let Some(AboutProposal { proposal, .. }) = &about
-        && !proposal.state.is_decided()
-    {
-        notes.extend(marker_warning(&session.repo, proposal.from, proposal.to).map(Note::ToDo));
     }
     let view = Shown {
         entry: session.entry(id)?,

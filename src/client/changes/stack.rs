@@ -215,7 +215,30 @@ impl Session {
         })
     }
 
+    /// Returns what a stacked change waits for. It cannot go on if one below it cannot.
     fn stack_status(&self, record: &Stacked) -> Result<StackStatus> {
+        let mut status = self.status_on_lower(record)?;
+        if status.obstacle.is_some() {
+            return Ok(status);
+        }
+        let files = StackFiles::of(self);
+        for id in self.changes_below(status.waits_for)?.into_iter().rev() {
+            if let Some(lower) = files.get(id)?
+                && lower.is_waiting()
+            {
+                if let Some(why) = self.status_on_lower(&lower)?.obstacle {
+                    status.obstacle = Some(format!("{} below it must go first: {why}", id.short()));
+                    status.step = NextStep::Status(id);
+                    status.is_stuck_below = true;
+                }
+                break;
+            }
+        }
+        Ok(status)
+    }
+
+    /// Looks only at the change directly below.
+    fn status_on_lower(&self, record: &Stacked) -> Result<StackStatus> {
         let (own, name) = (record.id(), &record.intent.name);
         let rebase = |onto| NextStep::Rebase {
             commit: record.commit,
@@ -258,6 +281,7 @@ impl Session {
             waits_for,
             obstacle,
             step,
+            is_stuck_below: false,
         })
     }
 }

@@ -238,6 +238,7 @@ fn sign(writer: &mut Writer, record: &mut Stacked) -> Result<Option<EntryId>> {
         target: &Target::Merge(record.commit.to_string()),
         ratify: false,
         keep_commits: false,
+        merges_if_moved: false,
         replaces: &[],
         joins_queue: !record.intent.overrides,
         seconds: writer.entry_time(),

@@ -9,9 +9,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::conflict_queue::{Ahead, ConflictQueue, QueuePlace};
+use super::conflicts::LostTo;
 use super::forge::clearance::forge_state;
 use super::forge::relayed::Relayed;
 use super::forge::request::RequestView;
+use super::former_members::{is_closed, is_given_up_by, present_name};
 use super::known_queue::known_queue;
 use super::no_result::could_not_check;
 use super::notices::{could_not_review, needs_person};
@@ -21,7 +23,6 @@ use super::ref_standing::{RefStanding, Route};
 use crate::charter::MemberName;
 use crate::client::NextStep;
 use crate::client::session::Session;
-use crate::client::session::service::has_service;
 use crate::consensus::{ConditionKind, Need, Proposal, ProposalReport, State, Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
@@ -153,6 +154,13 @@ pub struct Status {
     /// many files.
     #[serde(skip)]
     pub(crate) origin: Option<Origin>,
+    /// The decided change that it conflicts with. Only views with their rivals have this, because it
+    /// takes merges.
+    #[serde(skip)]
+    pub(crate) lost_to: Option<LostTo>,
+    /// Whether it is closed, because its author is no longer a member.
+    #[serde(skip)]
+    pub(crate) is_closed: bool,
     /// Whether a forge merges its ref.
     #[serde(skip)]
     pub(crate) is_for_forge: bool,
@@ -185,6 +193,9 @@ pub struct StackStatus {
     /// What its author does next.
     #[serde(skip)]
     pub step: NextStep,
+    /// Whether the obstacle is that of a stacked change below it, which must be dealt with first.
+    #[serde(skip)]
+    pub(crate) is_stuck_below: bool,
 }
 
 impl Status {
@@ -207,6 +218,8 @@ impl Status {
             ahead: None,
             request: None,
             origin: None,
+            lost_to: None,
+            is_closed: false,
             is_for_forge: false,
             lacks: (Need::Nothing, BTreeSet::new()),
             lands_directly: false,
@@ -464,18 +477,13 @@ impl Session {
             }
             ProposalState::Rejected | ProposalState::Stale | ProposalState::Superseded => {
                 status.replaced_by = self.repetition(proposal);
-                if status.replaced_by.is_none() && self.is_work_of_a_member(proposal) {
-                    status.add_objection(tally, proposal, report);
-                    if status.blocker.is_none() {
-                        status.blocker = self.why_not_renewed(id, standing.value(proposal));
-                        status.ask([proposal.author.clone()], &Duty::ProposeAgain);
-                    }
-                    status.add_notices(tally, id);
+                status.is_closed = is_closed(tally, id, report.state);
+                if status.replaced_by.is_none() && loses_work(tally, proposal) {
+                    self.ask_author(&mut status, proposal, report, standing);
                 }
             }
         }
         if status.can_be_in_conflict_queue()
-            && has_service(&self.repo)
             && let Some(queue) = known_queue(&self.repo)
         {
             status.set_place(tally, &queue, tally.first_version(id));
@@ -483,15 +491,31 @@ impl Session {
         status
     }
 
-    /// Whether work is lost with a proposal, and its author can take it up again. That is not so for
-    /// a batch, and for an answer: its question is answered, whoever proposed the winner.
-    fn is_work_of_a_member(&self, proposal: &Proposal) -> bool {
-        let is_member = self
-            .charter()
-            .is_ok_and(|(_, charter)| charter.member(&proposal.author).is_some());
-        is_member
-            && !matches!(proposal.slot.subject, Subject::Question(_))
-            && self.loaded.tally.parts(proposal.id).is_empty()
+    /// Asks the author of a lost proposal to take it up again, or the member that has replaced her.
+    fn ask_author(
+        &self,
+        status: &mut Status,
+        proposal: &Proposal,
+        report: &ProposalReport,
+        standing: &RefStanding<'_>,
+    ) {
+        let tally = &self.loaded.tally;
+        let id = proposal.id;
+        match present_name(tally, &proposal.author) {
+            Some(author) if *author == proposal.author => {
+                status.add_objection(tally, proposal, report);
+                if status.blocker.is_none() {
+                    status.blocker = self.why_not_renewed(id, standing.value(proposal));
+                    status.ask([author.clone()], &Duty::ProposeAgain);
+                }
+                status.add_notices(tally, id);
+            }
+            Some(new) if !is_given_up_by(tally, id, new) => {
+                status.blocker = Some(Blocker::Outdated);
+                status.ask([new.clone()], &Duty::ProposeAgain);
+            }
+            _ => {}
+        }
     }
 
     /// Returns the state of a proposal, from its state in the ledger and the value of its ref.
@@ -514,6 +538,7 @@ impl Session {
         }
         match in_ledger {
             State::Open | State::Approved if self.is_overtaken(id, standing) => {}
+            State::Open if is_closed(tally, id, in_ledger) => {}
             State::Open => return ProposalState::Open,
             State::Approved => return ProposalState::Approved,
             State::Decided if self.has_landed(id, standing) => return ProposalState::Landed,
@@ -532,6 +557,9 @@ impl Session {
         if tally.is_rejected(tally.charter_in_force(), id) {
             return ProposalState::Rejected;
         }
+        if is_closed(tally, id, in_ledger) {
+            return ProposalState::Stale;
+        }
         match (in_ledger, self.why_not_renewed(id, value)) {
             (_, None) if tally.is_reviewed(id) => ProposalState::Queued,
             (_, None) => ProposalState::Open,
@@ -541,6 +569,12 @@ impl Session {
             _ => ProposalState::Stale,
         }
     }
+}
+
+/// Whether work is lost with a proposal. That is not so for a batch, and for an answer: its question
+/// is answered, whoever proposed the winner.
+fn loses_work(tally: &Tally, proposal: &Proposal) -> bool {
+    !matches!(proposal.slot.subject, Subject::Question(_)) && tally.parts(proposal.id).is_empty()
 }
 
 /// Returns the proposals that members still work on.

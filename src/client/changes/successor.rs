@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use super::former_members::present_name;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::consensus::{Proposal, Tally};
@@ -112,13 +113,16 @@ impl Session {
         successor(&self.loaded.tally, id)
     }
 
-    /// Returns a later proposal by the same author that asks for the same work, without
-    /// `--replaces`. It has the same change, or the same title and a file in common.
+    /// Returns a later proposal by the same author, perhaps under a new name, that asks for the same
+    /// work without `--replaces`. It has the same change, or the same title and a file in common.
     pub(super) fn repetition(&self, lost: &Proposal) -> Option<EntryId> {
         let tally = &self.loaded.tally;
         let first = tally.proposal(tally.first_version(lost.id))?;
         let seq = tally.dag().entry(first.place.entry).seq;
-        let later = tally.proposals_by(&first.proposer, seq + 1);
+        let later = match present_name(tally, &first.proposer) {
+            Some(new) if *new != first.proposer => tally.proposals_by(new, 0),
+            _ => tally.proposals_by(&first.proposer, seq + 1),
+        };
         let repeated = later.take(REPETITIONS_WITHIN).find(|new| {
             new.slot.subject == first.slot.subject
                 && replaced_by(tally, new).is_none()

@@ -1,4 +1,4 @@
-//! How an author in a clone of `start` gets to a change that she has not checked out.
+//! How an author without a vote gets to a change that she has not checked out.
 
 use super::branch_change::Head;
 use super::origins::{Origins, TAKEN_OVER};

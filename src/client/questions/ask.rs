@@ -14,7 +14,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::withdrawn_question::WITHDRAWN;
-use crate::client::{Code, NextStep, has_service};
+use crate::client::{Code, NextStep};
 use crate::consensus::{Slot, State, Subject};
 use crate::id::EntryId;
 use crate::ledger::{AnswerProposal, Ask, Statement};
@@ -148,7 +148,7 @@ pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
 /// Returns whether the member is an author of a panel, whose programs judge no ordinary answer.
 fn is_for_owner(writer: &Writer) -> Result<bool> {
     let session = writer.session();
-    Ok(has_service(&session.repo) && !session.charter()?.1.is_owner(writer.member()))
+    Ok(session.is_author_of_panel() && !session.charter()?.1.is_owner(writer.member()))
 }
 
 /// Appends a statement that has the id of its entry. `what` names it in the error.
@@ -244,7 +244,7 @@ pub fn propose_answer(writer: &mut Writer, request: &ProposeAnswer) -> Result<An
         return Ok(answer.next(NextStep::AskOwner(id)));
     }
     let session = writer.session();
-    if has_service(&session.repo) && session.loaded.tally.state(id) == Some(State::Open) {
+    if session.is_author_of_panel() && session.loaded.tally.state(id) == Some(State::Open) {
         return Ok(answer.next(NextStep::Do(format!(
             "reviewer programs judge no answer, so approve it yourself: git quorum approve {} --as {} \
              --override -m WHY",

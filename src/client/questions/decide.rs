@@ -14,7 +14,7 @@ use crate::client::changes::parallel_work::ParallelWork;
 use crate::client::design::{
     Design, DesignDecision, DesignState, DesignText, REPEAL, is_topic, reserving_question, topic,
 };
-use crate::client::{Answer, Bounded, Code, Error, NextStep, Result, Session, Writer, has_service};
+use crate::client::{Answer, Bounded, Code, Error, NextStep, Result, Session, Writer};
 use crate::consensus::{Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Statement, Withdraw, limits};
@@ -71,8 +71,7 @@ impl<'a> Attempt<'a> {
     /// An agent is interrupted only once where reviewers will compare its decision with the others.
     fn new(writer: &Writer, seen: &SeenDesign, topic: &'a MemberName) -> Result<Self> {
         let session = writer.session();
-        let has_reviewers =
-            has_service(&session.repo) || !session.charter()?.1.votes(writer.member());
+        let has_reviewers = !session.charter()?.1.votes(writer.member());
         Ok(Self {
             topic,
             yields_to_other_topics: !(has_reviewers && seen.was_interrupted),
@@ -182,7 +181,7 @@ fn publish(writer: &mut Writer, attempt: Attempt<'_>, id: EntryId) -> Result<boo
 
 /// Returns the branch that names the agent. In a team, the member does.
 fn own_branch(session: &Session) -> Result<Option<String>> {
-    if !has_service(&session.repo) {
+    if !session.is_author_of_panel() {
         return Ok(None);
     }
     let head = session.repo.head()?;
@@ -404,7 +403,7 @@ fn recorded(
     arrived.retain(|it| it.topic() != decision.topic());
     seen.was_interrupted = false;
     seen.mark(&[arrived.as_slice(), &[decision]].concat())?;
-    let next = if has_service(&session.repo) {
+    let next = if session.is_author_of_panel() {
         let words =
             "build on it now, and propose shared code first; a later command reports a rejection";
         (decision.state == DesignState::Pending).then(|| NextStep::Do(words.to_owned()))

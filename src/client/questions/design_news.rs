@@ -3,7 +3,7 @@
 use super::design_list::DesignDecisionView;
 use super::seen_design::SeenDesign;
 use crate::client::design::{Design, is_topic};
-use crate::client::{Bounded, Session, has_service};
+use crate::client::{Bounded, Session};
 
 #[derive(Default)]
 pub(crate) struct DesignNews {
@@ -24,7 +24,7 @@ pub(crate) fn take_news(
     let ended = seen.ended(&design);
     // A team that never runs `decide` reads its answers with `questions`.
     let uses_decide =
-        has_service(&session.repo) || design.all().iter().any(|it| is_topic(it.question));
+        session.is_author_of_panel() || design.all().iter().any(|it| is_topic(it.question));
     let mut arrived = seen.unseen(&design);
     if !(wants_arrivals && uses_decide) {
         arrived.retain(|new| ended.iter().any(|old| old.topic() == new.topic()));

@@ -4,10 +4,11 @@ use super::decide::{Decide, check_not_reserved, find_decision, sign};
 use super::seen_design::SeenDesign;
 use crate::charter::MemberName;
 use crate::client::changes::draft::approve;
+use crate::client::changes::former_members::{give_up_once, is_inherited};
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::withdraw_because;
 use crate::client::design::{Design, DesignState, REPEAL, is_repeal};
-use crate::client::{Answer, Code, Error, NextStep, Result, Session, Writer, has_service};
+use crate::client::{Answer, Code, Error, NextStep, Result, Session, Writer};
 use crate::id::EntryId;
 
 /// Withdraws a proposal. With a reason, a design decision in force gets a repeal instead, because
@@ -24,6 +25,11 @@ pub(crate) fn withdraw_or_repeal(
     {
         let topic = decision.topic().clone();
         return repeal(writer, topic, reason);
+    }
+    if is_inherited(writer, id) {
+        give_up_once(writer, id)?;
+        writer.finish(&[])?;
+        return ProposalAnswer::of(writer, id);
     }
     withdraw_because(writer, id, reason)
 }
@@ -82,7 +88,7 @@ fn repeal(writer: &mut Writer, topic: MemberName, reason: &str) -> Result<Answer
     approve(writer, id)?;
     writer.finish(&[])?;
     let answer = ProposalAnswer::of(writer, id)?;
-    if !has_service(&writer.session().repo) || answer.view.proposal.is_done() {
+    if !writer.session().is_author_of_panel() || answer.view.proposal.is_done() {
         return Ok(answer);
     }
     let next = if is_owner {

@@ -351,7 +351,7 @@ fn setback(session: &Session, old: Option<&ProposalView>, new: &ProposalView) ->
         None
     } else if new.state.is_lost() || (blocker == Some(Blocker::Conflict) && !is_known) {
         Some(Event {
-            obstacle: session.lost_proposal(new, true).obstacle(),
+            obstacle: session.lost_proposal(new, true).obstacle_in(new),
             ..Event::of_proposal(session, new.id, EventKind::Lost, new.state.to_string())
         })
     } else if is_known || blocker != Some(Blocker::FailedCheck) {

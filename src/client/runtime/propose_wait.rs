@@ -9,10 +9,12 @@ use serde::Serialize;
 use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions, Outage, SHORTEST_DEADLINE};
 use super::wait::INTERVAL;
-use crate::client::changes::branch_change::{Head, pin_target, propose_branch, stopped_halfway};
+use crate::client::changes::branch_change::{
+    Head, NewCommits, pin_target, propose_branch, stopped_halfway,
+};
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::progress::{Progress, Stage};
-use crate::client::changes::propose::{Propose, ProposeOptions, propose_with};
+use crate::client::changes::propose::{Propose, ProposeOptions, submit};
 use crate::client::changes::retry::ask_for_retry;
 use crate::client::changes::status::{Blocker, open_changes};
 use crate::client::changes::test_result::KnownEntries;
@@ -61,6 +63,10 @@ pub(crate) struct Awaited {
     /// Why the branch has not moved to the landed commit. Absent if it has, or if it has newer commits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_moved: Option<String>,
+    /// What its reviewers are warned of, and the open changes that a new change conflicts with. Absent
+    /// if there is nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// Why syncs fail. Absent if the last one worked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
@@ -72,13 +78,14 @@ pub(crate) struct Awaited {
 /// After the landing, a clean branch without newer commits moves to
 /// the landed commit.
 ///
-/// `report` also gets the reason why the last landing has failed. The wait fails if the change
+/// `warn` gets each warning about the change before the wait. `report` also gets the reason why the last landing has failed. The wait fails if the change
 /// cannot land until somebody repairs a repository.
 pub(crate) fn propose_and_wait(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     order: &ProposeWait,
     mut owner: Option<OwnersOverride>,
+    warn: impl Fn(&str),
     mut report: impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let started = Instant::now();
@@ -89,6 +96,7 @@ pub(crate) fn propose_and_wait(
         return Err(stopped_halfway());
     }
     let mut repetitions = 0;
+    let mut all_warnings = Vec::new();
     let mut answer = loop {
         let left = || order.timeout.saturating_sub(started.elapsed());
         let limited = with_deadlines(&pinned, left());
@@ -96,6 +104,7 @@ pub(crate) fn propose_and_wait(
             id,
             known,
             has_synced,
+            warnings,
         } = match propose(&limited, (context, write), order, head.as_ref()) {
             // A plain `git fetch` takes none of our locks. The next attempt finds what this one signed.
             Err(error) if error.code == Code::RefMoved && repetitions < REPETITIONS => {
@@ -110,6 +119,12 @@ pub(crate) fn propose_and_wait(
             }
             proposed => proposed?,
         };
+        for warning in warnings {
+            if !all_warnings.contains(&warning) {
+                warn(&warning);
+                all_warnings.push(warning);
+            }
+        }
         if let Some(owner) = owner.take() {
             owner.sign(id, order.request.text.as_deref())?;
         }
@@ -131,6 +146,7 @@ pub(crate) fn propose_and_wait(
         }
         repetitions += 1;
     };
+    answer.view.warnings = all_warnings;
     let session = Session::open(repo.clone(), context)?;
     if let Some(head) = &head {
         answer.view.newer_commits = newer_commits(&session, head, answer.view.id)?;
@@ -181,6 +197,7 @@ struct Proposal {
     known: KnownEntries,
     /// Whether the service has all entries of the author, and the fetch left nothing to report.
     has_synced: bool,
+    warnings: Vec<String>,
 }
 
 /// Proposes, unless the change exists already. The key is free afterwards.
@@ -194,11 +211,18 @@ fn propose(
     let (request, options) = (&order.request, &order.options);
     let (proposed, _) = with_proposer(session, context, write, |writer| {
         let known = KnownEntries::of(&writer.session().loaded.tally);
-        let id = match head {
-            Some(head) => propose_branch(writer, context, head, (request, options))
-                .map_err(|error| advise(writer.session(), head, error))?,
-            None => propose_with(writer, context, request, options)?.view.id,
+        let submitted = match head {
+            Some(head) => propose_branch(
+                writer,
+                context,
+                head,
+                (request, options),
+                NewCommits::Replace,
+            )
+            .map_err(|error| advise(writer.session(), head, error))?,
+            None => submit(writer, context, request, options)?,
         };
+        let id = writer.session().change_id(submitted.id);
         if order.asks_for_retry {
             ask_for_retry(writer, id)?;
         }
@@ -209,6 +233,7 @@ fn propose(
             id,
             known,
             has_synced,
+            warnings: submitted.warnings(writer.session()),
         })
     })?;
     Ok(proposed)
@@ -297,19 +322,21 @@ fn follow(
             }
         }
         let (code, next) = (progress.stage.code(), progress.next(session));
+        let mut notes = session.notes_on_setback(&progress.proposal)?;
         let view = Awaited {
             id: progress.proposal.change_id,
             progress,
             uncommitted: Bounded::default(),
             newer_commits: None,
             not_moved: None,
+            warnings: Vec::new(),
             outage: step.outage,
         };
         let answer = match code {
             Some(code) => Answer::no(code, view),
             None => Answer::yes(view),
         };
-        let mut notes = session.daily_notes(step.member.name.as_ref());
+        notes.extend(session.daily_notes(step.member.name.as_ref()));
         if let Some(why) = &step.not_landed {
             notes.push(Note::ToDo(format!(
                 "A landing has failed: {}",

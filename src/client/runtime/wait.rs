@@ -143,6 +143,7 @@ pub fn wait(
         } else {
             session.next_step(proposal, member)
         };
+        let notes = session.notes_on_setback(proposal)?;
         let answer = if proposal.is_done() {
             Answer::yes(view).next(next)
         } else if goes_on {
@@ -155,7 +156,7 @@ pub fn wait(
             Answer::no(Code::NotDecided, view).next(next)
         };
         Ok(ControlFlow::Break(
-            answer.notes(session.daily_notes(member)),
+            answer.notes(notes).notes(session.daily_notes(member)),
         ))
     })
 }

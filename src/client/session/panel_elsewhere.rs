@@ -1,4 +1,4 @@
-//! What a clone knows about a panel on another machine.
+//! Whether a ledger is that of a panel, and what a clone knows about a panel on another machine.
 
 use super::identity::OWNER_SETTING;
 use super::machines::witnesses;
@@ -46,16 +46,29 @@ impl Session {
         })))
     }
 
-    fn lacks_its_panel(&self) -> bool {
+    /// Returns whether `start` has created the ledger, and this clone's member only proposes. Programs
+    /// then review her changes, and all agents of the clone share her name.
+    pub(crate) fn is_author_of_panel(&self) -> bool {
+        let (Ok(Some(member)), Some(charter)) = (self.member(), self.loaded.charter()) else {
+            return false;
+        };
+        self.is_ledger_of_start() && !charter.votes(&member)
+    }
+
+    fn is_ledger_of_start(&self) -> bool {
         let dag = self.loaded.tally.dag();
-        let (Some(genesis), Some(first), Some(present)) = (
-            dag.find(dag.ledger()),
-            dag.charter(dag.ledger()),
-            self.loaded.charter(),
-        ) else {
+        let (Some(genesis), Some(first)) = (dag.find(dag.ledger()), dag.charter(dag.ledger()))
+        else {
             return false;
         };
         is_founded_by_start(&dag.entry(genesis).member, &first.charter)
+    }
+
+    fn lacks_its_panel(&self) -> bool {
+        let Some(present) = self.loaded.charter() else {
+            return false;
+        };
+        self.is_ledger_of_start()
             && (has_mirror_member(present) || witnesses(present).next().is_some())
             && !has_service(&self.repo)
     }

@@ -26,7 +26,7 @@ pub(crate) const AUTHORS: &str = "quorum-author";
 
 /// Returns how a clone gets a member. After `stop --remove`, the author's key is still there.
 pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
-    if has_service(repo) && matches!(repo.config(REMOTE_KEY), Ok(Some(_))) {
+    if service_remote(repo).is_some() {
         let advice = "this clone only runs a panel, so work in another one, or open a pull request";
         return NextStep::Do(advice.to_owned());
     }
@@ -49,8 +49,17 @@ pub(crate) fn has_service(repo: &Repo) -> bool {
     matches!(repo.config(PANEL_KEY), Ok(Some(_)))
 }
 
+/// Returns the name of the remote that is the user's service. `None` in other clones, and if the
+/// settings cannot be read, which every command reports when it opens the ledger.
+pub(crate) fn service_remote(repo: &Repo) -> Option<String> {
+    if !has_service(repo) {
+        return None;
+    }
+    repo.config(REMOTE_KEY).ok()?
+}
+
 fn is_service(repo: &Repo, remote: &str) -> bool {
-    has_service(repo) && matches!(repo.config(REMOTE_KEY), Ok(Some(name)) if name == remote)
+    service_remote(repo).is_some_and(|name| name == remote)
 }
 
 /// Returns the repository with the limits of time that suit a remote. A service that is frozen
@@ -115,10 +124,17 @@ impl Session {
 
     /// Returns the remote of the forge. `None` outside of a clone of `start`.
     pub(crate) fn forge_remote(&self) -> Result<Option<String>> {
-        match self.repo.config(REMOTE_KEY)? {
-            Some(service) if has_service(&self.repo) => Ok(self.repo.usual_remote(&service)?),
-            _ => Ok(None),
+        match service_remote(&self.repo) {
+            Some(service) => Ok(self.repo.usual_remote(&service)?),
+            None => Ok(None),
         }
+    }
+
+    /// Returns whether `propose` has the stricter manners that only clones of `start` were released
+    /// with (ADR 0039). It then refuses what a guard would hold and a branch on an old version of a
+    /// landed change, and the subject of a squash always equals the title.
+    pub(crate) fn proposes_strictly(&self) -> bool {
+        has_service(&self.repo)
     }
 
     /// Names the protected branches that the forge was seen to hold with commits that have not landed.

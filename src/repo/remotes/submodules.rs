@@ -32,10 +32,10 @@ impl Repo {
         }
     }
 
-    /// Returns whether a submodule of this clone has a commit that none of its remote-tracking
-    /// branches and tags contains. Uses no network.
-    pub(crate) fn has_unpushed_in_submodule(&self, commit: Oid) -> Result<bool, RepoError> {
-        let mut is_here = false;
+    /// Returns whether a remote-tracking branch or a tag in a submodule of this clone contains a
+    /// commit. `None` if no submodule has the commit. Uses no network.
+    pub(crate) fn is_pushed_in_submodule(&self, commit: Oid) -> Result<Option<bool>, RepoError> {
+        let mut is_pushed = None;
         for objects in self.submodules() {
             if !objects.contains(commit)? {
                 continue;
@@ -44,11 +44,11 @@ impl Repo {
             let command = command.arg(commit.to_string());
             let unpushed = command.args(["--not", "--remotes", "--tags", "--"]).run()?;
             if unpushed.stdout.is_empty() {
-                return Ok(false);
+                return Ok(Some(true));
             }
-            is_here = true;
+            is_pushed = Some(false);
         }
-        Ok(is_here)
+        Ok(is_pushed)
     }
 }
 

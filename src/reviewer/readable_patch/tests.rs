@@ -1,7 +1,7 @@
 use super::*;
+use crate::client::changes::binaries::tests::lfs_pointer;
 use crate::repo::objects::patch::Pathspecs;
 use crate::repo::testing::Sandbox;
-use crate::reviewer::binaries::tests::lfs_pointer;
 
 const LIMIT: usize = 20_000;
 

@@ -7,13 +7,13 @@ use std::time::{Duration, Instant};
 
 use super::planner::{Guard, OpenChange};
 use crate::backoff::Backoff;
-use crate::client::changes::guards::{Hazard, HazardKind, Inspection, inspect};
+use crate::client::changes::binaries::BinaryGuard;
+use crate::client::changes::guards::{Hazard, HazardKind, inspect};
 use crate::client::runtime::jobs::{Alarm, Job};
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Login, Repo, SubmodulePointer, submodule_url};
-use crate::reviewer::binaries::BinaryGuard;
 use crate::service::forge::{GitLogin, MirrorSettings};
 
 /// How long the address of a submodule may take to serve one commit.
@@ -140,10 +140,11 @@ impl Guards {
         if is_on_forge || change.is_batch() {
             return Ok(Watch::settled(Guard::Clear));
         }
-        let pointers = match inspect(objects, change.from, to)? {
-            Inspection::Hazard(hazard) => return Ok(Watch::settled(Guard::Held(hazard))),
-            Inspection::Submodules(pointers) => pointers,
-        };
+        let inspection = inspect(objects, change.from, to)?;
+        if let Some(hazard) = inspection.hazards.into_iter().next() {
+            return Ok(Watch::settled(Guard::Held(hazard)));
+        }
+        let pointers = inspection.submodules;
         // An author chooses `from`, so attributes and addresses come from the branch itself.
         let branch = session.ref_value(change.name.as_str())?;
         if let Some(hazard) = self.binaries.inspect(objects, (change.from, to), branch)? {

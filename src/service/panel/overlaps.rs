@@ -59,13 +59,8 @@ impl Overlaps {
             && let Some(onto) = tally.ref_change(slot.base).map_or(change.from, |it| it.to)
         {
             let (_, charter) = session.charter()?;
-            return Ok(overlap(
-                objects,
-                |path| charter.merging_of(path),
-                onto,
-                ours,
-                theirs,
-            ));
+            let merging_of = |path: &[u8]| charter.merging_of(path);
+            return Ok(overlap(objects, merging_of, onto, ours, theirs).is_some());
         }
         Ok(false)
     }

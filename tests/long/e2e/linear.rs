@@ -146,14 +146,14 @@ fn a_conflict_is_resolved_without_the_commits_that_have_landed() {
     land_aside(alice, "Add n", || drop(alice.commit("n", "n")));
     let landed = alice.git(&["rev-parse", "HEAD"]);
     land(alice, &["-m", "First"]);
-    let tip = alice.commit("b", "ours");
+    alice.commit("b", "ours");
     land_aside(alice, "Theirs", || drop(alice.commit("b", "theirs")));
 
     let refusal = alice.no(4, "MERGE_CONFLICT", &["propose", "-m", "Second"]);
     let main = last(alice, "%H");
     assert_eq!(
         refusal["next"],
-        format!("git rebase --onto {main} {landed} {tip}")
+        format!("git rebase --onto {main} {landed}")
     );
     assert_eq!(refusal["data"]["paths"], serde_json::json!(["b"]));
 }

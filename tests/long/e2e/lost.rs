@@ -60,7 +60,7 @@ fn the_author_of_a_lost_proposal_is_reminded_until_it_is_proposed_again() {
     let (winner, loser) = (&one[..12], &two[..12]);
     assert!(
         line.contains(&format!(
-            "{loser} \"it's two\" was superseded by {winner} \"one\" by alice: "
+            "{loser} \"it's two\" must be proposed again, because {winner} \"one\" by alice went first: "
         )),
         "{line}"
     );
@@ -308,7 +308,9 @@ fn a_lost_proposal_that_conflicts_is_merged_by_hand_as_the_next_step_says() {
     decide(&team, &one);
 
     let task = bob.ok(&["next"])["tasks"]["shown"][0].clone();
-    assert_eq!(task["reason"], "conflicts in shared", "{task}");
+    let other = format!("{} \"one\" by alice", &one[..12]);
+    let reason = format!("conflicts with {other}, which has landed, in shared");
+    assert_eq!(task["reason"], reason, "{task}");
     let text = bob.run(&["next"]).out;
     let propose = format!("then: git quorum propose --replaces {}\n", &two[..12]);
     assert!(text.ends_with(&propose), "{text}");

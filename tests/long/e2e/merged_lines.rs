@@ -262,10 +262,7 @@ fn a_conflict_names_its_lines_and_reviewers_see_only_the_resolution() {
     for command in [&["sync"][..], &["status"], &["next"], &["wait", &old]] {
         let run = bob.run(command);
         let said = run.out + &run.err;
-        assert!(
-            said.contains("conflicts in src/list:5"),
-            "{command:?}: {said}"
-        );
+        assert!(said.contains(", in src/list:5"), "{command:?}: {said}");
     }
     bob.git(&["fetch", "-q", "origin"]);
     let resolved = text(&[
@@ -442,20 +439,4 @@ fn a_report_is_not_signed_for_a_renewal_that_nobody_tested() {
     assert_eq!(task["proposal"], renewal);
     assert!(task["command"].to_string().contains(&day.waiting[0][..12]));
     assert_eq!(carol.state(&renewal), "open");
-}
-
-#[test]
-fn a_team_is_warned_of_conflict_markers() {
-    let team = Team::new(&THREE);
-    let [alice, bob] = [&team.seats[0], &team.seats[1]];
-    alice.commit("notes", "mine\n>>>>>>> main\n");
-    let change = id(&alice.ok(&["propose", "-m", "Notes"]));
-    bob.sync();
-    for run in [
-        alice.run(&["propose", "-m", "Notes"]),
-        alice.run(&["propose", "--wait", "--timeout=0"]),
-        bob.run(&["show", &change]),
-    ] {
-        assert!(run.err.contains("conflict markers at notes:2"), "{run:?}");
-    }
 }

@@ -2,6 +2,7 @@
 #![cfg(unix)]
 
 mod audit;
+mod authors;
 mod batches;
 mod branches;
 mod bypass;

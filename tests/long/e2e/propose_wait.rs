@@ -137,7 +137,8 @@ fn an_objection_a_fix_and_the_landing_take_one_command() {
          next: fix it, commit, and run: git quorum propose --wait\n",
         short(&first)
     );
-    assert_eq!((run.code, run.out, run.err), (6, expected, String::new()));
+    assert_eq!((run.code, run.out), (6, expected));
+    assert!(run.err.lines().count() == 1 && run.err.contains("git quorum withdraw"));
     desk.author.no(6, "OBJECTED", &WAIT);
 
     desk.author.commit("code", "fine");

@@ -216,7 +216,11 @@ fn a_merge_is_built_beside_the_working_tree_and_refused_on_conflict() {
     bob.approve(&first);
     team.sync(1);
     alice.ok(&["land"]);
-    let behind = bob.no(4, "NOT_DESCENDANT", &["propose", "-m", "late"]);
+    let behind = bob.no(
+        4,
+        "NOT_DESCENDANT",
+        &["propose", "-m", "late", "--keep-commits"],
+    );
     assert!(behind["hint"].as_str().unwrap().contains("--merge"));
 
     std::fs::write(bob.dir.join("untracked"), "u").unwrap();

@@ -134,8 +134,7 @@ fn the_error_names_what_a_repository_lacks() {
     let linked = nowhere.at(world.path("linked"));
     linked.commit("g", "from the linked one");
     let look = Look::at(&alone);
-    linked.no(4, "NOT_DESCENDANT", &["propose", "-m", "beside"]);
-    linked.ok(&["propose", "-m", "beside", "--merge"]);
+    linked.ok(&["propose", "-m", "beside"]);
     look.assert_same(&alone);
 }
 

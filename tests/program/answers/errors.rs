@@ -50,6 +50,6 @@ fn an_error_names_the_next_command() {
         ],
     );
     errors("no_such_folder", alice, &["status", "-C", "nowhere"]);
-    errors("usage", alice, &["propose"]);
+    errors("usage", alice, &["withdraw"]);
     errors("checked_out", bob, &["install", "--server"]);
 }

@@ -9,7 +9,7 @@ use crate::client::{Result, Session};
 use crate::project::files::in_commit;
 use crate::quote;
 use crate::reviewer::installation::find_program;
-use crate::wording::kind_name;
+use crate::wording::options_of_check;
 
 /// Returns `None` if the team has tests, and has chosen its own paths or cannot merge lines.
 pub(super) fn advice_on_tests(team: &Team, session: &Session) -> Result<Option<String>> {
@@ -36,25 +36,6 @@ pub(super) fn advice_on_tests(team: &Team, session: &Session) -> Result<Option<S
         options_of_check(charter),
         quote::shell_word(command)
     )))
-}
-
-/// Returns the options that give the team a check like that of `team new --check`.
-fn options_of_check(charter: &Charter) -> String {
-    let mut options = String::new();
-    if let Some(voter) = charter.voters().next() {
-        options += &format!(" --kind {}", kind_name(voter.kind));
-    }
-    let threshold = charter.threshold();
-    if threshold.f > 0 {
-        options += &format!(" --count {}", threshold.f + 1);
-    }
-    if threshold.n > 1 {
-        options += " --not-author";
-        if charter.version().has_policy {
-            options += " --merge-lines";
-        }
-    }
-    options
 }
 
 /// Returns one line that prepares and runs the tests of the first protected ref that exists.

@@ -41,7 +41,7 @@ overtaken() {
 
 # resolve_and_propose [OPTION...]: the step stops at the conflict in a, and its words say the rest.
 resolve_and_propose() {
-    says 'resolve the conflicts, commit, then: git quorum propose -m TITLE'"${*:+ $*}"
+    says 'resolve the conflicts, commit, then: git quorum propose'"${*:+ $*}"
     NEXT="($NEXT) || git status --short | grep '^AA a'
         echo both >a; git commit -qam Merge; git quorum propose -m Both $*"
 }
@@ -55,7 +55,7 @@ Status() {
     team 'alice bob'
     propose a
     reach land "$ID"
-    shows 'needs approvals from bob'
+    shows 'needs 1 more approval, from bob'
 }
 
 Overview() {
@@ -273,7 +273,7 @@ NameRef() {
 MergeOrRebase() {
     team alice
     overtaken b
-    reach propose -m 'Write b'
+    reach propose -m 'Write b' --keep-commits
     says '--merge builds the merge'
     NEXT="git quorum propose -m 'Write b' --merge"
     changes 'on_server a a && on_server b late'
@@ -282,7 +282,8 @@ MergeOrRebase() {
 MergeByHand() {
     team alice
     overtaken a
-    reach propose -m Late --merge
+    git switch -q --detach origin/main
+    reach propose late -m Late
     resolve_and_propose
     changes 'on_server a both'
 }

@@ -4,8 +4,8 @@
 //! Content alone never hides a file. A comment full of NUL bytes makes any program look binary, and
 //! the program still runs. So the name must be that of a binary format too.
 
+use super::guards::{Hazard, HazardKind};
 use crate::client::Result;
-use crate::client::changes::guards::{Hazard, HazardKind};
 use crate::id::Oid;
 use crate::repo::Objects;
 use crate::repo::objects::patch::FileChange;
@@ -25,17 +25,17 @@ const OTHER_FORMATS: &str = "7z br bz2 cab deb dmg gz img iso lz lz4 lzma pack r
                              lockb mmdb msgpack npy npz onnx orc p12 parquet pb pcap pcapng pfx pickle \
                              pkl raw rds safetensors sqlite sqlite3 tflite";
 
-pub(super) fn has_media_name(path: &[u8]) -> bool {
+pub(crate) fn has_media_name(path: &[u8]) -> bool {
     has_ending(path, MEDIA)
 }
 
 /// Returns whether a path has the ending of media, or of another binary format.
-pub(super) fn has_binary_name(path: &[u8]) -> bool {
+pub(crate) fn has_binary_name(path: &[u8]) -> bool {
     has_media_name(path) || has_ending(path, OTHER_FORMATS)
 }
 
 /// Returns whether a path has one of the `endings`, which spaces separate. Case does not matter.
-pub(super) fn has_ending(path: &[u8], endings: &str) -> bool {
+pub(crate) fn has_ending(path: &[u8], endings: &str) -> bool {
     let name = String::from_utf8_lossy(path).to_ascii_lowercase();
     name.rsplit_once('.')
         .is_some_and(|(_, ending)| endings.split(' ').any(|it| it == ending))
@@ -92,7 +92,7 @@ impl BinaryGuard {
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub(crate) mod tests {
     use super::*;
     use crate::repo::testing::Sandbox;
 
