@@ -7,6 +7,10 @@ use super::evidence_line::{EvidenceKind, EvidenceLine};
 use crate::charter::MemberName;
 use crate::ledger::{Review, Verdict, limits};
 
+/// How a line of evidence begins that names the earlier rejections which its member was shown
+/// (`ledger-spec/rejections.md`). A tool adds it, so it shows no work of the member.
+pub(crate) const REJECTIONS_SHOWN: &str = "rejections shown:";
+
 /// The program that made a review. Its signer claims this, and nothing checks it.
 pub(crate) struct Provenance {
     /// The name and the version of the program.

@@ -5,6 +5,7 @@ use std::collections::{HashMap, HashSet};
 use super::arrivals::decisions_about;
 use super::grounds::Precommits;
 use super::judgements::judging;
+use super::provenance::REJECTIONS_SHOWN;
 use super::provenance::is_for_maintainer;
 use super::reverts::reverts;
 use crate::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord};
@@ -72,7 +73,10 @@ impl<'a> RecordMaker<'a> {
                         verdict: review.verdict,
                         seconds: i64::try_from(seconds).unwrap_or(i64::MAX),
                         text: &review.text,
-                        has_evidence: !review.evidence.is_empty(),
+                        has_evidence: review
+                            .evidence
+                            .iter()
+                            .any(|it| !it.starts_with(REJECTIONS_SHOWN)),
                         is_spot_check: review.verdict != Verdict::Approve
                             && precommits
                                 .as_ref()

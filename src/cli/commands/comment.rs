@@ -2,12 +2,14 @@
 
 use std::path::PathBuf;
 
+use super::next_task::{self, lead_into_loop, waits_for_others};
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_text, text_input};
+use crate::client::NextStep;
 use crate::client::Writer;
 use crate::client::changes::comment::comment;
 use crate::client::changes::response::ProposalAnswer;
@@ -45,11 +47,14 @@ pub fn run(args: CommentArgs) -> CommandResult {
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
     let proposal = writer.session().change(&args.id)?;
-    reply(
-        comment(&mut writer, Comment { proposal, text })?,
-        commented_text,
-        never,
-    )
+    let mut answer = comment(&mut writer, Comment { proposal, text })?;
+    let mut text = commented_text(&answer.view);
+    // Whoever has asked the author waits for the reply, and does not read the change again.
+    if waits_for_others(answer.next.as_ref()) || matches!(answer.next, Some(NextStep::Review(_))) {
+        let task = lead_into_loop(writer.session(), writer.member(), &mut answer.next);
+        text.push_str(&next_task::lines(task.as_ref()));
+    }
+    reply(answer, |_| text, never)
 }
 
 fn commented_text(answer: &ProposalAnswer) -> Text {

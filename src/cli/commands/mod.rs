@@ -36,6 +36,7 @@ mod log;
 mod machines;
 mod man;
 mod next;
+mod next_task;
 mod pause;
 mod policy_args;
 mod preview;

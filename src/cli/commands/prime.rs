@@ -11,6 +11,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell, texts};
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::next::{TASKS_SHOWN, next};
+use crate::client::runtime::after_review::only_proposes;
 use crate::client::setup::install::configured_remote;
 use crate::client::{Answer, Bounded, NextStep, Session};
 use crate::quote;
@@ -142,17 +143,6 @@ fn what_a_landing_does(charter: &Charter) -> &'static str {
         "If others land first, yours keeps its ID and approvals unless they change the same or\n\
          adjacent lines, or a file whose lines are not merged"
     }
-}
-
-/// Returns whether the charter never asks a member for a vote, an approval or a check.
-fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
-    let Some(member) = charter.member(name) else {
-        return false;
-    };
-    let mut conditions = charter.rules().conditions();
-    !charter.votes(name)
-        && !charter.may_override(name)
-        && !conditions.any(|condition| condition.by.include(member))
 }
 
 /// The branch at which a topic starts, as a word of a command.

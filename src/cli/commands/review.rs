@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::next::{self, ListedTask};
+use super::next::ListedTask;
+use super::next_task::{self, lead_into_loop};
 use super::trial::TrialArgs;
-use crate::charter::MemberName;
 use crate::charter::limits::COMMAND_BYTES;
 use crate::cli::notes::describe;
 use crate::cli::quoted_output::QuotedOutput;
@@ -20,9 +20,8 @@ use crate::client::changes::earlier_changes::note_on_unseen_rejection;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::{ReviewOptions, note_on_renewal, review_with};
 use crate::client::charter::workflow::parse_names;
-use crate::client::runtime::after_review::{AfterReview, after_review};
 use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
-use crate::client::{Answer, NextStep, Session, Writer, check_may_judge};
+use crate::client::{Writer, check_may_judge};
 use crate::ledger::{Review, Verdict};
 use crate::quote;
 use crate::service::panel::{ByHand, review_by_program};
@@ -211,7 +210,7 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
         verdict,
     };
     let member = writer.member().clone();
-    let (answer, session) = match &args.run {
+    let (mut answer, session) = match &args.run {
         Some(line) => {
             request.proposal = writer.session().change(&args.id)?;
             let trial = args.trial.of(shell_command(line));
@@ -236,50 +235,11 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
     if verdict == Verdict::Approve && member != answer.view.proposal.proposer {
         notes.extend(note_on_unseen_rejection(&session, answer.view.id, &member));
     }
-    reply_with_next_task(&session, &member, answer.notes(notes))
-}
-
-/// Ends the output with the member's next task, or with the command that waits for one.
-fn reply_with_next_task(
-    session: &Session,
-    member: &MemberName,
-    mut answer: Answer<ProposalAnswer>,
-) -> CommandResult {
-    // An owner has no loop, and the commands of the loop would act for the member of the clone.
-    let is_in_loop = !session.charter()?.1.is_owner(member)
-        && session.member()?.is_none_or(|own| own == *member);
-    let mut next_task = None;
-    if is_in_loop {
-        match after_review(session, member)? {
-            AfterReview::Wait(step) => answer.next = Some(step),
-            AfterReview::Task(task) => {
-                let step = task.step.clone();
-                let listed = next_task.insert(next::with_command(*task));
-                answer.next = Some(if shell::is_json() {
-                    step
-                } else {
-                    NextStep::Do(next::advice(listed))
-                });
-            }
-        }
-    }
-    reply(
-        answer.map(|answer| Reviewed { answer, next_task }),
-        reviewed_text,
-        never,
-    )
-}
-
-fn reviewed_text(reviewed: &Reviewed) -> Text {
-    let mut text = text_of(&reviewed.answer);
-    if let Some(task) = &reviewed.next_task {
-        let summary = next::summary(task, usize::MAX);
-        text.push_str(&format!(
-            "\nyour next task: {summary}{}",
-            next::details(task)
-        ));
-    }
-    text
+    let next_task = lead_into_loop(&session, &member, &mut answer.next);
+    let mut text = text_of(&answer.view);
+    text.push_str(&next_task::lines(next_task.as_ref()));
+    let reviewed = answer.map(|answer| Reviewed { answer, next_task });
+    reply(reviewed.notes(notes), |_| text, never)
 }
 
 /// Refuses a command that cannot be a line of evidence. An empty command would always pass.

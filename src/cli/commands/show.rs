@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::next_task::{self, lead_into_loop, waits_for_others};
 use crate::cli::pager::Pager;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
@@ -77,14 +78,21 @@ pub fn run(args: ShowArgs) -> CommandResult {
 }
 
 fn show_change(session: &Session, typed: &str, reader: Reader<'_>) -> CommandResult {
-    let answer = change_view(session, typed, reader)?;
+    let mut answer = change_view(session, typed, reader)?;
+    let mut task = None;
+    if let Some(member) = reader.member
+        && waits_for_others(answer.next.as_ref())
+    {
+        task = lead_into_loop(session, member, &mut answer.next);
+    }
     let patch = answer
         .view
         .material
         .as_ref()
         .and_then(|it| it.patch.as_ref());
     let warnings = patch.map_or(Vec::new(), |it| patch::warnings(&it.stat));
-    let text = shown_text(&answer.view, patch, reader.wants_all);
+    let mut text = shown_text(&answer.view, patch, reader.wants_all);
+    text.push_str(&next_task::lines(task.as_ref()));
     Ok(reply(answer, |_| text, never)?.with_notes(warnings))
 }
 

@@ -2,6 +2,7 @@
 
 use super::entry;
 use super::page::{Page, REASON_CHARS, TEXT_CHARS};
+use crate::audit::provenance::REJECTIONS_SHOWN;
 use crate::cli::style::Role;
 use crate::client::changes::earlier_changes::EarlierChange;
 use crate::client::changes::earlier_rejections::Link;
@@ -9,7 +10,6 @@ use crate::client::changes::forge::relayed::Relayed;
 use crate::client::changes::forge::repeated::Repeated;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::JudgementView;
-use crate::client::changes::shown_rejections::is_list_of_rejections;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
 use crate::quote;
@@ -34,7 +34,7 @@ pub(super) fn add_judgement(
     let (what, words) = match &judgement.statement {
         Statement::Review(review) => {
             let mut evidence = review.evidence.clone();
-            evidence.retain(|line| page.is_full || !is_list_of_rejections(line));
+            evidence.retain(|line| page.is_full || !line.starts_with(REJECTIONS_SHOWN));
             let words = quote::indented(&review.text) + &entry::evidence(&evidence);
             let adds_nothing = words.is_empty() && !judgement.is_taken_back;
             match review.verdict {

@@ -116,7 +116,9 @@ pub(crate) fn change_view(
             match read_commits(session, about, reader, found) {
                 Ok(()) => {
                     let next = answer.next.take();
-                    answer.next = step_after(session, about, reader, found)?.or(next);
+                    // Advice must not fail its command, and the usual step reports the cause.
+                    let better = step_after(session, about, reader, found).unwrap_or(None);
+                    answer.next = better.or(next);
                 }
                 Err(error) => {
                     found.unreadable = Some(error.message);

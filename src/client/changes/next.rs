@@ -24,6 +24,7 @@ use crate::client::session::service::step_to_a_member;
 use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::EntryId;
+use crate::wording::with_and;
 
 /// How many tasks a response lists, unless the caller asks for all.
 pub const TASKS_SHOWN: usize = 4;
@@ -393,7 +394,13 @@ impl Task {
         }
     }
 
-    fn of(kind: TaskKind, view: &ProposalView, reason: String, step: NextStep) -> Self {
+    fn of(kind: TaskKind, view: &ProposalView, mut reason: String, step: NextStep) -> Self {
+        // The title of a batch only counts its parts.
+        if !view.parts.is_empty() {
+            let parts = with_and(view.parts.iter().map(|part| part.short()));
+            let separator = if reason.is_empty() { "" } else { "; " };
+            reason = format!("a batch of {parts}{separator}{reason}");
+        }
         Self {
             proposal: view.id,
             reason,

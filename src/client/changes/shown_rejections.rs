@@ -6,17 +6,15 @@ use std::fs;
 use std::path::PathBuf;
 
 use super::successor::earlier_versions;
+use crate::audit::provenance::REJECTIONS_SHOWN;
 use crate::charter::MemberName;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Review, limits};
 use crate::repo::Repo;
 
-/// How a line of evidence that names rejections begins.
-const PREFIX: &str = "rejections shown:";
-
 /// How many ids fit in a line of evidence, each after a space.
-const IDS_IN_A_LINE: usize = (limits::EVIDENCE_BYTES - PREFIX.len()) / 65;
+const IDS_IN_A_LINE: usize = (limits::EVIDENCE_BYTES - REJECTIONS_SHOWN.len()) / 65;
 
 /// How many lines the file of a member keeps.
 const LINES_KEPT: usize = 1024;
@@ -26,14 +24,9 @@ pub(crate) fn named_in(review: &Review) -> BTreeSet<EntryId> {
     let lists = review
         .evidence
         .iter()
-        .filter_map(|it| it.strip_prefix(PREFIX));
+        .filter_map(|it| it.strip_prefix(REJECTIONS_SHOWN));
     let words = lists.flat_map(str::split_whitespace);
     words.filter_map(|word| word.parse().ok()).collect()
-}
-
-/// Returns whether a line of evidence names rejections.
-pub(crate) fn is_list_of_rejections(line: &str) -> bool {
-    line.starts_with(PREFIX)
 }
 
 /// The rejections that this clone has shown to one member, in a file with a line for each.
@@ -94,7 +87,7 @@ impl<'a> ShownRejections<'a> {
             let words = Vec::from_iter(ids.iter().map(EntryId::to_string));
             approval
                 .evidence
-                .push(format!("{PREFIX} {}", words.join(" ")));
+                .push(format!("{REJECTIONS_SHOWN} {}", words.join(" ")));
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::inbox::identify;
 use super::inbox_memory::InboxMemory;
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
 use crate::client::changes::next::{Task, TaskKind};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, is_watching};
@@ -16,7 +16,14 @@ pub(crate) enum AfterReview {
 }
 
 /// Returns the first task that the member has to work on, or else the command that waits for one.
-pub(crate) fn after_review(session: &Session, member: &MemberName) -> Result<AfterReview> {
+/// `None` if she has no such loop.
+pub(crate) fn after_review(session: &Session, member: &MemberName) -> Result<Option<AfterReview>> {
+    let (_, charter) = session.charter()?;
+    // The commands of the loop act for the member of the clone.
+    let is_guest = session.member()?.is_some_and(|own| own != *member);
+    if is_guest || charter.is_owner(member) || only_proposes(charter, member) {
+        return Ok(None);
+    }
     let open = session.open_without_rivals()?;
     let tasks = session.agenda(member, &open, usize::MAX)?.tasks.shown;
     let shown_before = InboxMemory::read(session, member).seen();
@@ -25,23 +32,56 @@ pub(crate) fn after_review(session: &Session, member: &MemberName) -> Result<Aft
     for mut task in tasks {
         let is_skipped = match identify(session, member, &task) {
             None => has_watcher,
-            // These stay on the list after she has read them, because they need no reply.
-            Some(digest) if is_for_reading(task.kind) && shown_before.contains(digest) => {
+            // These stay on the list after she has read them, because they need no reply. The wait
+            // shows each of them once.
+            Some(digest) if matches!(task.kind, TaskKind::Comment | TaskKind::Question) => {
+                if shown_before.contains(digest) {
+                    seen.insert(digest);
+                }
+                true
+            }
+            Some(digest) if awaits_reply(session, member, &task) => {
                 seen.insert(digest);
                 true
             }
-            Some(_) => is_for_reading(task.kind),
+            Some(_) => false,
         };
         if !is_skipped {
             session.describe_reviews(member, std::slice::from_mut(&mut task));
-            return Ok(AfterReview::Task(Box::new(task)));
+            return Ok(Some(AfterReview::Task(Box::new(task))));
         }
     }
     let token = (seen != SeenTasks::default()).then(|| seen.to_string());
-    Ok(AfterReview::Wait(NextStep::AwaitTasks(token)))
+    Ok(Some(AfterReview::Wait(NextStep::AwaitTasks(token))))
 }
 
-/// The wait shows each of these once.
-fn is_for_reading(kind: TaskKind) -> bool {
-    matches!(kind, TaskKind::Comment | TaskKind::Question)
+/// Returns whether a member has commented in place of a review, and the author has not replied.
+fn awaits_reply(session: &Session, member: &MemberName, task: &Task) -> bool {
+    if task.kind != TaskKind::Review {
+        return false;
+    }
+    let dag = session.loaded.tally.dag();
+    let comments = session.comments_on(task.proposal);
+    let last_by = |writer: &MemberName| {
+        let entries = comments.iter().map(|it| it.entry);
+        let last = entries
+            .filter(|it| it.member == *writer)
+            .max_by_key(|it| it.seq)?;
+        dag.find(last.id)
+    };
+    let Some(question) = last_by(member) else {
+        return false;
+    };
+    last_by(&task.proposer).is_none_or(|reply| !dag.reaches(question, reply))
+}
+
+/// Returns whether the charter never asks a member for a vote, an approval or a check.
+pub(crate) fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
+    let Some(member) = charter.member(name) else {
+        return false;
+    };
+    let mut conditions = charter.rules().conditions();
+    !charter.votes(name)
+        && !charter.may_override(name)
+        && !conditions.any(|condition| condition.by.include(member))
 }

@@ -53,6 +53,27 @@ fn a_verdict_ends_with_the_next_task_and_then_with_a_wait_that_repeats_nothing()
 }
 
 #[test]
+fn a_question_to_the_author_stays_in_the_loop_and_the_reply_brings_the_review_back() {
+    let team = Team::with_seats(&FOUR, 2);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let one = alice.propose("one");
+    let asked = bob.run(&["comment", &one, "-m", "Why?"]).out;
+    let wait = format!("{} --timeout 0", asked.trim_end());
+    assert!(follow(bob, &wait).starts_with("nothing new"));
+
+    let replied = alice.run(&["comment", &one, "-m", "Because."]).out;
+    assert_eq!(last_line(&replied), "next: git quorum next --wait");
+    assert_in_order(&follow(bob, &wait), &["read a comment", "Because."]);
+    let two = alice.propose("two");
+    let approved = bob.run(&["approve", &two]).out;
+    assert_in_order(&approved, &["your next task: review \"one\""]);
+    assert_eq!(
+        last_line(&bob.run(&["show", &two]).out),
+        last_line(&approved)
+    );
+}
+
+#[test]
 fn a_wait_ends_with_the_last_change_of_its_member_and_names_each_landing_once() {
     let team = Team::new(&["alice", "bob"]);
     team.patience("50ms");
