@@ -172,6 +172,12 @@ fn add_background(page: &mut Page, about: &AboutProposal, material: &ReviewMater
     for fact in patch::background(&background) {
         page.line(Role::Pending, fact);
     }
+    if let Some(why) = &material.unreadable {
+        page.line(
+            Role::Bad,
+            format!("this view is incomplete: {}", quote::continued(why)),
+        );
+    }
     for warning in &material.warnings {
         page.line(Role::Bad, format!("warning: {}", quote::continued(warning)));
     }
@@ -236,7 +242,7 @@ fn add_patch(page: &mut Page, view: &ProposalView, patch: &PatchView) {
     page.lines(patch::lines(&patch.text, &patch.stat));
 }
 
-/// Adds the names of the files in place of a patch, and says why or where that is.
+/// Adds the names of the files in place of a patch, and says where that is.
 fn add_files(page: &mut Page, about: &AboutProposal, material: &ReviewMaterial) {
     let view = &about.proposal;
     if about.background.names_decided_commit(review_base(view)) {
@@ -247,9 +253,7 @@ fn add_files(page: &mut Page, about: &AboutProposal, material: &ReviewMaterial) 
         return;
     }
     page.lines(changed_files(&about.files.clone().map(quote::path)));
-    if let Some(why) = &material.unreadable {
-        page.line(Role::Bad, format!("no patch: {}", quote::continued(why)));
-    } else if view.to.is_some() && !about.files.shown.is_empty() {
+    if material.unreadable.is_none() && view.to.is_some() && !about.files.shown.is_empty() {
         let id = view.change_id.short();
         page.line(Role::Plain, format!("the patch: git quorum diff {id}"));
     }

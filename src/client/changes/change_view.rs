@@ -75,7 +75,7 @@ pub(crate) struct ReviewMaterial {
     /// or has reviewed this version, unless she asks for all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub patch: Option<PatchView>,
-    /// Why its commits cannot be shown. Absent if they can.
+    /// Why its patch, its commits or its warnings are missing. Absent if all could be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unreadable: Option<String>,
 }
