@@ -1,5 +1,6 @@
 //! Which other change a change conflicts with, and where.
 
+use super::lost_to::LostTo;
 use super::proposal::ProposalView;
 use super::renewable::next_move;
 use super::status::Blocker;
@@ -13,40 +14,6 @@ use crate::wording::how_to_merge_lines;
 
 /// How many open changes, and how many places of one conflict, are named.
 const NAMED: usize = 4;
-
-/// A conflict with a change that was decided first.
-#[derive(Debug, Clone)]
-pub(crate) struct LostTo {
-    /// The id of that change, its quoted title and its author.
-    other: String,
-    has_landed: bool,
-    /// The files and lines, quoted and in a row.
-    places: String,
-    /// The command that would have spared the author new reviews. `None` for a real conflict.
-    cure: Option<String>,
-}
-
-impl LostTo {
-    /// Returns words that follow "the change".
-    pub fn words(&self) -> String {
-        let Self { other, places, .. } = self;
-        let state = if self.has_landed {
-            "has landed"
-        } else {
-            "is decided"
-        };
-        format!("conflicts with {other}, which {state}, in {places}")
-    }
-
-    /// Returns a sentence about the setting that the team lacks, if that is the only cause.
-    pub fn advice(&self) -> Option<String> {
-        Some(format!(
-            "The lines do not overlap, but your charter merges no lines. To keep the approvals of \
-             such changes: {}",
-            self.cure.as_ref()?
-        ))
-    }
-}
 
 impl Session {
     /// Returns a sentence for each open change that could not land together with a new one.

@@ -37,6 +37,7 @@ mod known_queue;
 pub mod land;
 pub(crate) mod last_word;
 pub mod lost;
+mod lost_to;
 pub mod merged;
 pub mod next;
 pub(crate) mod no_result;

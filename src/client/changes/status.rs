@@ -9,12 +9,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::conflict_queue::{Ahead, ConflictQueue, QueuePlace};
-use super::conflicts::LostTo;
 use super::forge::clearance::forge_state;
 use super::forge::relayed::Relayed;
 use super::forge::request::RequestView;
 use super::former_members::{is_closed, is_given_up_by, present_name};
 use super::known_queue::known_queue;
+use super::lost_to::LostTo;
 use super::no_result::could_not_check;
 use super::notices::{could_not_review, needs_person};
 use super::objection::ObjectionView;
