@@ -12,14 +12,13 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, progress, texts};
-use crate::client::changes::branch_change::{
-    Head, NewCommits, pin_target, propose_branch, stopped_halfway,
-};
+use crate::client::changes::branch_change::{Head, pin_target, stopped_halfway};
 use crate::client::changes::origins::Origins;
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::progress::Stage;
 use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, submit};
+use crate::client::changes::propose_branch::{NewCommits, propose_branch};
 use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
@@ -218,7 +217,8 @@ pub fn run(args: ProposeArgs) -> CommandResult {
                 writer,
                 &context,
                 head,
-                (&request, &options),
+                &request,
+                &options,
                 NewCommits::Stack,
             ),
             None => submit(writer, &context, &request, &options),

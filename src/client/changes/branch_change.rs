@@ -3,27 +3,19 @@
 //! Several agents may propose as one member, each on a branch of its own. So the ledger cannot say
 //! whose a change is, and the clone keeps a record for each branch.
 
-use super::branch::Branch;
 use super::forge::clearance::merge_of;
 use super::former_members::present_name;
 use super::known_queue::ask_for_queue;
 use super::origins::Origins;
-use super::progress::is_outdated;
 use super::proposal::{ProposalState, ProposalView};
-use super::propose::{Propose, ProposeOptions, Submitted, Target, implied_ref, submit};
-use super::proposed_value::override_own;
-use super::squash::title_of;
-use super::squash_text::without_skip_ci;
+use super::propose::{Propose, Target};
 use super::stack_files::{BranchRecord, StackFiles};
-use super::status::Blocker;
-use super::undone::check_not_undone;
 use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Context, Error, NextStep, Result, Writer};
+use crate::client::{Code, Error, NextStep, Result};
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
-use crate::repo::objects::history::CommitText;
 use crate::store::ChangedPaths;
 
 const BRANCHES: &str = "refs/heads/";
@@ -180,76 +172,6 @@ fn detached_name(repo: &Repo) -> String {
     format!("HEAD of {}", worktree.display())
 }
 
-/// What new commits on a branch do to its open change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NewCommits {
-    /// They replace it.
-    Replace,
-    /// They are stacked on it, unless they are plainly its revision.
-    Stack,
-}
-
-/// Makes sure that a branch is proposed as it is now. Without new commits, nothing is signed.
-pub(crate) fn propose_branch(
-    writer: &mut Writer,
-    context: &Context,
-    head: &Head,
-    (request, options): (&Propose, &ProposeOptions),
-    new_commits: NewCommits,
-) -> Result<Submitted> {
-    let search = Search::new(writer.session(), writer.member(), head, request)?;
-    let mut request = request.clone();
-    let own = match (&request.replaces, new_commits) {
-        (Some(_), _) => None,
-        (None, NewCommits::Replace) => search.own_change()?,
-        (None, NewCommits::Stack) => search.change_to_go_on_with()?,
-    };
-    if let Some(view) = &own
-        && request.title.is_none()
-    {
-        request.title = search.given_title(view).cloned();
-    }
-    let title = request.title.clone();
-    let submitted = match own {
-        Some(view) if view.is_done() => {
-            check_not_undone(writer, &view)?;
-            match new_commits {
-                NewCommits::Replace => Submitted::as_before(view.change_id),
-                // This says why there is nothing to propose.
-                NewCommits::Stack => {
-                    request.title.get_or_insert(view.title);
-                    submit(writer, context, &request, options)?
-                }
-            }
-        }
-        Some(view) if search.is_up_to_date(&view)? && !search.corrects_title(&view) => {
-            if options.overrides && view.status.stack.is_none() {
-                override_own(writer, view.id, &view.title)?;
-            }
-            Submitted::as_before(view.id)
-        }
-        Some(view) => {
-            let has_same_files = search.has_files_of(&view)?;
-            request.replaces = Some(view.change_id.to_string());
-            match submit(writer, context, &request, options) {
-                Err(error) if error.code == Code::NothingToPropose && has_same_files => {
-                    Submitted::as_before(view.id)
-                }
-                result => result?,
-            }
-        }
-        None => {
-            if request.title.is_none() && request.replaces.is_none() {
-                request.title = Some(search.title_of_commits()?);
-            }
-            submit(writer, context, &request, options)?
-        }
-    };
-    let session = writer.session();
-    head.remember(session, session.change_id(submitted.id), title)?;
-    Ok(submitted)
-}
-
 fn adds_nothing_to(change: EntryId) -> Error {
     let id = change.short();
     let message =
@@ -259,18 +181,18 @@ fn adds_nothing_to(change: EntryId) -> Error {
 }
 
 /// The search for the change of a branch.
-struct Search<'a> {
-    session: &'a Session,
+pub(super) struct Search<'a> {
+    pub session: &'a Session,
     member: &'a MemberName,
-    head: &'a Head,
-    request: &'a Propose,
+    pub head: &'a Head,
+    pub request: &'a Propose,
     record: Option<BranchRecord>,
     /// The commits that no protected branch has, children before their parents.
-    commits: Vec<Oid>,
+    pub commits: Vec<Oid>,
 }
 
 impl<'a> Search<'a> {
-    fn new(
+    pub fn new(
         session: &'a Session,
         member: &'a MemberName,
         head: &'a Head,
@@ -288,7 +210,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the change that the branch goes on with. `None` if it begins a new one.
-    fn own_change(&self) -> Result<Option<ProposalView>> {
+    pub fn own_change(&self) -> Result<Option<ProposalView>> {
         let found = self.known_change()?;
         if let (Some(view), Some(onto)) = (&found, &self.request.onto)
             && view.subject.ref_name() != Some(&choose_ref(self.session, Some(onto))?)
@@ -302,47 +224,6 @@ impl<'a> Search<'a> {
             return self.session.change_view(view.change_id).map(Some);
         }
         Ok(found)
-    }
-
-    /// Returns the branch's change if the request is plainly about it, and not about one on top.
-    fn change_to_go_on_with(&self) -> Result<Option<ProposalView>> {
-        let has_title = self.request.title.is_some();
-        let view = match self.own_change() {
-            Ok(Some(view)) => view,
-            // With a title, she may propose the commit of another working tree as her own.
-            Err(error) if error.code != Code::NothingToPropose || !has_title => return Err(error),
-            _ => return Ok(None),
-        };
-        let is_meant = if view.is_done() {
-            true
-        } else if has_title {
-            let is_faulted = !view.rejections.is_empty()
-                || matches!(
-                    view.status.blocker,
-                    Some(Blocker::Objection | Blocker::FailedCheck)
-                );
-            is_faulted && !self.has_new_title(&view) && !self.is_up_to_date(&view)?
-        } else {
-            view.status.waits_for_author()
-                || is_outdated(&view)
-                || self.session.is_stopped(&view)
-                || self.is_up_to_date(&view)?
-                || self.has_amended(&view)?
-        };
-        Ok(is_meant.then_some(view))
-    }
-
-    /// Returns whether the branch has other commits in place of those of a change, under its subject.
-    fn has_amended(&self, view: &ProposalView) -> Result<bool> {
-        let old = self.session.commits_of(view.change_id)?;
-        let Some(&last) = old.first() else {
-            return Ok(false);
-        };
-        if old.iter().any(|it| self.commits.contains(it)) {
-            return Ok(false);
-        }
-        let objects = self.session.loaded.objects();
-        Ok(objects.commit_head(last)?.title == objects.commit_head(self.head.tip)?.title)
     }
 
     fn known_change(&self) -> Result<Option<ProposalView>> {
@@ -367,7 +248,8 @@ impl<'a> Search<'a> {
         } else if view.is_done() {
             let tips = [Some(record.tip), self.session.decided_value(view.id)];
             tips.contains(&Some(self.head.tip)) && !self.has_new_title(&view)
-        } else if self.commits.contains(&record.tip) {
+        } else if record.tip == self.head.tip || self.commits.contains(&record.tip) {
+            // Another protected branch may have the commits of a backport by now.
             true
         } else {
             // After `commit --amend` or a rebase, only the files show that it is the same work.
@@ -376,11 +258,14 @@ impl<'a> Search<'a> {
         Ok(is_own.then_some(view))
     }
 
-    /// Returns the member's latest change among the commits, unless it is that of another branch.
-    /// Then the new commits are stacked on it.
-    fn contained_change(&self) -> Result<Option<ProposalView>> {
+    /// Returns the member's changes that can still be revised, and whose commits are wanted.
+    pub fn revisable_changes(
+        &self,
+        is_wanted: impl Fn(&[Oid]) -> bool,
+    ) -> Result<Vec<ProposalView>> {
         let session = self.session;
         let mut views = session.stacked_changes(Some(self.member))?;
+        views.retain(|it| is_wanted(it.to.as_slice()));
         let tally = &session.loaded.tally;
         let cleared = tally.unfinished().filter(|it| tally.is_decided(it.id));
         let sources = StackFiles::of(session).sources()?;
@@ -388,12 +273,20 @@ impl<'a> Search<'a> {
             if proposal.author == *self.member
                 && session.loaded.current_version(proposal.id) == proposal.id
                 // All agents of a clone are one member, so most of these changes are those of others.
-                && session.commits_among(proposal.id, &sources)?.iter().any(|it| self.commits.contains(it))
+                && is_wanted(&session.commits_among(proposal.id, &sources)?)
             {
                 views.push(session.view(proposal.id)?);
             }
         }
         views.retain(|it| it.parts.is_empty() && (it.is_under_way() || it.state.is_lost()));
+        Ok(views)
+    }
+
+    /// Returns the member's latest change among the commits, unless it is that of another branch.
+    /// Then the new commits are stacked on it.
+    fn contained_change(&self) -> Result<Option<ProposalView>> {
+        let session = self.session;
+        let views = self.revisable_changes(|own| own.iter().any(|it| self.commits.contains(it)))?;
         let mut contained = Vec::new();
         for view in views {
             let own = session.commits_of(view.change_id)?;
@@ -433,13 +326,13 @@ impl<'a> Search<'a> {
         Ok(branches.values().any(|tip| *tip == commit) || records.iter().any(has_it))
     }
 
-    fn has_new_title(&self, view: &ProposalView) -> bool {
+    pub fn has_new_title(&self, view: &ProposalView) -> bool {
         let title = self.request.title.as_ref();
         title.is_some_and(|title| *title != view.title && self.given_title(view) != Some(title))
     }
 
     /// Returns the title that the author gave a change. One of a single commit has its subject instead.
-    fn given_title(&self, view: &ProposalView) -> Option<&String> {
+    pub fn given_title(&self, view: &ProposalView) -> Option<&String> {
         let record = self
             .record
             .as_ref()
@@ -447,13 +340,7 @@ impl<'a> Search<'a> {
         record?.title.as_ref()
     }
 
-    /// Returns whether the request corrects the title of a squash that nobody has rejected.
-    fn corrects_title(&self, view: &ProposalView) -> bool {
-        let is_open_squash = view.state.is_open() && self.commits.len() > 1;
-        is_open_squash && view.rejections.is_empty() && self.has_new_title(view)
-    }
-
-    fn shares_a_file(&self, view: &ProposalView) -> Result<bool> {
+    pub fn shares_a_file(&self, view: &ProposalView) -> Result<bool> {
         let objects = self.session.loaded.objects();
         let Some(&oldest) = self.commits.last() else {
             return Ok(false);
@@ -463,56 +350,17 @@ impl<'a> Search<'a> {
         Ok(ChangedPaths::between(objects, view.from, view.to)?.meets_any(&new))
     }
 
-    /// Returns whether a change needs no new proposal: it has every commit, and can go on as it is.
-    fn is_up_to_date(&self, view: &ProposalView) -> Result<bool> {
+    /// Returns whether a change was proposed from the branch as it is now.
+    pub fn is_proposed_as(&self, view: &ProposalView) -> Result<bool> {
         let is_recorded = self
             .record
             .as_ref()
             .is_some_and(|record| (record.tip, record.change) == (self.head.tip, view.change_id));
-        let commits = self.session.commits_of(view.change_id)?;
-        let is_proposed = is_recorded || commits.contains(&self.head.tip);
-        Ok(is_proposed && !is_outdated(view) && !self.is_rejected_on_old_version(view)?)
-    }
-
-    /// Returns whether a rejected change is built on another one whose revision has landed. That may
-    /// have fixed the finding, so the author needs the rebase that proposing prints.
-    fn is_rejected_on_old_version(&self, view: &ProposalView) -> Result<bool> {
-        let (session, tip) = (self.session, self.head.tip);
-        if !view.rejections.is_empty()
-            && session.proposes_strictly()
-            && let Some(change) = session.loaded.tally.ref_change(view.id)
-            && let Some(from) = session.ref_value(change.name.as_str())?
-        {
-            let branch = Branch::read(session, &change.name, (from, tip), true)?;
-            return Ok(branch.repeated.iter().any(|it| it.commit != tip));
-        }
-        Ok(false)
-    }
-
-    fn has_files_of(&self, view: &ProposalView) -> Result<bool> {
-        let objects = self.session.loaded.objects();
-        let Some(&commit) = self.session.commits_of(view.change_id)?.first() else {
-            return Ok(false);
-        };
-        Ok(objects.tree_of(commit)? == objects.tree_of(self.head.tip)?)
-    }
-
-    /// Returns the subject of a commit that belongs to no earlier change.
-    fn title_of_commits(&self) -> Result<String> {
-        let (session, tip) = (self.session, self.head.tip);
-        let name = match &self.request.onto {
-            Some(onto) => choose_ref(session, Some(onto))?,
-            None => implied_ref(session, &Target::Commit(tip.to_string()))?,
-        };
-        let first = match session.ref_value(name.as_str())? {
-            Some(from) => Branch::read(session, &name, (from, tip), true)?.title_commit(session)?,
-            None => tip,
-        };
-        let mut commit = CommitText::read(session.loaded.objects(), first)?;
-        if first != tip {
-            commit.message = without_skip_ci(commit.message);
-        }
-        Ok(title_of(&commit))
+        Ok(is_recorded
+            || self
+                .session
+                .commits_of(view.change_id)?
+                .contains(&self.head.tip))
     }
 }
 

@@ -59,6 +59,7 @@ pub mod proposal;
 mod proposal_state;
 pub(crate) mod proposal_step;
 pub mod propose;
+pub(crate) mod propose_branch;
 mod propose_request;
 mod proposed_value;
 pub mod queue;

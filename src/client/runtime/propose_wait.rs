@@ -9,12 +9,11 @@ use serde::Serialize;
 use super::landing::Lander;
 use super::member_loop::{CloneNode, LoopOptions, Outage, SHORTEST_DEADLINE};
 use super::wait::INTERVAL;
-use crate::client::changes::branch_change::{
-    Head, NewCommits, pin_target, propose_branch, stopped_halfway,
-};
+use crate::client::changes::branch_change::{Head, pin_target, stopped_halfway};
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::progress::{Progress, Stage};
 use crate::client::changes::propose::{Propose, ProposeOptions, submit};
+use crate::client::changes::propose_branch::{NewCommits, propose_branch};
 use crate::client::changes::retry::ask_for_retry;
 use crate::client::changes::status::{Blocker, open_changes};
 use crate::client::changes::test_result::KnownEntries;
@@ -212,14 +211,10 @@ fn propose(
     let (proposed, _) = with_proposer(session, context, write, |writer| {
         let known = KnownEntries::of(&writer.session().loaded.tally);
         let submitted = match head {
-            Some(head) => propose_branch(
-                writer,
-                context,
-                head,
-                (request, options),
-                NewCommits::Replace,
-            )
-            .map_err(|error| advise(writer.session(), head, error))?,
+            Some(head) => {
+                propose_branch(writer, context, head, request, options, NewCommits::Replace)
+                    .map_err(|error| advise(writer.session(), head, error))?
+            }
             None => submit(writer, context, request, options)?,
         };
         let id = writer.session().change_id(submitted.id);

@@ -34,6 +34,7 @@ situations! {
     a_branch_is_proposed_once_under_its_subject_although_main_has_moved
     a_real_conflict_is_resolved_on_the_branch
     a_fix_revises_a_rejected_change
+    a_rewritten_commit_replaces_its_change_anywhere_in_a_stack
     each_level_of_a_stuck_stack_says_so
     an_amended_commit_that_has_landed_is_not_merged
     only_a_change_that_main_still_has_is_a_success
@@ -89,6 +90,26 @@ fn a_fix_revises_a_rejected_change(desk: &Desk) {
         assert_eq!(desk.to_review(), [old.clone()]);
     }
     desk.land();
+}
+
+fn a_rewritten_commit_replaces_its_change_anywhere_in_a_stack(desk: &Desk) {
+    desk.author.commit("a", "bad\n");
+    desk.propose(&[]);
+    desk.author.git(&["commit", "-q", "--amend", "-m", "Add a"]);
+    let reworded = desk.propose(&[]);
+    assert_eq!(reworded["proposal"]["title"], "Add a");
+    assert_eq!(desk.to_review(), [id(&reworded)]);
+
+    let top = desk.author.commit("b", "1\n");
+    let stacked = id(&desk.propose(&[]));
+    desk.author.works(&format!(
+        "git reset -q --hard HEAD~ && echo good >a && git commit -qa --amend --no-edit && \
+         git cherry-pick {top}"
+    ));
+    assert_eq!(desk.propose(&["HEAD~"])["replaces"], id(&reworded));
+    assert_eq!(desk.propose(&[])["replaces"], stacked);
+    let whole = desk.propose(&["--keep-commits"]);
+    assert_eq!(whole["proposal"]["state"], "open");
 }
 
 fn each_level_of_a_stuck_stack_says_so(desk: &Desk) {

@@ -66,6 +66,19 @@ fn only_merge_is_consent_to_another_branch_and_reviewers_hear_of_it() {
 }
 
 #[test]
+fn the_wait_for_a_backport_goes_on_after_main_has_its_commit() {
+    let before = "git push -q origin HEAD:refs/heads/release";
+    let desk = team(before, &["--protect=main", "--protect=release"]);
+    desk.author.commit("fix", "1\n");
+    let for_main = id(&desk.propose(&["--onto=main"]));
+    desk.propose(&["--onto=release"]);
+    desk.reader().approve(&for_main);
+    desk.vote_and_land();
+    assert!(desk.landed("fix").is_some());
+    desk.author.no(8, "PENDING", &WAIT);
+}
+
+#[test]
 fn nothing_is_merged_unasked_with_keep_commits_or_without_carry_over() {
     let desk = team("true", &[]);
     desk.author.commit("mine", "1\n");
