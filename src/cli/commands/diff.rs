@@ -11,6 +11,7 @@ use crate::cli::{CommandResult, shell};
 use crate::client::changes::change_view::PATCH_BYTES;
 use crate::client::changes::diff::{ProposalDiff, diff_with, step_after_look};
 use crate::client::{Code, Error, NextStep};
+use crate::quote;
 use crate::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
 
 /// Show what a proposal changes, as a patch.
@@ -98,11 +99,23 @@ pub fn run(args: DiffArgs) -> CommandResult {
         answer.next = step_after_look(&session, view.id)?;
     } else {
         notes.extend(patch::warnings(&view.stat));
+        if view.is_cut && !args.paths.is_empty() && !shell::is_json() {
+            answer.next = Some(rest_of_paths(view, &args.paths));
+        }
     }
     let reply = reply(answer, |view| text_of(view, &args), never)?;
     Ok(reply
         .with_notes(notes)
         .with_pager(Pager::of(&session.repo)?))
+}
+
+/// Returns the step that shows all of these paths, and not all of the patch.
+fn rest_of_paths(view: &ProposalDiff, paths: &[String]) -> NextStep {
+    let mut words = vec![format!("git quorum diff {} --full", view.change_id.short())];
+    words.extend(view.since.map(|old| format!("--since {}", old.short())));
+    words.push("--".to_owned());
+    words.extend(paths.iter().map(|path| quote::shell_word(path)));
+    NextStep::Do(words.join(" "))
 }
 
 /// Returns whether the patch is a whole project that is decided already, and was not asked for.

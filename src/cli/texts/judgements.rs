@@ -4,7 +4,7 @@ use super::entry;
 use super::page::{Page, REASON_CHARS, TEXT_CHARS};
 use crate::audit::provenance::REJECTIONS_SHOWN;
 use crate::cli::style::Role;
-use crate::client::changes::earlier_changes::EarlierChange;
+use crate::client::changes::earlier_changes::{EarlierChange, SignedText};
 use crate::client::changes::earlier_rejections::Link;
 use crate::client::changes::forge::relayed::Relayed;
 use crate::client::changes::forge::repeated::Repeated;
@@ -101,7 +101,7 @@ fn role_of(judgement: &JudgementView) -> Role {
     }
 }
 
-/// Adds another proposal with its rejections and comments. `own` is the proposal that is shown.
+/// Adds another proposal with its rejections and its discussion. `own` is the proposal that is shown.
 pub(super) fn add_earlier_change(page: &mut Page, change: &EarlierChange, own: &ProposalView) {
     let mut heading = relation(change);
     if change.proposer != own.proposer {
@@ -114,36 +114,44 @@ pub(super) fn add_earlier_change(page: &mut Page, change: &EarlierChange, own: &
         heading += &format!(": {}", change.title);
     }
     page.line(Role::Pending, heading);
-    let limit = if change.applies {
-        REASON_CHARS
-    } else {
-        TEXT_CHARS
-    };
-    for rejection in &change.rejections {
-        let member = &rejection.reasons.member;
-        match rejection.approved_later {
-            Some(later) => page.line(
-                Role::Heading,
-                format!("{member} rejected it, and then approved {}", later.short()),
-            ),
-            None => page.line(Role::Bad, format!("{member} rejected it")),
-        }
-        page.quoted(&quote::indented(&rejection.reasons.text), limit);
-    }
+    let mut texts = Vec::from_iter(change.rejections.iter().map(|it| &it.reasons));
     // The discussion of other work would only distract.
-    if !change.applies && !page.is_full {
-        return;
+    if change.applies || page.is_full {
+        if change.discussion.more > 0 {
+            page.line(
+                Role::Faint,
+                counted(change.discussion.more, "earlier remark"),
+            );
+        }
+        texts.extend(&change.discussion.shown);
     }
-    if change.comments.more > 0 {
-        page.line(
-            Role::Faint,
-            counted(change.comments.more, "earlier comment"),
-        );
+    texts.sort_by_key(|it| it.position);
+    for text in texts {
+        add_earlier_text(page, change, text);
     }
-    for comment in &change.comments.shown {
-        page.line(Role::Heading, format!("{} commented on it", comment.member));
-        page.quoted(&quote::indented(&comment.text), TEXT_CHARS);
-    }
+}
+
+fn add_earlier_text(page: &mut Page, change: &EarlierChange, text: &SignedText) {
+    let mut rejections = change.rejections.iter();
+    let held = rejections.find(|it| text.verdict.is_some() && it.reasons.entry == text.entry);
+    let (role, what) = match (text.verdict, held.map(|it| it.approved_later)) {
+        (_, Some(None)) => (Role::Bad, "rejected it".to_owned()),
+        (_, Some(Some(later))) => (
+            Role::Heading,
+            format!("rejected it, and then approved {}", later.short()),
+        ),
+        (Some(Verdict::Reject), None) => (Role::Heading, "rejected it at first".to_owned()),
+        (Some(Verdict::Approve), None) => (Role::Heading, "approved it".to_owned()),
+        (Some(Verdict::Abstain), None) => (Role::Heading, "abstained".to_owned()),
+        (None, None) => (Role::Heading, "commented on it".to_owned()),
+    };
+    let limit = match text.verdict {
+        Some(Verdict::Reject) if change.applies => REASON_CHARS,
+        Some(Verdict::Approve) => SUPPORT_CHARS,
+        _ => TEXT_CHARS,
+    };
+    page.line(role, format!("{} {what}", text.member));
+    page.quoted(&quote::indented(&text.text), limit);
 }
 
 fn relation(change: &EarlierChange) -> String {

@@ -63,7 +63,7 @@ pub(crate) struct ReviewMaterial {
     /// The message of the annotated tag that it proposes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tag_message: Option<String>,
-    /// Rejected changes that bear on it, and earlier versions with comments. Similar ones come last.
+    /// Rejected changes that bear on it, and earlier versions with a discussion. Similar ones come last.
     pub earlier: Bounded<EarlierChange>,
     /// What is computed about it. Empty once it has ended.
     pub facts: Facts,
@@ -170,8 +170,8 @@ fn read_commits(
         return Ok(());
     };
     let is_only_a_name = about.background.names_decided_commit(review_base(proposal));
-    if !reader.has_patch && (reader.wants_all || !is_only_a_name) {
-        material.patch = patch_for(session, proposal, reader)?;
+    if !reader.has_patch {
+        material.patch = patch_for(session, proposal, reader, is_only_a_name)?;
     }
     // Servers drop the commits of changes that have ended, and their discussion is still of use.
     if !objects.contains(to)? {
@@ -199,11 +199,13 @@ fn read_commits(
     Ok(())
 }
 
-/// Returns what the reader has not seen of a patch. `None` if she knows this version.
+/// Returns what the reader has not seen of a patch. `None` if she knows this version, or if the
+/// patch would be a whole project that is decided already.
 fn patch_for(
     session: &Session,
     proposal: &ProposalView,
     reader: Reader<'_>,
+    is_only_a_name: bool,
 ) -> Result<Option<PatchView>> {
     if reader.wants_all {
         return patch(session, proposal, None, usize::MAX).map(Some);
@@ -219,6 +221,9 @@ fn patch_for(
         {
             return Ok(Some(new_part));
         }
+    }
+    if is_only_a_name {
+        return Ok(None);
     }
     patch(session, proposal, None, PATCH_BYTES).map(Some)
 }

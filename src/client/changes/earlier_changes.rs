@@ -1,4 +1,4 @@
-//! What members said about the other proposals that bear on a change: rejections, and the comments
+//! What members said about the other proposals that bear on a change: rejections, and the discussion
 //! around them.
 
 use schemars::JsonSchema;
@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use super::earlier_rejections::{EarlierRejection, Link, RejectionSearch};
 use super::notices::standing_comments;
+use super::request_versions::{SignedReview, rejections_of_version, reviews_of_version};
 use super::shown_rejections::ShownRejections;
 use super::successor::replaced_changes;
 use crate::charter::{MemberName, RefName};
@@ -34,10 +35,10 @@ pub(crate) struct EarlierChange {
     pub link: Link,
     /// Whether its rejections apply to that change. Otherwise the two are only similar.
     pub applies: bool,
-    /// The rejections that members hold. Empty for an earlier version that has only comments.
+    /// The rejections that members hold. Empty for an earlier version that nobody rejects.
     pub rejections: Vec<RejectionView>,
-    /// Its last comments, the earliest first.
-    pub comments: Bounded<SignedText>,
+    /// The last of its comments and other reviews, the earliest first.
+    pub discussion: Bounded<SignedText>,
 }
 
 /// The rejection of another proposal.
@@ -60,22 +61,38 @@ pub(crate) struct SignedText {
     pub member: MemberName,
     /// The time that the member claims.
     pub time: String,
+    /// The verdict of a review. Absent for a comment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<Verdict>,
     /// The text.
     pub text: String,
+    /// A number that is larger than that of any text which its writer knew.
+    #[serde(skip)]
+    pub position: u64,
 }
 
 impl SignedText {
-    fn new(entry: &Entry, text: &str) -> Self {
+    fn of_review(tally: &Tally, signed: SignedReview<'_>) -> Self {
+        Self {
+            verdict: Some(signed.review.verdict),
+            ..Self::new(tally, signed.entry, &signed.review.text)
+        }
+    }
+
+    fn new(tally: &Tally, entry: &Entry, text: &str) -> Self {
+        let dag = tally.dag();
         Self {
             entry: entry.id,
             member: entry.member.clone(),
             time: rfc3339(entry.time),
+            verdict: None,
             text: text.to_owned(),
+            position: dag.find(entry.id).map_or(0, |it| dag.ancestor_count(it)),
         }
     }
 }
 
-/// Returns the rejected changes that bear on a change, and its earlier versions that have comments.
+/// Returns the rejected changes that bear on a change, and its earlier versions with a discussion.
 /// Similar changes come last.
 pub(super) fn earlier_changes(session: &Session, id: EntryId) -> Vec<EarlierChange> {
     let tally = &session.loaded.tally;
@@ -94,7 +111,7 @@ pub(super) fn earlier_changes(session: &Session, id: EntryId) -> Vec<EarlierChan
     for old in replaced_changes(tally, first).take_while(|it| tally.is_withdrawn(*it)) {
         if changes.iter().all(|it| it.change_id != old)
             && let Some(change) = EarlierChange::of(tally, old, Link::Replaced)
-            && !change.comments.shown.is_empty()
+            && !change.discussion.shown.is_empty()
         {
             changes.push(change);
         }
@@ -104,15 +121,21 @@ pub(super) fn earlier_changes(session: &Session, id: EntryId) -> Vec<EarlierChan
 }
 
 impl EarlierChange {
-    /// Returns a change with its comments, and without rejections.
+    /// Returns a change with its discussion, and without the rejections that members hold.
     fn of(tally: &Tally, change_id: EntryId, link: Link) -> Option<Self> {
         let change = tally.ref_change(change_id)?;
-        let mut comments = standing_comments(tally, change_id);
-        comments.sort_by_cached_key(|(entry, _)| {
-            let index = tally.dag().find(entry.id);
-            index.map(|it| tally.dag().ancestor_count(it))
-        });
-        let last = Bounded::last(comments, SHOWN);
+        let held = rejections_of_version(tally, change_id);
+        let mut discussion = Vec::new();
+        for signed in reviews_of_version(tally, change_id) {
+            let is_held = held.iter().any(|it| it.entry.id == signed.entry.id);
+            if !is_held && !signed.review.text.trim().is_empty() {
+                discussion.push(SignedText::of_review(tally, signed));
+            }
+        }
+        for (entry, comment) in standing_comments(tally, change_id) {
+            discussion.push(SignedText::new(tally, entry, &comment.text));
+        }
+        discussion.sort_by_key(|it| it.position);
         Some(Self {
             change_id,
             title: change.title.clone(),
@@ -121,7 +144,7 @@ impl EarlierChange {
             link,
             applies: true,
             rejections: Vec::new(),
-            comments: last.map(|(entry, comment)| SignedText::new(entry, &comment.text)),
+            discussion: Bounded::last(discussion, SHOWN),
         })
     }
 }
@@ -133,7 +156,7 @@ fn view_of(tally: &Tally, rejection: &EarlierRejection<'_>, first: EntryId) -> R
     later.truncate(position.unwrap_or(0));
     later.push(first);
     RejectionView {
-        reasons: SignedText::new(entry, &rejection.signed.review.text),
+        reasons: SignedText::of_review(tally, rejection.signed),
         approved_later: later
             .into_iter()
             .find(|it| tally.opinion(&entry.member, *it) == Some(Verdict::Approve)),

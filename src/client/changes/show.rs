@@ -208,6 +208,11 @@ fn judgements(tally: &Tally, id: EntryId) -> Vec<JudgementView> {
         _ => false,
     });
     all.extend(said_about(tally, id));
+    // Times have whole seconds, and within one an answer must still follow its question.
+    for same_second in all.chunk_by_mut(|a, b| a.entry.time == b.entry.time) {
+        let dag = tally.dag();
+        same_second.sort_by_key(|it| dag.find(it.entry.id).map(|index| dag.ancestor_count(index)));
+    }
     let mut views = Vec::new();
     for said in all {
         if matches!(said.statement, Statement::Comment(it) if is_bookkeeping(tally, said.entry, it))

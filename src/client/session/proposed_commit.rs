@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::{CANDIDATES_SHOWN, Session};
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, NextStep, Result, SHOWN};
 use crate::id::{EntryId, Oid};
 use crate::quote;
+use crate::repo::Ancestry;
 
 /// The fewest digits that are taken for a commit. Git prints no fewer.
 const COMMIT_DIGITS: usize = 7;
@@ -19,7 +20,7 @@ impl Session {
         }
         let changes = self.changes_of_commit(&typed.to_ascii_lowercase());
         match (changes.first(), changes.len()) {
-            (None, _) => Err(error),
+            (None, _) => Err(self.as_part_of_change(typed).unwrap_or(error)),
             (Some(only), 1) => Ok(*only),
             (Some(_), count) => {
                 let ids = quote::first_few(changes.iter().map(|id| id.short()), CANDIDATES_SHOWN);
@@ -28,6 +29,26 @@ impl Session {
                 Err(Error::new(Code::Ambiguous, message).next(NextStep::Do(advice)))
             }
         }
+    }
+
+    /// Names an unsettled change that has a commit below its last one. It is an error, because a
+    /// verdict on that commit would be about more than the member has named.
+    fn as_part_of_change(&self, typed: &str) -> Option<Error> {
+        let tally = &self.loaded.tally;
+        let digits = typed.to_ascii_lowercase();
+        let mut ancestry = Ancestry::new(self.loaded.objects());
+        for id in tally.unsettled().map(|it| it.id) {
+            if let Some(change) = tally.ref_change(id)
+                && let (Some(from), Some(to)) = (change.from, change.to)
+                && !change.is_renewal_or_batch()
+                && let Ok((commits, _)) = ancestry.latest_new(to, Some(from), SHOWN)
+                && commits.iter().any(|it| it.to_string().starts_with(&digits))
+            {
+                let message = format!("Commit {typed} is only a part of proposal {}.", id.short());
+                return Some(Error::new(Code::NotFound, message).next(NextStep::Show(id)));
+            }
+        }
+        None
     }
 
     fn changes_of_commit(&self, digits: &str) -> BTreeSet<EntryId> {

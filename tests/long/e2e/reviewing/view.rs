@@ -89,6 +89,37 @@ fn one_command_shows_the_messages_the_discussion_the_facts_and_the_patch() {
 }
 
 #[test]
+fn a_discussion_keeps_its_order_and_all_its_reviews_also_on_a_revision() {
+    let team = Team::with_seats(&FOUR, 3);
+    let [alice, bob, carol] = [0, 1, 2].map(|n| team.seats[n].with("GIT_QUORUM_TIME", "5"));
+    let old = alice.propose("one");
+    let texts = [
+        "Safe?",
+        "Yes.",
+        "Injection.",
+        "Will fix.",
+        "A typo.",
+        "Keep the lock.",
+    ];
+    let turns = [
+        (&bob, "comment"),
+        (&alice, "comment"),
+        (&bob, "reject"),
+        (&alice, "comment"),
+        (&bob, "reject"),
+        (&carol, "approve"),
+    ];
+    for ((seat, command), text) in turns.into_iter().zip(texts) {
+        seat.ok(&[command, &old, "-m", text]);
+    }
+    assert_in_order(&carol.run(&["show", &old]).out, &texts);
+    alice.commit("one", "better");
+    let new = id(&alice.ok(&["propose", "--replaces", &old]));
+    carol.sync();
+    assert_in_order(&carol.run(&["show", &new]).out, &texts);
+}
+
+#[test]
 fn a_cut_patch_asks_for_no_verdict_and_a_missing_one_says_why() {
     let team = Team::with_seats(&FOUR, 2);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -98,6 +129,8 @@ fn a_cut_patch_asks_for_no_verdict_and_a_missing_one_says_why() {
     let cut = bob.run(&["show", &change]);
     assert!(last_line(&cut.out).ends_with(" --full"), "{cut:?}");
     assert_in_order(&cut.err, &["The patch is cut"]);
+    let part = bob.run(&["diff", &change, "long"]).out;
+    assert!(last_line(&part).ends_with(" --full -- long"), "{part}");
 
     let (directory, file) = commit.split_at(2);
     std::fs::remove_file(bob.dir.join(".git/objects").join(directory).join(file)).unwrap();
@@ -167,6 +200,17 @@ fn a_tag_on_a_decided_commit_has_its_message_and_no_patch() {
         json!([]),
         "scripts keep the patch"
     );
+
+    // Who has reviewed the tag sees that its revision names other files.
+    bob.ok(&["reject", &tag, "-m", "Too early."]);
+    team.decide("fix");
+    alice.git(&["tag", "-f", "-a", "-m", "The first release", "v1"]);
+    let moved = id(&alice.ok(&["propose", "v1", "--replaces", &tag]));
+    bob.sync();
+    assert_in_order(
+        &bob.run(&["show", &moved]).out,
+        &["only what differs", "| +fix"],
+    );
 }
 
 #[test]
@@ -182,6 +226,11 @@ fn the_id_of_a_commit_names_its_proposal_unless_several_have_it() {
     bob.no(3, "NOT_FOUND", &["show", &commit[..6]]);
     alice.ok(&["withdraw", &commit]);
     let again = id(&bob.ok(&["propose", &commit, "-m", "Again"]));
+    let inner = alice.commit("two", "two");
+    alice.commit("three", "three");
+    let whole = id(&alice.ok(&["propose", "-m", "More", "--keep-commits"]));
+    let part = alice.no(3, "NOT_FOUND", &["approve", &inner]);
+    assert_eq!(part["next"], format!("git quorum show {}", &whole[..12]));
     let run = bob.run(&["show", &commit]);
     for part in ["AMBIGUOUS", &change[..12], &again[..12]] {
         assert_in_order(&run.err, &[part]);
