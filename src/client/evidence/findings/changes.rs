@@ -1,9 +1,9 @@
 //! The findings about single changes. Each change has at most one.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use crate::audit::account::dates::date_of;
-use crate::audit::account::{Account, Books};
+use crate::audit::account::{Account, Books, CommitStatus};
 use crate::audit::{Verification, decisions_about};
 use crate::client::Result;
 use crate::client::evidence::examination::Examination;
@@ -159,7 +159,21 @@ pub(crate) fn take_rejected_commits(
 ) -> Result<Vec<AuditFinding>> {
     let mut came_in = BTreeSet::new();
     let mut unanswered = BTreeMap::new();
-    for record in changes.records.iter().filter(|it| it.has_come_in()) {
+    // After a reset, a ref can hold only a part of a change.
+    let causes = accounts
+        .iter()
+        .flat_map(|it| &it.commits)
+        .map(|(_, cause)| cause);
+    let held = HashSet::<_>::from_iter(
+        causes
+            .filter(|it| it.status == CommitStatus::Approved)
+            .map(|it| it.decision),
+    );
+    for record in changes
+        .records
+        .iter()
+        .filter(|it| it.has_come_in() || held.contains(&it.proposal))
+    {
         for verdict in record.earlier_verdicts.iter().filter(|it| it.is_contained) {
             came_in.insert(verdict.change_id);
             if verdict.fate == Fate::Unanswered

@@ -18,6 +18,10 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
 use crate::repo::Objects;
 
+/// For how many changes at once `why` looks for similar rejections. That compares files, and a whole
+/// file can have thousands of changes.
+const MOST_COMPARED: usize = 8;
+
 impl EarlierVerdict {
     fn new(change_id: EntryId, signed: SignedReview<'_>, fate: Fate) -> Self {
         Self {
@@ -51,8 +55,11 @@ impl<'a> Judge<'a> {
         self.add(records, RejectionSearch::applying);
     }
 
-    /// Adds the similar rejections too.
+    /// Adds the similar rejections too, unless there are many records.
     pub fn add_all(&mut self, records: &mut [ChangeRecord]) {
+        if records.len() > MOST_COMPARED {
+            return self.add_applying(records);
+        }
         self.add(records, RejectionSearch::all);
     }
 

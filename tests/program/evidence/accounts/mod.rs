@@ -17,8 +17,9 @@ use history::History;
 use judge::{Accounts, Trial};
 
 /// A release branch without a start, an acceptance that has yet to land, a deleted tag that a
-/// successor creates again, and a handover at a decision that never landed.
-const HARD_SEEDS: [u64; 4] = [42, 131, 428, 543];
+/// successor creates again, and a handover at a decision that never landed. The first seed resets `main` into a
+/// change that was built on a rejected commit.
+const HARD_SEEDS: [u64; 5] = [5, 42, 131, 428, 543];
 
 #[test]
 fn every_commit_has_its_true_status_and_every_history_its_true_class() {
