@@ -77,7 +77,7 @@ class FirstMove:
             if rule["charter"] or (rule["refs"] and not covers_ref(rule["refs"], self.ref)):
                 continue
             paths = (record.path for record in records_below(objects, trees[0], trees[1], b""))
-            is_touched = not rule["paths"] or any(covers(it.encode(), path, folds=True) for path in paths for it in rule["paths"])
+            is_touched = not rule["paths"] or any(covers(it.encode(), name, folds=True) for name in paths for it in rule["paths"])
             [(word, wanted)] = rule["by"].items()
             members = (charter.members[name] for name in signers & charter.members.keys())
             holders = (it for it in members if wanted in {"role": it["roles"], "member": [it["name"]], "kind": [it["kind"]]}[word])
