@@ -269,6 +269,21 @@ fn a_rejected_merge_ends_by_a_fix_on_the_forge_or_by_the_owners_command() {
 }
 
 #[test]
+fn a_push_to_the_forge_stays_in_the_audit_after_it_is_taken_back() {
+    let mirrored = Mirrored::new("");
+    let _serving = mirrored.serve();
+    mirrored.has("readme");
+    let bot = mirrored.bot();
+    push_foreign(&bot, "code", "bug for rev-a");
+    mirrored.until("merge-rejected");
+    bot.git(&["push", "-qf", "origin", "HEAD~:main"]);
+    mirrored.has("readme");
+    let ann = &mirrored.panel.ann;
+    ann.sync();
+    assert_eq!(ann.ok(&["verify"])["findings"][0]["kind"], "forge-push");
+}
+
+#[test]
 fn the_owner_merges_by_hand_what_is_unrelated_or_conflicts() {
     let mirrored = Mirrored::new("");
     let bot = mirrored.bot();

@@ -190,3 +190,27 @@ fn a_check_waits_for_the_receipt_of_a_fresh_merge() {
     scene.publish();
     assert_eq!(failing(&auditor, &["--wait", "1"])["counts"]["gaps"], 1);
 }
+
+#[test]
+fn commits_beside_a_cleared_request_are_not_approved_by_its_merge() {
+    let mut scene = Scene::new();
+    let forge = &mut scene.forge;
+    let request = forge.cleared(&[("new", "1\n")]);
+    let evil = forge.commit_on(forge.main, &[("backdoor", "1\n")]);
+    let files = forge.objects.files(request.head.commit);
+    let disguise = forge.commit(&[evil, request.head.commit], &files, None);
+    let merge = forge.commit(&[forge.main, disguise], &files, None);
+    let receipt = forge.move_for(&request, merge);
+    forge.record(receipt);
+
+    let auditor = scene.auditor();
+    let audit = auditor.ok(&["audit", "--commits"]);
+    assert_eq!(audit["verdict"], "with-exceptions");
+    for (commit, status) in [(evil, "bypass"), (request.head.commit, "approved")] {
+        let mut rows = audit["commits"].as_array().unwrap().iter();
+        let row = rows.find(|it| it["commit"] == json!(commit)).unwrap();
+        assert_eq!(row["status"], status);
+        let why = auditor.run(&["why", &commit.to_string()]);
+        assert_eq!(why.code == 0, status == "approved", "{why:?}");
+    }
+}
