@@ -394,7 +394,10 @@ fn inbox_text(listed: &Listed) -> String {
             lines.push(format!("could not land: {}", quote::continued(reason)));
         }
         if state.still_due > 0 {
-            rest.push(format!("{} still due: git quorum next", state.still_due));
+            let earlier = counted(state.still_due, "earlier task");
+            rest.push(format!(
+                "{earlier} still due, which `git quorum next` lists"
+            ));
         }
     }
     lines.extend(listed.tasks.shown.iter().map(|task| line(task, usize::MAX)));

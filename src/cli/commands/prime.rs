@@ -23,7 +23,7 @@ const AUTHOR_GUIDE: &str = include_str!("prime_author.txt");
 
 /// What the guide adds if the charter has a check.
 const CHECKS: &str = "
-Checks: \"tests pending\" needs nothing from you. Run a check only when it is your task:
+Checks: the watchers run them, which can take minutes. Run one yourself only if `next` tells you to:
   git quorum check ID --name NAME
 ";
 

@@ -231,6 +231,14 @@ pub fn run(args: ProposeArgs) -> CommandResult {
             .session()
             .next_step(&answer.view.proposal, Some(writer.member()));
     }
+    // Reviews of others wait while a member waits for her own change. Scripts keep `wait`.
+    if let Some(NextStep::OthersReview(_) | NextStep::OthersCheck(_) | NextStep::OthersSync(_)) =
+        answer.next
+        && !shell::is_json()
+        && writer.session().charter()?.1.votes(writer.member())
+    {
+        answer.next = Some(NextStep::AwaitTasks(None));
+    }
     answer.view.proposal = Origins::of(writer.session())?.label(answer.view.proposal);
     record_owed(writer.session(), &*context.clock, [&answer.view.proposal]);
     reply(answer, proposed_text, never)

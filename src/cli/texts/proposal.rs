@@ -233,13 +233,31 @@ pub fn needs(proposal: &ProposalView) -> String {
     let missing = &proposal.missing;
     match proposal.status.lacks.0 {
         Need::Approvals => needs_approvals(proposal),
-        Need::Checks => format!("needs its checks, which {} can run", with_or(missing)),
+        Need::Checks if is_reported_by_hand(proposal) => {
+            format!("needs a check, from {}", with_or(missing))
+        }
+        Need::Checks => "waits for its checks to be run automatically".to_owned(),
+        Need::Renewal => {
+            format!(
+                "waits for the tool of {} to merge it with what has landed",
+                with_or(missing)
+            )
+        }
         // Nobody votes by hand, so the phase of a vote does not matter here.
         Need::Prevotes | Need::Precommits => {
             format!("needs automatic votes from {}", with_commas(missing))
         }
         _ => format!("needs {} from {}", proposal.needs, with_or(missing)),
     }
+}
+
+/// Returns whether a check is due for which the charter names no command.
+fn is_reported_by_hand(proposal: &ProposalView) -> bool {
+    proposal
+        .open_steps
+        .checks
+        .iter()
+        .any(|check| !check.has_command)
 }
 
 fn needs_approvals(proposal: &ProposalView) -> String {
@@ -299,7 +317,7 @@ pub fn condition_words(condition: &ConditionReport) -> String {
     format!("{kind}{name}: {state}{taken_back}")
 }
 
-/// The votes of a slot, round by round. Votes for a proposal other than `own` name that rival.
+/// The votes of a slot, round by round. Votes for a proposal other than `own` name that one.
 pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
     let mut text = String::new();
     if rounds.more > 0 {
@@ -315,7 +333,7 @@ pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
                 let rival = if *proposal == own {
                     String::new()
                 } else {
-                    format!(" for rival {}", proposal.short())
+                    format!(" for another proposal, {},", proposal.short())
                 };
                 let (round, members) = (round.round, with_commas(members));
                 text.push_str(&format!("\n    round {round}: {phase}{rival} by {members}"));

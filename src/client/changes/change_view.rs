@@ -69,7 +69,8 @@ pub(crate) struct ReviewMaterial {
     pub facts: Facts,
     /// The lines that landed after its first version, and that this version removes.
     pub removed_lines: Bounded<String>,
-    /// What would break other clones, or came along from another branch. These block nothing.
+    /// What would break other clones, came along from another branch, or conflicts with an open
+    /// change. These block nothing.
     pub warnings: Vec<String>,
     /// The patch. Absent for a deletion, for a new name of a decided commit, and if the member wrote
     /// or has reviewed this version, unless she asks for all.
@@ -190,6 +191,9 @@ fn read_commits(
     if proposal.is_under_way() || proposal.state.is_lost() {
         material.facts = Facts::of(session, first.id);
         material.warnings = session.warnings(&first)?;
+        material
+            .warnings
+            .extend(session.conflicts_with_open_changes(proposal)?);
         if let Some(oldest) = replaced_changes(&session.loaded.tally, first.id).last() {
             // As with the other facts, the review goes on if the commits are too large to compare.
             let lines = removed_since(session, oldest, first.id).unwrap_or_default();

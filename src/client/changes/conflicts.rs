@@ -16,8 +16,8 @@ use crate::wording::how_to_merge_lines;
 const NAMED: usize = 4;
 
 impl Session {
-    /// Returns a sentence for each open change that could not land together with a new one.
-    pub(super) fn conflicts_with_open_changes(&self, new: &ProposalView) -> Result<Vec<String>> {
+    /// Returns a sentence for each open change that could not land together with this one.
+    pub(crate) fn conflicts_with_open_changes(&self, new: &ProposalView) -> Result<Vec<String>> {
         let tally = &self.loaded.tally;
         let objects = self.loaded.objects();
         let (_, charter) = self.charter()?;

@@ -363,7 +363,10 @@ fn carry_out(
         Prepared::Waits { commit, lower } => {
             let (id, existing) = stack(writer, intent.clone(), (commit, lower), order.replaces)?;
             // The note says how to take over the lower change, so it must be the author's own.
-            if Origins::of(writer.session())?.is_elsewhere(lower.id) {
+            let lower_author = writer.session().change_view(lower.id)?.proposer;
+            if lower_author != *writer.member()
+                || Origins::of(writer.session())?.is_elsewhere(lower.id)
+            {
                 return Ok((id, existing, Vec::new()));
             }
             Ok((id, existing, vec![Note::BuiltOn(lower.id)]))

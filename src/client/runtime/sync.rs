@@ -112,7 +112,7 @@ pub(crate) fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced
     let is_under_vote = open
         .iter()
         .any(|proposal| proposal.state == ProposalState::Approved);
-    let next = if is_under_vote && !view.waiting.is_empty() {
+    let step = if is_under_vote && !view.waiting.is_empty() {
         Some(NextStep::Sync)
     } else if let Some(task) = agenda.first() {
         Some(task.step.clone())
@@ -120,6 +120,11 @@ pub(crate) fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced
         session.next_step(proposal, participant.member())
     } else {
         None
+    };
+    // This sync has done what it can, so another one helps only after some time.
+    let next = match (step, open.first()) {
+        (Some(NextStep::Sync), Some(proposal)) => Some(NextStep::OthersSync(proposal.change_id)),
+        (step, _) => step,
     };
     let answer = if session.is_exchange_incomplete() {
         Answer::no(Code::ExchangeIncomplete, view).next(session.after_incomplete_exchange())
