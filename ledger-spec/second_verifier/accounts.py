@@ -135,6 +135,8 @@ class Accounts:
             if leading := [it for it in rest if it.new == value]:
                 after = leading[-1]
                 rest = rest[: rest.index(after)]
+                while rest and rest[-1].new == value:
+                    after = rest.pop()
                 moves.append(Move(after.old, value, after))
             else:
                 if leaving := [it for it in rest if it.old == value]:

@@ -87,6 +87,13 @@ pub(crate) fn look_up(
         return None;
     }
     let change = tally.ref_change(proposal.id)?;
+    // A decision that only puts the ref back brings nothing.
+    if tally
+        .ref_change(change.base)
+        .is_some_and(|it| it.to == change.to)
+    {
+        return None;
+    }
     let brought = ancestry
         .new_among(&[commit].into(), change.to?, Some(change.from?))
         .ok()?;

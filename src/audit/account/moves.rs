@@ -65,7 +65,11 @@ impl<'a> Iterator for Moves<'a> {
         if !self.earlier.peek().is_some_and(leads_here) {
             self.skip_unlanded();
         }
-        let kind = if let Some(decided) = self.earlier.next_if(leads_here) {
+        let kind = if let Some(mut decided) = self.earlier.next_if(leads_here) {
+            // A decision that only puts the ref back approves nothing anew.
+            while let Some(restored) = self.earlier.next_if(leads_here) {
+                decided = restored;
+            }
             self.value = decided.change.from;
             self.after = Some(decided);
             MoveKind::Decided(decided)

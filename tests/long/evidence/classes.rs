@@ -68,6 +68,33 @@ fn a_bypass_below_the_first_change_fails_until_a_quorum_acknowledges_it() {
 }
 
 #[test]
+fn a_decision_that_puts_a_deleted_branch_back_accepts_nothing_below_it() {
+    let team = Team::new(&["alice"]);
+    let alice = &team.seats[0];
+    slip(alice);
+    let first = team.decide("first");
+    let tip = on_server(&team, &["rev-parse", "main"]);
+    on_server(&team, &["update-ref", "-d", "refs/heads/main"]);
+    alice.sync();
+    let undo = [
+        "propose",
+        &tip,
+        "--onto",
+        "refs/heads/main",
+        "--rewrite",
+        "-m",
+        "Undo",
+    ];
+    alice.ok(&["land", &id(&alice.ok(&undo))]);
+    assert_eq!(verify(&team, "auditor", &[]).0, 7);
+    alice.no(6, "NO_DECISION", &["why", "slip:1"]);
+    assert_eq!(
+        alice.ok(&["why", "first:1"])["records"][0]["proposal"],
+        first
+    );
+}
+
+#[test]
 fn the_start_of_one_member_fails_nobody() {
     let team = Team::new(&FOUR);
     for seat in &team.seats[1..] {

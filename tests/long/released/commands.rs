@@ -28,6 +28,7 @@ impl Flag {
             ("--format", "<FORMAT>") => "md",
             (_, "<true|false>") => "true",
             (_, "<linear|merges>") => "linear",
+            (_, "<KIND>") if command == "team new" => "human",
             (_, "<KIND>") => "ci",
             ("--merge-method", _) => "squash",
             (_, "<ID>") => NO_ENTRY,

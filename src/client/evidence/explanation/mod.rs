@@ -52,7 +52,17 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
     let (name, value) = asked_ref(session, request)?;
     let mut tracer = Tracer::new(session, &name, value)?;
     let mut notes = Vec::new();
-    let found = match parse_query(session, request, value)? {
+    let or_other_branch = |error: Error| {
+        // A hint that cannot be made must not hide the error.
+        if error.code != Code::NotFound || !session.protects_several_branches().unwrap_or(false) {
+            return error;
+        }
+        error.next(NextStep::WhyOnRef {
+            asked: request.asked.clone(),
+            name: "BRANCH".to_owned(),
+        })
+    };
+    let found = match parse_query(session, request, value).map_err(or_other_branch)? {
         Query::Commit(commit) => explain_commit(&mut tracer, commit)?,
         Query::Tag(tag, value) => Explanation {
             local_tag: differing_local_tag(session, &tag, value)?,
@@ -67,7 +77,7 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
             }
         }
         Query::File(path, ranges) => {
-            let lines = Lines::new(session, value, &path, &ranges)?;
+            let lines = Lines::new(session, value, &path, &ranges).map_err(or_other_branch)?;
             let found = explain_lines(&mut tracer, &lines)?;
             for (commit, earlier) in lines
                 .ignored_commits(&found.sources)

@@ -96,7 +96,7 @@ fn held_by(
     // A move has landed if the next one that has landed starts at its result.
     let mut start = value;
     for (index, change) in moves.iter().enumerate().rev() {
-        if change.to != start {
+        if change.to != start && (value.is_none() || change.to != value) {
             let contained = history.get_or_insert_with(|| {
                 commits.contained(&moves.iter().filter_map(|it| it.to).collect(), value?)
             });
