@@ -269,8 +269,8 @@ fn sentences(note: &Note) -> String {
                 .to_owned()
         }
         Note::MergedForFirstParent(commit) => format!(
-            "A merge of {} was proposed, with the same files. It keeps the branch's history in \
-             `git log --first-parent`.",
+            "Your commit {} is proposed inside a merge with the same files, so that \
+             `git log --first-parent` keeps what has landed. You need do nothing.",
             commit.short()
         ),
         Note::Squashed { commit, landed } => {

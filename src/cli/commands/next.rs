@@ -393,8 +393,11 @@ fn inbox_text(listed: &Listed) -> String {
         if let Some(reason) = &state.not_landed {
             lines.push(format!("could not land: {}", quote::continued(reason)));
         }
-        if state.still_due > 0 {
-            let earlier = counted(state.still_due, "earlier task");
+        let shown_before = state
+            .still_due
+            .saturating_sub(usize::from(news.is_landing_left));
+        if shown_before > 0 {
+            let earlier = counted(shown_before, "earlier task");
             rest.push(format!(
                 "{earlier} still due, which `git quorum next` lists"
             ));
@@ -413,6 +416,9 @@ fn inbox_text(listed: &Listed) -> String {
             rest.push("none of your changes is open".to_owned());
         }
         rest.extend(waiting_text(listed.waiting.saturating_sub(news.own_open)));
+        if news.is_landing_left {
+            rest.push("a decided change has yet to land".to_owned());
+        }
         if news.was_idle {
             rest.push("the team was idle".to_owned());
         }

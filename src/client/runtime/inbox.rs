@@ -16,6 +16,7 @@ use crate::client::changes::forge::request::Requests;
 use crate::client::changes::next::{Agenda, Task, TaskKind};
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::changes::status::Blocker;
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::client::{Bounded, Context, Identity, NextStep, SeenTasks, WriteOptions};
@@ -66,6 +67,9 @@ pub(crate) struct News {
     pub landed: Vec<LandedChange>,
     /// How many of the member's changes are on their way.
     pub own_open: usize,
+    /// Whether a decided change has yet to land. `still_due` counts that too.
+    #[serde(skip)]
+    pub is_landing_left: bool,
     /// Whether the wait took its whole time, and no change of any member was open during it.
     pub was_idle: bool,
 }
@@ -132,20 +136,23 @@ pub(crate) fn await_news(
         record_owed(session, &*context.clock, &open);
         let answer = new_tasks(&step, &name, &open, request)?;
         let agenda = &answer.view.agenda;
-        let own = open
-            .iter()
-            .filter(|it| it.proposer == name && it.parts.is_empty());
-        let own_open = own.count() + agenda.stacked.len();
+        let under_way = under_way(&open);
+        let own_open =
+            memory.own_changes(session, under_way.iter().copied()).len() + agenda.stacked.len();
         let has_ended = had_own && own_open == 0;
         had_own = own_open > 0;
         was_idle &= open.is_empty() && step.outage.is_none();
         if !step.is_last && !has_ended && agenda.tasks.shown.is_empty() {
             return Ok(ControlFlow::Continue(()));
         }
-        let ended = memory.finish_wait(session, &open, &answer.view.state.seen);
+        let ended = memory.finish_wait(session, &under_way, &answer.view.state.seen);
         let news = News {
             landed: landed_among(session, &ended)?,
             own_open,
+            is_landing_left: session.may_land()
+                && open
+                    .iter()
+                    .any(|it| it.status.blocker == Some(Blocker::Landing)),
             was_idle: was_idle && step.is_last,
         };
         let requests = session.requests_of(agenda)?;
@@ -155,6 +162,18 @@ pub(crate) fn await_news(
             news,
         }))
     })
+}
+
+/// Returns the proposals that have not landed. A list has only the batch once that is decided.
+fn under_way(open: &[ProposalView]) -> Vec<EntryId> {
+    let mut ids = Vec::new();
+    for proposal in open {
+        ids.push(proposal.id);
+        if proposal.state == ProposalState::Decided {
+            ids.extend(&proposal.parts);
+        }
+    }
+    ids
 }
 
 fn landed_among(session: &Session, changes: &[EntryId]) -> Result<Vec<LandedChange>> {

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::charter::MemberName;
 use crate::client::SeenTasks;
-use crate::client::changes::proposal::ProposalView;
 use crate::client::list::SHOWN;
 use crate::client::session::Session;
 use crate::id::EntryId;
@@ -55,19 +54,14 @@ impl InboxMemory {
     }
 
     /// Saves the end of a wait. Returns the member's changes that have ended since the one before.
-    pub fn finish_wait(
-        &mut self,
-        session: &Session,
-        open: &[ProposalView],
-        seen: &str,
-    ) -> Vec<EntryId> {
+    pub fn finish_wait(&mut self, session: &Session, open: &[EntryId], seen: &str) -> Vec<EntryId> {
         let tally = &session.loaded.tally;
         let since = tally.proposals_by(&self.member, self.stored.next_seq);
         let known = self.stored.open.iter().copied();
         let all = self.own_changes(session, known.chain(since.map(|it| it.id)));
         self.stored = Stored {
             seen: seen.to_owned(),
-            open: self.own_changes(session, open.iter().map(|it| it.id)),
+            open: self.own_changes(session, open.iter().copied()),
             next_seq: next_seq(session, &self.member),
         };
         if let Ok(bytes) = serde_json::to_vec(&self.stored) {
@@ -81,7 +75,7 @@ impl InboxMemory {
     }
 
     /// Returns the first versions of the proposals that the member wrote. A batch is nobody's work.
-    fn own_changes(
+    pub fn own_changes(
         &self,
         session: &Session,
         proposals: impl Iterator<Item = EntryId>,

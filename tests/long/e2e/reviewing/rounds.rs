@@ -175,3 +175,27 @@ fn prime_promises_only_what_the_charter_gives() {
     assert!(!guide(Team::without_carry_over(&two)).contains("keeps its ID"));
     assert!(!guide(Team::of_version_1(&two)).contains("quorum comment"));
 }
+
+#[test]
+fn a_wait_between_the_decision_on_a_batch_and_its_landing_loses_no_news() {
+    let team = testutils::world::Team::with_seats(&["alice", "bob"], 2);
+    team.patience("50ms");
+    let [alice, bob] = [&team.seats[0], &team.seats[1]];
+    alice.git(&["config", "quorum.landingAccount", "true"]);
+    let changes = ["one", "two", "three"].map(|it| alice.propose(it));
+    let wait = ["next", "--wait", "--timeout=0"];
+    alice.ok(&wait);
+    for change in &changes {
+        bob.approve(change);
+    }
+    for change in &changes {
+        team.settle(change);
+    }
+    assert!(alice.ok(&["status", &changes[2]])["proposal"]["batch"].is_string());
+    let early = alice.run(&wait).out;
+    assert!(early.contains("3 changes of yours still open"), "{early}");
+
+    bob.ok(&["land"]);
+    let late = alice.run(&wait).out;
+    assert_eq!(late.matches("has landed").count(), 3, "{late}");
+}
