@@ -231,7 +231,9 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
             .collect(),
         discounted: discounted(session, None, limit),
     };
-    let answer = session.daily_answer(view, next);
+    let answer = session
+        .daily_answer(view, next)
+        .notes(session.notes_on_watchers());
     Ok(answer.notes(warnings.into_iter().map(Note::Charter)))
 }
 
@@ -255,7 +257,8 @@ pub fn proposal_status(
         opinions: report.opinions,
         discounted: discounted(session, Some(id), limit),
     };
-    Ok(session.daily_answer(view, next).notes(notes))
+    let answer = session.daily_answer(view, next).notes(notes);
+    Ok(answer.notes(session.notes_on_watchers()))
 }
 
 /// Reads how far the change with these digits is. It may be stacked.

@@ -22,11 +22,11 @@ const SERVICES: &[&str] = &[
 pub(super) fn sockets(environment: &[(OsString, OsString)]) -> Vec<PathBuf> {
     let mut paths = Vec::from_iter(SERVICES.iter().map(PathBuf::from));
     for (name, value) in environment {
-        if name == "XDG_RUNTIME_DIR" {
+        if name == "XDG_RUNTIME_DIR" || name == "SSH_AUTH_SOCK" {
             paths.push(value.into());
         } else if name == "HOME" {
-            // Docker Desktop listens there.
-            paths.push(Path::new(value).join(".docker"));
+            // Docker Desktop listens there, and so does the ssh-agent since OpenSSH 10.1.
+            paths.extend([".docker", ".ssh/agent"].map(|it| Path::new(value).join(it)));
         }
     }
     paths.retain(|path| path.is_absolute());

@@ -48,6 +48,17 @@ impl AttemptOutcome {
         }
     }
 
+    /// Counts a refusal by the server's own update hook as allowed, because Git asks that hook only
+    /// after the gate has passed the ref on. The hook of gitolite refuses every push that it does not
+    /// receive itself.
+    pub(super) fn unless_update_hook_declined(self) -> Self {
+        match self {
+            // Git names the other hooks in its reason, as in "pre-receive hook declined".
+            Self::Unclear { why, .. } if why.starts_with("hook declined") => Self::LetThrough,
+            other => other,
+        }
+    }
+
     /// Returns the outcome of a failed command, whose output may hold the refusal of a hook.
     pub(super) fn of_failure(error: &(dyn std::error::Error + 'static)) -> Self {
         match git_output_behind(error) {

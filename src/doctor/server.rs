@@ -408,7 +408,8 @@ impl ServerTests<'_> {
             atomic: true,
             ..self.push
         };
-        findings.should_pass(&attempt, &trial.send(name, Some(self.stray)));
+        let outcome = trial.send(name, Some(self.stray));
+        findings.should_pass(&attempt, &outcome.unless_update_hook_declined());
     }
 
     /// Tests `proc-receive` without any other hook. It must hold by itself, because of all server

@@ -55,7 +55,10 @@ pub(crate) fn locks_in(git_dir: &Path) -> Result<Vec<PathBuf>, RepoError> {
     while let Some(directory) = directories.pop() {
         for entry in list_directory(&directory)? {
             let path = entry.path();
-            if path.extension().is_some_and(|it| it == "lock") {
+            // Git creates the new list of packed refs as it creates a lock, and fails if it exists.
+            if path.extension().is_some_and(|it| it == "lock")
+                || path == git_dir.join("packed-refs.new")
+            {
                 locks.push(path);
             } else if directory.starts_with(&refs) && entry.file_type().is_ok_and(|it| it.is_dir())
             {

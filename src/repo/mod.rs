@@ -19,6 +19,7 @@ mod hosting;
 mod left_locks;
 mod object_store;
 pub mod objects;
+mod other_fetches;
 mod process;
 pub mod refs;
 mod remotes;

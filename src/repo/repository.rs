@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use tempfile::TempDir;
 
@@ -39,6 +40,9 @@ pub struct Repo {
     pub(super) scratch: Option<Arc<TempDir>>,
     /// What remotes showed last (`remotes/poll.rs`). `None` unless the repository polls.
     pub(super) polls: Option<PollMemory>,
+    /// Whether a move of remote-tracking refs was postponed (`other_fetches.rs`). `None` unless the
+    /// repository yields to other fetches.
+    pub(super) postponed_tracking: Option<Arc<AtomicBool>>,
     /// A remote whose refs are read from its files, with its name.
     pub(super) local_remote: Option<Arc<(String, Repo)>>,
     /// When network processes and waits end (`remotes/deadline.rs`). `None` without a deadline.
@@ -114,6 +118,7 @@ impl Repo {
             watcher: Watcher::default(),
             scratch: None,
             polls: None,
+            postponed_tracking: None,
             local_remote: None,
             deadline: None,
             lock_deadline: None,

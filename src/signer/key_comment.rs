@@ -13,8 +13,8 @@ const MAGIC: &[u8] = b"openssh-key-v1\0";
 /// The length of the tag that ends a file with an authenticated cipher, in bytes.
 const TAG_BYTES: usize = 16;
 
-/// Parses a key file without a passphrase. Returns `None` if more than its comment is wrong.
-pub(super) fn parse_ignoring(armored: &[u8]) -> Option<PrivateKey> {
+/// Returns the bytes of a key file, whose lines may have any length. `None` if it is not Base64.
+pub(super) fn unarmored(armored: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     // The full capacity from the start: growing would leave a copy of the key in memory.
     let mut encoded = Zeroizing::new(Vec::with_capacity(armored.len()));
     for line in armored.split(|byte| *byte == b'\n') {
@@ -22,7 +22,12 @@ pub(super) fn parse_ignoring(armored: &[u8]) -> Option<PrivateKey> {
             encoded.extend_from_slice(line);
         }
     }
-    let file = Zeroizing::new(STANDARD.decode(&*encoded).ok()?);
+    Some(Zeroizing::new(STANDARD.decode(&*encoded).ok()?))
+}
+
+/// Parses the bytes of a key file without a passphrase. Returns `None` if more than its comment is
+/// wrong.
+pub(super) fn parse_ignoring(file: &[u8]) -> Option<PrivateKey> {
     let mut rest = file.strip_prefix(MAGIC)?;
     let (cipher, kdf, _options) = (field(&mut rest)?, field(&mut rest)?, field(&mut rest)?);
     if cipher != b"none" || kdf != b"none" || number(&mut rest)? != 1 {

@@ -200,9 +200,15 @@ fn normalized(bytes: &Zeroizing<Vec<u8>>) -> Zeroizing<Vec<u8>> {
 }
 
 fn parse_private(path: &Path, bytes: &[u8]) -> Result<PrivateKey, SignerError> {
-    PrivateKey::from_openssh(bytes)
-        .or_else(|error| key_comment::parse_ignoring(bytes).ok_or(error))
-        .map_err(|source| damaged(path, source))
+    let error = match PrivateKey::from_openssh(bytes) {
+        Ok(key) => return Ok(key),
+        Err(error) => damaged(path, error),
+    };
+    // The crate `ssh-key` takes only lines of 70 characters, and PuTTYgen writes 64.
+    let Some(file) = key_comment::unarmored(bytes) else {
+        return Err(error);
+    };
+    PrivateKey::from_bytes(&file).or_else(|_| key_comment::parse_ignoring(&file).ok_or(error))
 }
 
 /// Returns the key, decrypted if it is encrypted.

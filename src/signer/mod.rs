@@ -47,6 +47,11 @@ const SETTINGS: &[u8] = b"DSSEv1 40 application/vnd.git-quorum.settings+json ";
 /// The same for the claim of a panel's move.
 const MOVE: &[u8] = b"DSSEv1 36 application/vnd.git-quorum.move+json ";
 
+/// The same for a trial of an ssh-agent. Such a signature is thrown away.
+const TRIAL: &[u8] = b"DSSEv1 32 application/vnd.git-quorum.trial ";
+/// The length of a trial's payload, in bytes. A precommit signs about 1200.
+const TRIAL_BYTES: usize = 1280;
+
 /// Signs entries, agreements, checkpoints, settings and the claims of moves with one ed25519 key.
 ///
 /// A signer never signs arbitrary bytes. The signed data of each purpose begins differently, so a
@@ -124,6 +129,13 @@ impl Signer {
     /// Signs the claim with which a machine takes over a panel. It is no part of a ledger either.
     pub(crate) fn sign_move(&self, pae: &[u8]) -> Result<[u8; 64], SignerError> {
         self.sign_payload(MOVE, pae)
+    }
+
+    /// Tries a signature as long as that of a vote. Some smart cards sign only shorter messages.
+    pub(crate) fn try_long_signature(&self) -> Result<(), SignerError> {
+        let payload = format!("{TRIAL_BYTES} {}", "0".repeat(TRIAL_BYTES));
+        self.sign_and_check(&[TRIAL, payload.as_bytes()].concat())?;
+        Ok(())
     }
 
     /// Signs a DSSE pre-authentication encoding, which must begin with `start`.

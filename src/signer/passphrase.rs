@@ -98,6 +98,15 @@ impl PassphraseSource {
         }
     }
 
+    /// Returns a source that asks nobody.
+    pub(crate) fn without_prompt(&self) -> Self {
+        Self {
+            text: self.text.clone(),
+            file: self.file.clone(),
+            prompt: None,
+        }
+    }
+
     /// Finds the passphrase for the key in the file `key`.
     pub(super) fn resolve(&self, key: &Path) -> Result<Passphrase, SignerError> {
         if let Some(given) = &self.text {

@@ -72,6 +72,9 @@ pub(super) fn track(
         }
         edits.push(RefEdit::change(tracking.name.clone(), old, *new));
     }
+    if repo.postpone_tracking(!edits.is_empty())? {
+        return Ok(untracked);
+    }
     if repo.transaction(&edits).is_err() {
         // One ref that cannot move must not hold back the others.
         for edit in edits {

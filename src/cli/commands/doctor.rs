@@ -13,6 +13,7 @@ use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{reply, warn_of_debug_build};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, confining, environment, shell};
+use crate::client::session::identity::note_on_owner_keys;
 use crate::client::setup::doctor::{conclude, doctor};
 use crate::client::{Code, Error, NextStep, Session, has_service};
 use crate::doctor::{Diagnosis, RepositoryKind, Status};
@@ -93,6 +94,8 @@ pub fn run(args: DoctorArgs) -> CommandResult {
         } else if session.has_panel_elsewhere() {
             setting = Setting::PanelElsewhere;
         }
+        notes.extend(session.notes_on_watchers());
+        notes.extend(note_on_owner_keys(&session, &shell::context()));
         roster = panel_health::roster(&session)?;
     }
     if let Some(roster) = &roster {

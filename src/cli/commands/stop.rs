@@ -7,8 +7,11 @@ use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, environment, shell};
+use crate::client::{Answer, Result, pinned_ledger};
 use crate::quote;
-use crate::service::daemon::Service;
+use crate::repo::Repo;
+use crate::service::daemon::{BackgroundWatcher, Service};
+use crate::service::state::home::Home;
 use crate::setup::{Stopped, export, remove, stop};
 use crate::wording::with_and;
 
@@ -16,6 +19,8 @@ use crate::wording::with_and;
 ///
 /// The service runs the panels of all your repositories. While it is down, nothing lands.
 /// `git quorum start` in any of them starts it again.
+///
+/// In a clone with `git quorum team watch --background`, it ends only that watcher.
 #[derive(Debug, clap::Args)]
 pub struct StopArgs {
     /// Remove this repository's hooks, remote and panel, and keep its ledger. Asks the owner.
@@ -60,7 +65,34 @@ pub fn run(args: StopArgs) -> CommandResult {
         home: &environment::home()?,
         host: &host(false)?,
     };
+    // Outside of a repository, the command is about the service.
+    if let Ok(repo) = shell::open_repo() {
+        let watcher = BackgroundWatcher::of(&repo, service.home, service.host);
+        if watcher.is_known() && !has_own_panel(&repo, service.home)? {
+            let view = Stopped {
+                ended: watcher.stop()?,
+                ..Stopped::default()
+            };
+            return reply(Answer::yes(view), watcher_stopped, never);
+        }
+    }
     reply(stop(&service)?, stopped, never)
+}
+
+/// A clone that has left its team may have a panel now.
+fn has_own_panel(repo: &Repo, home: &Home) -> Result<bool> {
+    Ok(pinned_ledger(repo)?.is_some_and(|it| home.panel(it).0.exists()))
+}
+
+fn watcher_stopped(view: &Stopped) -> String {
+    let state = if view.ended {
+        "has ended"
+    } else {
+        "was not running"
+    };
+    format!(
+        "The watcher of this clone {state}. To start it again: git quorum team watch --background"
+    )
 }
 
 fn stopped(view: &Stopped) -> String {

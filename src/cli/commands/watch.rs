@@ -23,6 +23,10 @@ use crate::client::runtime::watch::{Event, News, Watch, Watched, watch_with_requ
 use crate::client::{Result, WriteOptions};
 use crate::interrupt;
 use crate::repo::Repo;
+use crate::service::daemon::WatcherOptions;
+
+/// The longest pause between two syncs unless an option sets it, in seconds.
+const INTERVAL: u64 = 10;
 
 /// Sync and vote in a loop, and print what happens.
 ///
@@ -51,7 +55,7 @@ pub struct WatchArgs {
 #[derive(Debug, clap::Args)]
 pub(super) struct LoopArgs {
     /// The longest pause between two syncs, in seconds. After news, pauses are shorter.
-    #[arg(long, value_name = "S", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    #[arg(long, value_name = "S", default_value_t = INTERVAL, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     interval: u64,
     /// Sync once, print what is new, and exit.
     #[arg(long)]
@@ -75,6 +79,31 @@ impl LoopArgs {
             land,
             once: self.once,
         }
+    }
+
+    /// Returns the options that differ from their defaults, for a watcher in the background.
+    pub fn for_background(&self) -> WatcherOptions {
+        let mut options = WatcherOptions::default();
+        if self.interval != INTERVAL {
+            options
+                .arguments
+                .push(format!("--interval={}", self.interval));
+        }
+        if self.confine {
+            options.arguments.push("--confine".to_owned());
+        }
+        if self.check_timeout != TIMEOUT {
+            options
+                .arguments
+                .push(format!("--check-timeout={}", self.check_timeout));
+        }
+        for variable in self.environment.iter().map(|it| it.to_string_lossy()) {
+            options.arguments.push(format!("--env={variable}"));
+            if !variable.contains('=') {
+                options.variables.push(variable.into_owned());
+            }
+        }
+        options
     }
 
     /// Returns what runs the checks of the member in `repo`. `key` is the value of `--key`.

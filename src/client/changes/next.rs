@@ -118,6 +118,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
         .next(next)
         .notes(departure.map(Note::ToDo))
         .notes(session.notes_on_forge()?)
+        .notes(session.notes_on_watchers())
         .notes(session.daily_notes(Some(&member))))
 }
 

@@ -25,7 +25,7 @@ use crate::client::session::participant::Participant;
 use crate::client::session::service::with_limits_for;
 use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
 use crate::client::session::{Session, choose_remote};
-use crate::client::{Code, Context, GitRemote, MemberClone, Retry, WriteOptions, Writer};
+use crate::client::{Code, Context, GitRemote, Identity, MemberClone, Retry, WriteOptions, Writer};
 use crate::consensus::{Slot, Tally, Waiting};
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
@@ -61,6 +61,9 @@ pub(super) const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
 /// slow the voters down, so that ever more authors wait.
 const REST: (usize, Duration) = (15, Duration::from_secs(5));
 
+/// The longest pause of a watcher after a failure. So changes land within a minute after an outage.
+pub(crate) const WATCHER_BACKOFF: Duration = Duration::from_secs(30);
+
 /// Syncs that failed in a row.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Outage {
@@ -89,6 +92,8 @@ pub(crate) struct LoopOptions {
     pub has_synced: bool,
     /// Whether the next tick is due without a sleep.
     pub ticks_at_once: bool,
+    /// Whether the loop outlasts every failure but the end of its member, as a watcher does.
+    pub persists: bool,
     /// Limits the next sleep.
     pub longest_pause: Option<Duration>,
 }
@@ -114,6 +119,8 @@ pub(crate) struct CloneNode<'a> {
     author: Option<Author>,
     /// Whether that author needs her key in the next tick, to push what she has signed before.
     has_unsent_entries: bool,
+    /// Whether a tick has succeeded, so that the settings and the key are known to be right.
+    has_worked: bool,
     subscription: Subscription,
 }
 
@@ -165,6 +172,7 @@ impl<'a> CloneNode<'a> {
                     .is_some_and(|it| it.has_unsent_entries(&session)),
             name: author.as_ref().map(|it| it.name.clone()),
             author,
+            has_worked: false,
             subscription: Subscription::new(),
             repo: repo.polling(),
             context,
@@ -192,7 +200,11 @@ impl<'a> CloneNode<'a> {
         let started = clock.now();
         let time_left =
             || timeout.map(|all| all.saturating_sub(time_between(started, clock.now())));
-        let (mut ticker, polling) = (Ticker::new(self.plan.interval), self.repo.clone());
+        let mut ticker = Ticker::new(self.plan.interval);
+        if self.plan.persists {
+            ticker.longest_backoff = Some(WATCHER_BACKOFF);
+        }
+        let polling = self.repo.clone();
         let (mut until_tick, mut stamps) = (Duration::ZERO, self.stamps());
         loop {
             let mut tick = Tick {
@@ -245,6 +257,7 @@ impl<'a> CloneNode<'a> {
             self.name = Some(writer.member().clone());
             self.waiting = writer.waiting().to_vec();
         }
+        self.has_worked |= ticker.outage.is_none();
         self.adopt(participant, tick.failure.is_some());
         self.has_unsent_entries = tick.failure.is_some()
             && self
@@ -432,11 +445,29 @@ impl<'a> CloneNode<'a> {
         let (Some(remote), Some(shown)) = (&self.remote, &self.shown) else {
             return Ok(false);
         };
+        if self.repo.has_postponed_tracking() {
+            return Ok(false);
+        }
         let repo = with_limits_for(&self.repo, remote);
         Ok(
             !self.session.has_moved()?
                 && shown_refs(&repo, &self.session.loaded, remote)? == *shown,
         )
+    }
+
+    /// Returns whether a watcher tries again after a failure that would end another command.
+    fn outlasts(&self, error: &Error) -> bool {
+        if !self.plan.persists || ends_watching(error) {
+            return false;
+        }
+        // At the start, somebody is there to correct a wrong option or key.
+        match error.code {
+            _ if self.has_worked => true,
+            Code::Refused => true,
+            Code::Agent => Identity::resolve(&self.repo, &self.options)
+                .is_ok_and(|it| it.signer(&self.session, self.context).is_ok()),
+            _ => false,
+        }
     }
 
     /// Lets the checker act for the member. Does nothing without one of them.
@@ -452,6 +483,14 @@ impl<'a> CloneNode<'a> {
         let event = act(checker, writer, now)?.map(|it| Event::of_check(writer.session(), it));
         Ok(Vec::from_iter(event))
     }
+}
+
+/// Returns whether no later attempt of this program can work for the member.
+pub(crate) fn ends_watching(error: &Error) -> bool {
+    matches!(
+        error.code,
+        Code::MemberRemoved | Code::NotAMember | Code::UpgradeNeeded
+    )
 }
 
 /// Returns when a loop that has slept for so long looks at files again.
@@ -528,7 +567,12 @@ impl Node for CloneNode<'_> {
     }
 
     fn may_pass(&self, error: &Error) -> bool {
+        // Only the caller can look for a directory that has moved.
+        if self.plan.persists && !self.repo.work_dir().exists() {
+            return false;
+        }
         match error.code {
+            _ if self.outlasts(error) => true,
             // A host in maintenance answers in these ways too. A wrong address has never answered.
             Code::AccessDenied | Code::NoRemoteRepository => {
                 let kept = self.session.kept_remotes(&self.session.loaded.tips);

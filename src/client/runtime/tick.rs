@@ -105,6 +105,8 @@ pub(crate) struct Trouble {
 pub struct Ticker {
     /// The longest pause while nothing fails.
     interval: Duration,
+    /// Shortens the longest pause after a failure other than a rate limit.
+    pub(crate) longest_backoff: Option<Duration>,
     pub(crate) outage: Option<Trouble>,
     pub(crate) landing: Option<Trouble>,
     entries: usize,
@@ -134,7 +136,13 @@ impl Ticker {
         let timer = match do_duties(node, may_skip, &mut tick) {
             Ok(timer) => timer,
             Err(error) if node.may_pass(&error) => {
-                tick.pause = record_failure(&mut self.outage, error, now, &mut tick);
+                tick.pause = record_failure(
+                    &mut self.outage,
+                    error,
+                    now,
+                    self.longest_backoff,
+                    &mut tick,
+                );
                 tick.timer = Some(tick.pause);
                 return Ok(tick);
             }
@@ -180,7 +188,13 @@ impl Ticker {
                 record_success(&mut self.landing, tick);
                 None
             }
-            Err(error) => Some(record_failure(&mut self.landing, error, now, tick)),
+            Err(error) => Some(record_failure(
+                &mut self.landing,
+                error,
+                now,
+                self.longest_backoff,
+                tick,
+            )),
         }
     }
 
@@ -228,6 +242,7 @@ fn record_failure(
     trouble: &mut Option<Trouble>,
     error: Error,
     now: i64,
+    longest_backoff: Option<Duration>,
     tick: &mut Tick,
 ) -> Duration {
     let is_rate_limit = error.code == Code::RateLimited;
@@ -235,7 +250,7 @@ fn record_failure(
     // One outage shows in many ways. A refusal or a rate limit is news beside it.
     let is_refusal = matches!(
         error.code,
-        Code::Refused | Code::CannotLand | Code::AgreementBroken
+        Code::Refused | Code::Agent | Code::CannotLand | Code::AgreementBroken
     );
     let earlier = trouble
         .take()
@@ -248,7 +263,7 @@ fn record_failure(
     let (first, longest) = if is_rate_limit {
         RATE_LIMIT_BACKOFF
     } else {
-        BACKOFF
+        (BACKOFF.0, longest_backoff.unwrap_or(BACKOFF.1))
     };
     backoff.fail(now, first, longest);
     let mut message = error.message.clone();

@@ -147,7 +147,9 @@ pub fn wait(
         let answer = if proposal.is_done() {
             Answer::yes(view).next(next)
         } else if goes_on {
-            Answer::no(Code::Timeout, view).next(next)
+            Answer::no(Code::Timeout, view)
+                .next(next)
+                .notes(session.notes_on_watchers())
         } else {
             let next = next.unwrap_or(NextStep::Show(proposal.change_id));
             if member == Some(&proposal.proposer) && proposal.status.waits_for_author() {

@@ -10,13 +10,14 @@ use super::events::Moment;
 pub use super::events::{Event, EventKind};
 use super::jobs::Checker;
 use super::landing::Lander;
-use super::member_loop::{CloneNode, LoopOptions};
+use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
 use crate::client::changes::pending::record_owed;
 use crate::client::error::Result;
 use crate::client::note::Note;
 use crate::client::session::watch_mark::{Mark, mark_watching};
+use crate::client::session::watch_report::WatchReport;
 use crate::client::{Code, Context, Identity, WriteOptions};
 use crate::repo::Repo;
 
@@ -52,7 +53,8 @@ pub struct Watched {
 /// the first sync.
 ///
 /// # Errors
-/// When a retry cannot help, for example because the member was removed. Other failures are events.
+/// When the member was removed, the ledger needs a newer program, or the directory is gone. Also when
+/// a setting or the key is wrong from the start. Other failures are events.
 /// With `once`, every failure is an error.
 pub fn watch(
     repo: &Repo,
@@ -94,6 +96,7 @@ pub(crate) fn watch_with_requests(
     }
     let mut marks = Vec::new();
     if !request.once {
+        marks.extend(mark_watching(repo, options, Mark::Runs));
         marks.extend(mark_watching(repo, options, Mark::Exchanges));
         if checker.is_some() {
             marks.extend(mark_watching(repo, options, Mark::Checks));
@@ -102,13 +105,21 @@ pub(crate) fn watch_with_requests(
     let plan = LoopOptions {
         interval: request.interval,
         lander: request.land.then(Lander::default),
-        checker,
+        checker: checker.map(|it| it.on_machine(context)),
+        persists: !request.once,
         ..LoopOptions::default()
     };
-    let member = CloneNode::open(repo, context, options, plan)?;
+    let member = CloneNode::open(&repo.yielding_to_fetches(), context, options, plan)?;
+    // An observer has no name, and publishes no report.
+    let signer = Identity::resolve(repo, options).ok().map(|it| it.member);
     let mut moment = Moment::of(&member.session)?;
     let (mut noted, mut count, mut was_away) = (Vec::new(), 0, false);
     member.run(|mut step| {
+        if !request.once
+            && let Some(name) = &signer
+        {
+            report_of(&step).publish(repo, name);
+        }
         let session = &step.member.session;
         // A ref that no decision can move is for `verify`, and no failure of this command.
         let mut failure = step.tick.failure.take().filter(|error| {
@@ -163,4 +174,23 @@ pub(crate) fn watch_with_requests(
         }
     })?;
     Ok(Answer::yes(Watched { events: count }))
+}
+
+/// Returns what other commands of this clone should know after a tick.
+fn report_of(step: &AfterTick<'_, '_>) -> WatchReport {
+    let failure = match &step.outage {
+        Some(outage) => Some(format!(
+            "has failed since {}: {}",
+            outage.since, outage.reason
+        )),
+        None => step
+            .not_landed
+            .as_ref()
+            .map(|why| format!("cannot land: {why}")),
+    };
+    let checker = step.member.plan.checker.as_ref();
+    WatchReport {
+        failure,
+        run: checker.and_then(Checker::running),
+    }
 }

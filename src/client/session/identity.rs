@@ -9,7 +9,7 @@ use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
-use crate::client::{Code, NextStep};
+use crate::client::{Code, NextStep, Note};
 use crate::consensus::Tally;
 use crate::quote;
 use crate::repo::Repo;
@@ -106,7 +106,7 @@ impl Identity {
             not_a_member(&session.loaded.tally, &self.member, file)
         };
         let key = key.ok_or_else(no_member)?;
-        let signer = match self.open(key, context) {
+        let signer = match self.open(key, charter.is_owner(&self.member), context) {
             // Finding the old key would not help.
             Err(error) if error.code == Code::NoKey && former.is_some() => return Err(no_member()),
             opened => opened?,
@@ -148,7 +148,14 @@ impl Identity {
         }
     }
 
-    fn open(&self, key: PublicKey, context: &Context) -> Result<Signer> {
+    fn open(&self, key: PublicKey, is_owner: bool, context: &Context) -> Result<Signer> {
+        let from_file = |path: &Path| {
+            // Any program can use an ssh-agent, so an owner must ask for it.
+            if is_owner {
+                return Ok(Signer::from_file(path, &context.passphrase)?);
+            }
+            file_or_agent_signer(path, context)
+        };
         if self.agent {
             if let Some(NamedKey::Asked(path)) = &self.key {
                 check_key_file(path, key, &self.member)?;
@@ -156,7 +163,7 @@ impl Identity {
             return agent_signer(key, context);
         }
         match &self.key {
-            Some(NamedKey::Asked(path)) => Ok(Signer::from_file(path, &context.passphrase)?),
+            Some(NamedKey::Asked(path)) => from_file(path),
             Some(NamedKey::Owners(path)) => owner_signer(path, context),
             Some(NamedKey::Configured(path)) if !path.exists() => {
                 let message = format!(
@@ -166,7 +173,7 @@ impl Identity {
                 let next = NextStep::FindKey(self.member.clone());
                 Err(Error::new(Code::NoKey, message).next(next))
             }
-            Some(NamedKey::Configured(path)) => Ok(Signer::from_file(path, &context.passphrase)?),
+            Some(NamedKey::Configured(path)) => from_file(path),
             None => {
                 let message = format!("No key is configured for {}.", self.member);
                 let next = NextStep::JoinAs(self.member.clone());
@@ -259,6 +266,37 @@ pub(crate) fn check_key_file(path: &Path, key: PublicKey, member: &MemberName) -
         path.display()
     );
     Err(Error::new(Code::WrongKey, message))
+}
+
+/// Opens a key file. If that needs a passphrase which nobody has given, the ssh-agent signs if it holds
+/// the key. Only then is a person asked.
+pub(crate) fn file_or_agent_signer(path: &Path, context: &Context) -> Result<Signer> {
+    match Signer::from_file(path, &context.passphrase.without_prompt()) {
+        Err(SignerError::NoPassphrase { .. }) => {}
+        result => return Ok(result?),
+    }
+    if let Some(socket) = &context.agent_socket
+        && let Ok(signer) = Signer::from_agent(socket, read_public(path)?)
+    {
+        return Ok(signer);
+    }
+    Ok(Signer::from_file(path, &context.passphrase)?)
+}
+
+/// Warns if the ssh-agent holds the key of an owner.
+pub(crate) fn note_on_owner_keys(session: &Session, context: &Context) -> Option<Note> {
+    let (_, charter) = session.charter().ok()?;
+    let mut owners = charter
+        .members()
+        .iter()
+        .filter(|it| charter.is_owner(&it.name));
+    let owner = owners.find(|it| agent_signer(it.key, context).is_ok())?;
+    Some(Note::ToDo(format!(
+        "The ssh-agent holds the key of {}, so every program of yours can sign as the owner \
+         without her passphrase. Take it out with `ssh-add -d FILE`, and do not let your desktop \
+         load it.",
+        owner.name
+    )))
 }
 
 /// Returns a signer that uses this key in the ssh-agent.

@@ -24,6 +24,7 @@ pub(crate) mod service;
 pub(crate) mod test_queue;
 pub(crate) mod timer_file;
 pub(crate) mod watch_mark;
+pub(crate) mod watch_report;
 pub(crate) mod witnesses;
 pub(crate) mod workspace;
 pub(crate) mod writer;
@@ -40,6 +41,7 @@ use crate::client::{Code, NextStep};
 use crate::consensus::Tally;
 use crate::consensus::landing::furthest;
 use crate::id::{EntryId, IdError, Oid};
+use crate::ledger::LaneRef;
 use crate::ledger::{Succession, parse_again};
 use crate::quote;
 use crate::repo::{ObjectKind, Repo};
@@ -297,6 +299,8 @@ impl Session {
                 for name in names {
                     if let Some(value) = seen.get(&refs.incoming(&remote, name)) {
                         values.insert(name, *value);
+                    } else if let Some(value) = self.value_during_first_sync(&remote, name)? {
+                        values.insert(name, value);
                     }
                 }
                 return Ok(values);
@@ -319,6 +323,23 @@ impl Session {
             }
         }
         Ok(values)
+    }
+
+    /// Returns what Git has fetched of a ref, if a first sync may be under way. That records the remote
+    /// first, then stages the value, and adopts the value after the lanes.
+    fn value_during_first_sync(&self, remote: &str, name: &str) -> Result<Option<Oid>> {
+        let refs = &self.loaded.refs;
+        let seen = &self.loaded.tips;
+        let has_lanes = seen
+            .keys()
+            .any(|it| matches!(refs.read(it), Some(LaneRef::Remote(..))));
+        if has_lanes && !seen.contains_key(&refs.staged(remote, name)) {
+            return Ok(None);
+        }
+        match self.repo.tracking_refs(remote, name)?.first() {
+            Some(tracking) => Ok(self.repo.read(&tracking.name)?),
+            None => Ok(None),
+        }
     }
 
     /// Refuses to certify anything while an entry is missing.

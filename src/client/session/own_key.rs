@@ -14,6 +14,9 @@ const SETTING: &str = "quorum.requestedKey";
 /// Where such keys are, in the directory of the sign state. Confined checks cannot read there.
 const DIRECTORY: &str = "members";
 
+/// The same for the keys that `team new` makes for members with directories of their own.
+const TEAMS: &str = "teams";
+
 /// A key file of this user.
 pub(crate) struct OwnKey {
     pub file: PathBuf,
@@ -39,7 +42,7 @@ impl OwnKey {
     }
 
     /// Looks for the file of a key: in the settings, and then among the keys that this user has
-    /// made for requests in other clones.
+    /// made in other clones.
     pub fn locate(repo: &Repo, context: &Context, public: PublicKey) -> Result<Option<Self>> {
         for setting in ["quorum.key", SETTING] {
             if let Some(key) = Self::of_setting(repo, setting)?
@@ -48,16 +51,17 @@ impl OwnKey {
                 return Ok(Some(key));
             }
         }
-        Ok(Self::search(context, public))
+        Ok(Self::all(context).find(|key| key.public == public))
     }
 
-    fn search(context: &Context, public: PublicKey) -> Option<Self> {
-        let directory = context.sign_state_root().ok()?.join(DIRECTORY);
-        // A file that cannot be read is of no use for signing either.
-        let files = walkdir::WalkDir::new(directory).min_depth(2).into_iter();
-        files
+    /// Returns the private keys that `join --request` and `team new` have made for this user.
+    pub fn all(context: &Context) -> impl Iterator<Item = Self> {
+        // Without that directory no key was made. A file that cannot be read is of no use for signing.
+        let root = context.sign_state_root().ok().into_iter();
+        root.flat_map(|root| [root.join(DIRECTORY), root.join(TEAMS)])
+            .flat_map(|directory| walkdir::WalkDir::new(directory).min_depth(2))
             .filter_map(|file| Self::read(file.ok()?.into_path()).ok())
-            .find(|key| key.public == public && !needs_agent(&key.file))
+            .filter(|key| !needs_agent(&key.file))
     }
 }
 
@@ -71,6 +75,14 @@ pub(crate) fn new_directory(context: &Context, nonce: LedgerNonce) -> Result<Pat
     Ok(context
         .sign_state_root()?
         .join(DIRECTORY)
+        .join(nonce.to_string()))
+}
+
+/// Returns a directory for the keys of a new team.
+pub(crate) fn team_directory(context: &Context, nonce: LedgerNonce) -> Result<PathBuf> {
+    Ok(context
+        .sign_state_root()?
+        .join(TEAMS)
         .join(nonce.to_string()))
 }
 

@@ -12,12 +12,15 @@ use crate::repo::Repo;
 /// What a `watch` does for its member.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Mark {
+    /// It runs, with whatever options.
+    Runs,
     Exchanges,
     Checks,
 }
 
 fn path(repo: &Repo, member: &MemberName, mark: Mark) -> PathBuf {
     let doing = match mark {
+        Mark::Runs => "running",
         Mark::Exchanges => "watching",
         Mark::Checks => "checking",
     };
@@ -26,11 +29,11 @@ fn path(repo: &Repo, member: &MemberName, mark: Mark) -> PathBuf {
         .join(format!("{doing}-{member}"))
 }
 
-/// Sets the mark until the file is dropped. Returns `None` for an observer, for a watch with
-/// `--local` or `--remote`, and where files cannot be locked. With these options, the watch might
-/// not sync with the default remote.
+/// Sets the mark until the file is dropped. Returns `None` for an observer, and where files cannot be
+/// locked. With `--local` or `--remote`, a watch might not sync with the default remote, so it only
+/// shows that it runs.
 pub(crate) fn mark_watching(repo: &Repo, options: &WriteOptions, mark: Mark) -> Option<File> {
-    if options.local || options.remote.is_some() {
+    if !matches!(mark, Mark::Runs) && (options.local || options.remote.is_some()) {
         return None;
     }
     // Without the mark, other commands only sync by themselves.
@@ -44,6 +47,11 @@ pub(crate) fn mark_watching(repo: &Repo, options: &WriteOptions, mark: Mark) -> 
 pub(crate) fn is_watching(repo: &Repo, member: &MemberName, mark: Mark) -> bool {
     File::open(path(repo, member, mark))
         .is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
+}
+
+/// Returns whether a `watch` of this member has ever run in this clone.
+pub(super) fn has_watched(repo: &Repo, member: &MemberName) -> bool {
+    path(repo, member, Mark::Runs).exists()
 }
 
 /// A proposal, and the name of a check on it.

@@ -11,7 +11,7 @@ use crate::client::answer::Answer;
 use crate::client::charter::flow::refuse_dead_steps;
 use crate::client::charter::warnings::all_charter_warnings;
 use crate::client::error::{Error, Result};
-use crate::client::session::identity::{agent_signer, check_key_file};
+use crate::client::session::identity::{agent_signer, check_key_file, file_or_agent_signer};
 use crate::client::session::missing_refs::missing_refs;
 use crate::client::session::remote::{PushReply, refuse_old_gate};
 use crate::client::session::{Session, choose_remote};
@@ -198,8 +198,10 @@ impl Creator {
         let signer = if request.agent {
             check_key_file(&request.key, member.key, name)?;
             agent_signer(member.key, context)?
-        } else {
+        } else if request.charter.is_owner(name) {
             Signer::from_file(&request.key, &context.passphrase)?
+        } else {
+            file_or_agent_signer(&request.key, context)?
         };
         if signer.public() != *member.key.bytes() {
             let message = format!(

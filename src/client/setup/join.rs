@@ -11,9 +11,11 @@ use crate::client::session::identity::{Identity, OWNER_KEY_SETTING, OWNER_SETTIN
 use crate::client::session::own_key::{OwnKey, needs_agent};
 use crate::client::session::project::named_ledger;
 use crate::client::session::{Session, choose_remote, find_id, pinned_ledger};
-use crate::client::{Code, Context, NextStep, Note, WriteOptions};
+use crate::client::{Code, Context, NextStep, Note, WriteOptions, public_key};
 use crate::id::EntryId;
+use crate::quote;
 use crate::repo::Repo;
+use crate::signer::Signer;
 use crate::signer::state::has_signed;
 use crate::store::{LoadError, fetch_genesis, find_ledgers};
 
@@ -161,6 +163,13 @@ fn fetch_and_join(
         session.loaded.save_fetched();
     }
     let options = &with_own_key(&session, context, request.options.clone())?;
+    if request.options.key.is_none()
+        && let Some(file) = &options.key
+        && OwnKey::requested(repo)?.is_none_or(|it| it.file != *file)
+    {
+        let note = format!("This clone takes the key {}.", quote::path(file));
+        session.notes.push(Note::ToDo(note));
+    }
     let member = match &options.member {
         Some(_) => Some(check_member(&mut session, context, options)?),
         None => session.member()?,
@@ -193,7 +202,7 @@ fn fetch_and_join(
     Ok(answer.notes(session.notes).notes(caveat))
 }
 
-/// Fills in the member and the key of an earlier request, once the charter lists that key.
+/// Fills in the member of a given key, the key of a given member, or both from an earlier request.
 fn with_own_key(
     session: &Session,
     context: &Context,
@@ -202,6 +211,14 @@ fn with_own_key(
     let (_, charter) = session.charter()?;
     let has_member =
         |name: Option<MemberName>| name.is_some_and(|it| charter.member(&it).is_some());
+    if let Some(file) = &options.key
+        && options.member.is_none()
+        && !has_member(session.member()?)
+    {
+        let public = public_key(file)?;
+        let listed = charter.members().iter().find(|it| it.key == public);
+        options.member = listed.map(|it| it.name.to_string());
+    }
     if options.key.is_some() || options.agent {
         return Ok(options);
     }
@@ -234,7 +251,18 @@ fn check_member(
     options: &WriteOptions,
 ) -> Result<MemberName> {
     let identity = Identity::resolve(&session.repo, options)?;
-    let (key, _) = identity.signer(session, context)?;
+    let (key, signer) = identity.signer(session, context)?;
+    if matches!(signer, Signer::Agent(_))
+        && session.charter()?.1.votes(&identity.member)
+        && let Err(error) = signer.try_long_signature()
+    {
+        session.notes.push(Note::ToDo(format!(
+            "The ssh-agent did not sign a message as long as a vote ({error}). Some smart cards \
+             cannot. With such a key, {} can review but never vote. To replace it: git quorum join \
+             --request --new-key",
+            identity.member
+        )));
+    }
     let membership = Membership {
         member: &identity.member,
         key: options.key.as_deref(),

@@ -109,8 +109,8 @@ pub(crate) fn request_to_join(
     let mut notes = Vec::new();
     if charter.is_some_and(|it| it.member(name).is_some() && !lists(it, key.public)) {
         notes.push(Note::ToDo(format!(
-            "This REPLACES the key of {name}, whose name then gets a number. A running `team watch` \
-             stops at that point."
+            "This REPLACES the key of {name}, whose name then gets a number. A `team watch` that \
+             runs in this clone then continues with the new key."
         )));
     }
     let request = JoinRequest::new(name, key, charter);

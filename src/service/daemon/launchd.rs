@@ -4,7 +4,6 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::login::user_id;
-use super::units::LABEL;
 use crate::client::Result;
 use crate::repo::is_same_directory;
 
@@ -16,8 +15,8 @@ fn domain() -> String {
 }
 
 /// Returns the agent's name for `launchctl`.
-pub(super) fn target() -> String {
-    format!("{}/{LABEL}", domain())
+pub(super) fn target(label: &str) -> String {
+    format!("{}/{label}", domain())
 }
 
 /// Returns whether the output of `id -P` names this home. Its last fields are home and shell.

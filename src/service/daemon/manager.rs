@@ -3,26 +3,20 @@
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
+use super::process::{
+    Daemon, START_TIME, passed_variables, response_time, silent_command, spawn_detached, wait_for,
+};
+use super::registration::{Manager, Registration};
+use super::units::Unit;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::{Code, Error, NextStep, Note, Result};
-use crate::fault;
 use crate::http::{Token, is_silent};
 use crate::quote;
 use crate::reviewer::isolation::Host;
 use crate::service::state::home::{Address, Home};
 use crate::service::state::lock;
-
-/// How long the service may take to listen.
-const START_TIME: Duration = Duration::from_secs(30);
-
-/// How long the service or its manager may take to respond to a request or a signal.
-pub(super) fn response_time() -> Duration {
-    fault::deadline(Duration::from_secs(15))
-}
 
 /// How much of two programs is compared at a time.
 const BLOCK_BYTES: u64 = 128 * 1024;
@@ -50,7 +44,7 @@ impl Service<'_> {
             !is_same_program(&self.host.program, &self.home.program()).unwrap_or(false);
         if is_outdated || port.is_some() {
             // `register` meets the same manager, and reports it if it hangs.
-            let _ = self.halt();
+            let _ = Registration::of(self).halt();
             self.end_process()?;
         }
         if is_outdated {
@@ -65,26 +59,8 @@ impl Service<'_> {
                 process: None,
             })?;
         }
-        let is_managed = self.register().unwrap_or_else(|error| {
-            notes.push(Note::Install(error.message));
-            false
-        });
-        if !is_managed && !self.home.is_served() {
-            self.forget_process()?;
-            self.launch_detached()?;
-        }
+        Registration::of(self).launch(notes)?;
         wait_for(START_TIME, || self.listening()).ok_or_else(|| self.not_started())
-    }
-
-    /// Removes the id of a process that has ended, so that `listening` waits for the next one.
-    pub(super) fn forget_process(&self) -> Result<()> {
-        match self.home.address()? {
-            Some(address) if !self.home.is_served() => self.home.set_address(&Address {
-                process: None,
-                ..address
-            }),
-            _ => Ok(()),
-        }
     }
 
     /// Returns the address of the service. `None` until a running process has recorded it.
@@ -103,32 +79,22 @@ impl Service<'_> {
 
     /// Ends the service until the next `start`. Returns whether it ran.
     pub fn stop(&self) -> Result<bool> {
-        let was_served = self.home.is_served();
-        let unregistered = self.unregister();
-        self.end_process()?;
-        unregistered.map(|()| was_served)
+        Registration::of(self).stop()
     }
 
-    /// Asks the process to end, and kills it if it does not. That loses only its running jobs.
+    /// Ends the process, and leaves its unit as it is.
     pub fn end_process(&self) -> Result<()> {
-        for by_force in [false, true] {
-            let mut is_sent = false;
-            let ended = wait_for(response_time(), || {
-                if !is_sent && let Some(process) = self.listening().and_then(|it| it.process) {
-                    is_sent = terminate(process, by_force);
-                }
-                (!self.home.is_served()).then_some(())
-            });
-            if ended.is_some() {
-                return Ok(());
-            }
-        }
-        let next = "run the command outside of any sandbox, or end `git-quorum serve` by hand";
-        let error = Error::new(
-            Code::Locked,
-            "The service was asked to end, and still runs.",
-        );
-        Err(error.next(NextStep::Do(next.to_owned())))
+        Daemon::end_process(self)
+    }
+
+    /// Returns what keeps the running service alive.
+    pub fn manager(&self) -> Manager {
+        Registration::of(self).manager()
+    }
+
+    /// Returns whether the service would last longer if the user lingered. `false` if unknown.
+    pub fn lacks_lingering(&self, manager: Manager) -> bool {
+        Registration::of(self).lacks_lingering(manager)
     }
 
     /// Replaces the copy in one step, because hooks may be running it.
@@ -140,44 +106,62 @@ impl Service<'_> {
         copied.map_err(|error| Error::file(&copy, error))
     }
 
-    fn launch_detached(&self) -> Result<()> {
-        let log = self.home.log();
-        let errors = File::create(&log).map_err(|error| Error::file(&log, error))?;
-        // The service must not keep what the caller has open, such as the lock of `flock`.
-        #[cfg(target_os = "linux")]
-        close_fds::set_fds_cloexec_threadsafe(3, &[]);
-        let program = self.home.program();
-        let mut command = self.command(&program);
-        command
-            .args(["serve", "--detached"])
-            .current_dir(&self.home.0);
-        let started = command.stderr(errors).spawn();
-        started.map_err(|error| Error::file(&program, error))?;
-        Ok(())
-    }
-
-    /// Returns a silent command without the variables that belong to one clone or one member.
-    pub(super) fn command(&self, program: &Path) -> Command {
-        let mut command = Command::new(program);
-        command.env_clear();
-        for (name, value) in &self.host.environment {
-            let text = name.to_string_lossy();
-            let is_local = ["GIT_DIR", "GIT_WORK_TREE", "GIT_CONFIG_PARAMETERS"].contains(&&*text);
-            if !is_local && !text.starts_with("GIT_QUORUM_") {
-                command.env(name, value);
-            }
-        }
-        command.stdin(Stdio::null());
-        command.stdout(Stdio::null()).stderr(Stdio::null());
-        command
-    }
-
     fn not_started(&self) -> Error {
         // Under systemd there is no such file.
         let log = fs::read_to_string(self.home.log()).unwrap_or_default();
         let message = format!("The service did not start. {}", start_of(&log, REASON));
         let next = format!("see why: {} serve", quote::shell_path(&self.home.program()));
         Error::new(Code::Io, message.trim_end()).next(NextStep::Do(next))
+    }
+}
+
+impl Daemon for Service<'_> {
+    fn host(&self) -> &Host {
+        self.host
+    }
+
+    fn unit(&self) -> Unit {
+        Unit {
+            name: "git-quorum".to_owned(),
+            label: "git-quorum.serve".to_owned(),
+            origin: "git quorum start",
+            description: "reviews, tests and lands changes",
+            program: self.home.program().display().to_string(),
+            arguments: vec!["serve".to_owned()],
+            variables: passed_variables(self.host, &[]),
+            log: self.home.log().display().to_string(),
+            restart_seconds: 2,
+            final_statuses: &[],
+        }
+    }
+
+    fn is_running(&self) -> bool {
+        self.home.is_served()
+    }
+
+    fn process(&self) -> Option<u32> {
+        self.listening()?.process
+    }
+
+    fn forget_process(&self) -> Result<()> {
+        match self.home.address()? {
+            Some(address) if !self.home.is_served() => self.home.set_address(&Address {
+                process: None,
+                ..address
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    fn launch_detached(&self) -> Result<()> {
+        let log = self.home.log();
+        let errors = File::create(&log).map_err(|error| Error::file(&log, error))?;
+        let mut command = silent_command(self.host, &self.home.program());
+        command
+            .args(["serve", "--detached"])
+            .current_dir(&self.home.0)
+            .stderr(errors);
+        spawn_detached(&mut command)
     }
 }
 
@@ -210,25 +194,6 @@ fn read_block(file: &mut File, block: &mut Vec<u8>) -> io::Result<()> {
     block.clear();
     file.take(BLOCK_BYTES).read_to_end(block)?;
     Ok(())
-}
-
-pub(super) fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
-    let started = Instant::now();
-    while started.elapsed() < limit {
-        if let Some(found) = look() {
-            return Some(found);
-        }
-        std::thread::sleep(Duration::from_millis(20));
-    }
-    None
-}
-
-/// Returns whether the signal was sent.
-fn terminate(process: u32, by_force: bool) -> bool {
-    use rustix::process::{Pid, Signal, kill_process};
-    let signal = if by_force { Signal::KILL } else { Signal::TERM };
-    let process = i32::try_from(process).ok().and_then(Pid::from_raw);
-    process.is_some_and(|process| kill_process(process, signal).is_ok())
 }
 
 #[cfg(test)]

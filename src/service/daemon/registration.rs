@@ -1,4 +1,4 @@
-//! Hands the service to systemd or launchd, and takes it back.
+//! Hands the service or a watcher to systemd or launchd, and takes it back.
 
 use std::fs;
 use std::io::{Read as _, Seek as _};
@@ -10,13 +10,11 @@ use serde::Serialize;
 
 use super::launchd;
 use super::login::{self, user_id};
-use super::manager::{Service, response_time, wait_for};
-use super::units::{self, LABEL, UNIT};
+use super::process::{Daemon, response_time, silent_command, wait_for};
+use super::units::{self, Unit};
 use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
-use crate::client::{Code, Error, Result};
-
-/// The variables that a service manager passes on. A detached service inherits more.
-const PASSED: [&str; 4] = ["PATH", "TMPDIR", "XDG_CONFIG_HOME", "XDG_DATA_HOME"];
+use crate::client::{Code, Error, Note, Result};
+use crate::reviewer::isolation::Host;
 
 /// What keeps the service running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -30,27 +28,66 @@ pub(crate) enum Manager {
     Detached,
 }
 
-impl Service<'_> {
+/// A process in the background, with its unit.
+pub(super) struct Registration<'a> {
+    daemon: &'a dyn Daemon,
+    host: &'a Host,
+    unit: Unit,
+}
+
+impl<'a> Registration<'a> {
+    pub fn of(daemon: &'a dyn Daemon) -> Self {
+        Self {
+            daemon,
+            host: daemon.host(),
+            unit: daemon.unit(),
+        }
+    }
+
+    /// Lets the manager run the process. If there is none, or it fails, the process runs detached.
+    pub fn launch(&self, notes: &mut Vec<Note>) -> Result<()> {
+        let is_managed = self.register().unwrap_or_else(|error| {
+            notes.push(Note::Install(error.message));
+            false
+        });
+        if !is_managed && !self.daemon.is_running() {
+            self.daemon.forget_process()?;
+            self.daemon.launch_detached()?;
+        }
+        Ok(())
+    }
+
+    /// Ends the process, also for later logins. Returns whether it ran.
+    pub fn stop(&self) -> Result<bool> {
+        let was_running = self.daemon.is_running();
+        let unregistered = self.unregister();
+        self.daemon.end_process()?;
+        unregistered.map(|()| was_running)
+    }
+
     /// Takes the service from its manager. If that hangs, the file stays for the next attempt.
-    pub(super) fn unregister(&self) -> Result<()> {
+    fn unregister(&self) -> Result<()> {
         let Some((manager, file)) = self.registered() else {
             return Ok(());
         };
         self.halt()?;
         if manager == Manager::Systemd && self.reaches_systemd()? {
-            self.systemctl(&["disable", UNIT])?;
+            self.systemctl(&["disable", &self.unit.systemd_name()])?;
         }
         remove_if_present(&file)
     }
 
     /// Tells the manager to end the service, and not to start it again before the next login.
-    pub(super) fn halt(&self) -> Result<()> {
+    pub fn halt(&self) -> Result<()> {
         // A manager that does not know the service fails, which is harmless.
         match self.registered() {
-            Some((Manager::Launchd, _)) => {
-                self.run("launchctl", &["bootout", &launchd::target()])?
+            Some((Manager::Launchd, _)) => self.run(
+                "launchctl",
+                &["bootout", &launchd::target(&self.unit.label)],
+            )?,
+            Some(_) => {
+                self.reaches_systemd()? && self.systemctl(&["stop", &self.unit.systemd_name()])?
             }
-            Some(_) => self.reaches_systemd()? && self.systemctl(&["stop", UNIT])?,
             None => false,
         };
         Ok(())
@@ -75,7 +112,9 @@ impl Service<'_> {
             return Manager::Detached;
         };
         let is_supervised = match manager {
-            Manager::Launchd => self.run("launchctl", &["print", &launchd::target()]),
+            Manager::Launchd => {
+                self.run("launchctl", &["print", &launchd::target(&self.unit.label)])
+            }
             _ => self.is_run_by_systemd(),
         };
         match is_supervised {
@@ -87,10 +126,11 @@ impl Service<'_> {
 
     /// Returns whether the running service is the process of the unit. A unit file does not show that.
     fn is_run_by_systemd(&self) -> Result<bool> {
-        let Some(process) = self.listening().and_then(|it| it.process) else {
+        let Some(process) = self.daemon.process() else {
             return Ok(false);
         };
-        let args = ["--user", "show", "--property=MainPID", "--value", UNIT];
+        let name = self.unit.systemd_name();
+        let args = ["--user", "show", "--property=MainPID", "--value", &name];
         Ok(self.output("systemctl", &args)? == Some(format!("{process}\n")))
     }
 
@@ -117,7 +157,7 @@ impl Service<'_> {
             if !launchd::has_home(&account, user) {
                 return None;
             }
-            let file = user.join(format!("Library/LaunchAgents/{LABEL}.plist"));
+            let file = user.join(format!("Library/LaunchAgents/{}.plist", self.unit.label));
             return Some((Manager::Launchd, file));
         }
         let chosen = self.host.variable("XDG_CONFIG_HOME").map(PathBuf::from);
@@ -125,12 +165,12 @@ impl Service<'_> {
         let units = settings
             .unwrap_or(user.join(".config"))
             .join("systemd/user");
-        Some((Manager::Systemd, units.join(UNIT)))
+        Some((Manager::Systemd, units.join(self.unit.systemd_name())))
     }
 
     /// Writes the file of the manager, and returns whether the manager has taken the service. A
     /// file that was there stays in any case, because it may work at the next login.
-    pub(super) fn register(&self) -> Result<bool> {
+    fn register(&self) -> Result<bool> {
         let Some((manager, file)) = self.manager_file() else {
             return Ok(false);
         };
@@ -153,45 +193,39 @@ impl Service<'_> {
         if is_supervised && is_whole(file) {
             return Ok(true);
         }
-        let program = self.home.program().display().to_string();
-        write_file(file, &units::systemd(&program, &self.passed_variables()))?;
-        if !self.systemctl(&["daemon-reload"])? || !self.systemctl(&["enable", UNIT])? {
+        write_file(file, &units::systemd(&self.unit))?;
+        if !self.systemctl(&["daemon-reload"])?
+            || !self.systemctl(&["enable", &self.unit.systemd_name()])?
+        {
             return Ok(false);
         }
         if is_supervised {
             return Ok(true);
         }
         // systemd cannot adopt a detached service. Its own attempts have failed on that one's lock.
-        self.systemctl(&["stop", UNIT])?;
-        self.end_process()?;
-        self.forget_process()?;
-        self.systemctl(&["reset-failed", UNIT])?;
-        self.systemctl(&["start", UNIT])
+        self.systemctl(&["stop", &self.unit.systemd_name()])?;
+        self.daemon.end_process()?;
+        self.daemon.forget_process()?;
+        self.systemctl(&["reset-failed", &self.unit.systemd_name()])?;
+        self.systemctl(&["start", &self.unit.systemd_name()])
     }
 
     fn hand_to_launchd(&self, file: &Path) -> Result<bool> {
-        let is_served = self.home.is_served();
+        let is_served = self.daemon.is_running();
         if is_served && is_whole(file) {
             return Ok(true);
         }
-        let program = self.home.program().display().to_string();
-        let log = self.home.log().display().to_string();
-        write_file(
-            file,
-            &units::launchd(&program, &self.passed_variables(), &log),
-        )?;
+        write_file(file, &units::launchd(&self.unit))?;
         if is_served {
             return Ok(true);
         }
-        self.forget_process()?;
+        self.daemon.forget_process()?;
         // An agent that has ended by itself is still loaded.
-        self.run("launchctl", &["bootout", &launchd::target()])?;
+        self.run(
+            "launchctl",
+            &["bootout", &launchd::target(&self.unit.label)],
+        )?;
         launchd::bootstrap(file, response_time(), |args| self.run("launchctl", args))
-    }
-
-    fn passed_variables(&self) -> Vec<(&'static str, String)> {
-        let names = PASSED.into_iter();
-        Vec::from_iter(names.filter_map(|it| Some((it, self.host.variable(it)?.to_str()?.into()))))
     }
 
     fn systemctl(&self, args: &[&str]) -> Result<bool> {
@@ -210,7 +244,7 @@ impl Service<'_> {
         // Unlike a pipe, a file is never full, and no child of the command keeps it from ending.
         let mut printed = tempfile::tempfile_in(scratch).map_err(|it| Error::file(scratch, it))?;
         let stdout = printed.try_clone().map_err(|it| Error::file(scratch, it))?;
-        let mut command = self.command(program.as_ref());
+        let mut command = silent_command(self.host, program.as_ref());
         command.args(args).stdout(stdout);
         login::connect(&mut command, self.host);
         let Ok(child) = command.spawn() else {

@@ -1,10 +1,31 @@
-//! The files that make systemd and launchd run the service.
+//! The files that make systemd and launchd run the service or a team's watcher.
 
 use maud::html;
 
-/// The name of the service for systemd, and for launchd.
-pub(super) const UNIT: &str = "git-quorum.service";
-pub(super) const LABEL: &str = "git-quorum.serve";
+/// A process for a service manager to run.
+pub(super) struct Unit {
+    /// Its name for systemd, without `.service`.
+    pub name: String,
+    /// Its name for launchd.
+    pub label: String,
+    /// The command that writes the unit.
+    pub origin: &'static str,
+    pub description: &'static str,
+    pub program: String,
+    pub arguments: Vec<String>,
+    pub variables: Vec<(String, String)>,
+    /// Where launchd puts the standard error. systemd has its journal.
+    pub log: String,
+    pub restart_seconds: u32,
+    /// The exit statuses after which systemd does not start it again.
+    pub final_statuses: &'static [u8],
+}
+
+impl Unit {
+    pub fn systemd_name(&self) -> String {
+        format!("{}.service", self.name)
+    }
+}
 
 /// Returns whether the text of a unit or of a property list has its last part.
 pub(super) fn is_whole(text: &str) -> bool {
@@ -12,19 +33,32 @@ pub(super) fn is_whole(text: &str) -> bool {
 }
 
 /// Returns a unit for `systemd --user`.
-pub(super) fn systemd(program: &str, variables: &[(&str, String)]) -> String {
-    let mut environment = String::new();
-    for (name, value) in variables {
-        environment += &format!("Environment={}\n", quoted(&format!("{name}={value}")));
-    }
+pub(super) fn systemd(unit: &Unit) -> String {
+    let Unit {
+        origin,
+        description,
+        restart_seconds,
+        ..
+    } = unit;
     // systemd refuses some characters in the path of a program, but none in an argument.
-    let program = quoted(&program.replace('$', "$$"));
+    let mut command = String::from(r#"/bin/sh -c 'exec "$$0" "$$@"'"#);
+    for word in [&unit.program].into_iter().chain(&unit.arguments) {
+        command += &format!(" {}", quoted(&word.replace('$', "$$")));
+    }
+    let mut settings = String::new();
+    for (name, value) in &unit.variables {
+        settings += &format!("Environment={}\n", quoted(&format!("{name}={value}")));
+    }
+    if !unit.final_statuses.is_empty() {
+        let statuses = Vec::from_iter(unit.final_statuses.iter().map(u8::to_string));
+        settings += &format!("RestartPreventExitStatus={}\n", statuses.join(" "));
+    }
     format!(
-        "# Written by `git quorum start`.\n\
-         [Unit]\nDescription=git-quorum: reviews, tests and lands changes\n\n\
-         [Service]\nExecStart=/bin/sh -c 'exec \"$$0\" serve' {program}\n{environment}\
+        "# Written by `{origin}`.\n\
+         [Unit]\nDescription=git-quorum: {description}\n\n\
+         [Service]\nExecStart={command}\n{settings}\
          SyslogIdentifier=git-quorum\n\
-         Restart=on-failure\nRestartSec=2\n\
+         Restart=on-failure\nRestartSec={restart_seconds}\n\
          # A test that runs out of memory must not end the service.\nOOMPolicy=continue\n\n\
          [Install]\nWantedBy=default.target\n"
     )
@@ -45,19 +79,22 @@ fn quoted(word: &str) -> String {
 }
 
 /// Returns a property list for a launchd agent.
-pub(super) fn launchd(program: &str, variables: &[(&str, String)], log: &str) -> String {
+pub(super) fn launchd(unit: &Unit) -> String {
     let list = html! {
         plist version="1.0" { dict {
-            key { "Label" } string { (LABEL) }
-            key { "ProgramArguments" } array { string { (program) } string { "serve" } }
+            key { "Label" } string { (unit.label) }
+            key { "ProgramArguments" } array {
+                string { (unit.program) }
+                @for argument in &unit.arguments { string { (argument) } }
+            }
             key { "EnvironmentVariables" } dict {
-                @for (name, value) in variables { key { (name) } string { (value) } }
+                @for (name, value) in &unit.variables { key { (name) } string { (value) } }
             }
             // Otherwise launchd throttles the processor and the disk, also for the tests.
             key { "ProcessType" } string { "Interactive" }
             key { "RunAtLoad" } (maud::PreEscaped("<true/>"))
             key { "KeepAlive" } dict { key { "SuccessfulExit" } (maud::PreEscaped("<false/>")) }
-            key { "StandardErrorPath" } string { (log) }
+            key { "StandardErrorPath" } string { (unit.log) }
         } }
     };
     let body = list.into_string().replace("<key>", "\n<key>");
@@ -72,16 +109,33 @@ mod tests {
 
     const ODD: &str = "/a b/\"c\" <d> & 100%h $HOME\\";
 
+    const UNIT: &str = "git-quorum.service";
+
+    fn odd_unit() -> Unit {
+        Unit {
+            name: "git-quorum".to_owned(),
+            label: "git-quorum.serve".to_owned(),
+            origin: "git quorum start",
+            description: "a test",
+            program: ODD.to_owned(),
+            arguments: vec!["serve".to_owned()],
+            variables: vec![("PATH".to_owned(), ODD.to_owned())],
+            log: "/log".to_owned(),
+            restart_seconds: 2,
+            final_statuses: &[6, 7],
+        }
+    }
+
     #[test]
     fn a_file_that_is_cut_short_is_not_whole() {
-        for text in [systemd(ODD, &[]), launchd(ODD, &[], "/log")] {
+        for text in [systemd(&odd_unit()), launchd(&odd_unit())] {
             assert!(is_whole(&text) && !is_whole(&text[..text.len() - 2]));
         }
     }
 
     #[test]
     fn odd_paths_stay_one_word_in_a_unit() {
-        let unit = systemd(ODD, &[("PATH", ODD.to_owned())]);
+        let unit = systemd(&odd_unit());
         assert!(unit.contains(r#" "/a b/\"c\" <d> & 100%%h $$HOME\\""#));
         assert!(unit.contains(r#"Environment="PATH=/a b/\"c\" <d> & 100%%h $HOME\\""#));
     }
@@ -91,7 +145,7 @@ mod tests {
     fn systemd_accepts_the_unit() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join(UNIT);
-        std::fs::write(&file, systemd(ODD, &[("PATH", ODD.to_owned())])).unwrap();
+        std::fs::write(&file, systemd(&odd_unit())).unwrap();
         let mut verify = Command::new("systemd-analyze");
         verify.env("XDG_RUNTIME_DIR", directory.path());
         let output = verify
@@ -107,7 +161,7 @@ mod tests {
     #[test]
     #[cfg_attr(not(has_python), ignore = "python3 is not installed")]
     fn a_reader_of_property_lists_finds_the_same_values() {
-        let list = launchd(ODD, &[("PATH", ODD.to_owned())], "/log");
+        let list = launchd(&odd_unit());
         let read =
             "import json, plistlib, sys; print(json.dumps(plistlib.loads(sys.argv[1].encode())))";
         let output = Command::new("python3").args(["-c", read, &list]).output();

@@ -31,7 +31,7 @@ pub(crate) fn wait_for(path: &Path) -> Result<File> {
     Ok(file)
 }
 
-pub(super) fn is_held(path: &Path) -> Result<bool> {
+pub(crate) fn is_held(path: &Path) -> Result<bool> {
     match File::open(path) {
         Ok(file) => Ok(matches!(
             file.try_lock_shared(),

@@ -1,8 +1,10 @@
 //! `git quorum team`: makes a team, runs it, and removes its members.
 
+mod background;
 mod member_args;
 mod new;
 mod remove;
+mod supervisor;
 mod test_advice;
 mod watch;
 

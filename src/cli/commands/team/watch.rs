@@ -1,28 +1,25 @@
 //! `git quorum team watch`: runs `watch` for every member of a team, each in a thread.
 
-use std::ops::ControlFlow;
 use std::path::PathBuf;
-use std::sync::mpsc::{Receiver, Sender, channel};
-use std::thread;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
+use super::background::{self, Summary};
+use super::supervisor::{Supervisor, TeamEvent};
 use crate::charter::MemberName;
 use crate::cli::commands::install::this_program;
-use crate::cli::commands::watch::{LoopArgs, WatchedEvent, summary};
-use crate::cli::output::{note_if_possible, print_one};
+use crate::cli::commands::watch::{LoopArgs, summary};
+use crate::cli::output::note_if_possible;
+use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
-use crate::cli::texts::event::goes_on;
-use crate::cli::{CommandResult, Failure, Reply, hints, notes, shell};
+use crate::cli::{CommandResult, Failure, Reply, environment, notes, shell};
 use crate::client::charter::workflow::parse_names;
-use crate::client::runtime::watch::{EventKind, News, Watched, watch_with_requests};
 use crate::client::setup::join::Join;
-use crate::client::setup::team::{MemberDirectory, enrol, member_directories};
-use crate::client::{Code, Error, Note, Session, WriteOptions};
+use crate::client::setup::team::{enrol, member_directories};
+use crate::client::{Code, Note, Session, WriteOptions};
 use crate::interrupt;
 use crate::repo::Repo;
-use crate::store::lazily_despite_damage;
+use crate::reviewer::settings::Words;
+use crate::service::daemon::{BackgroundWatcher, WatcherOptions};
+use crate::service::panel::Notifier;
 use crate::wording::with_and;
 
 /// Vote, run the checks and land changes for the members whose keys this clone has.
@@ -32,9 +29,11 @@ use crate::wording::with_and;
 /// never approves a change: the members do that themselves.
 ///
 /// After `git quorum join --as NAME --request`, it first joins with that key, and installs the hooks.
+/// In a new clone, it finds the key that you have made for this team.
 ///
-/// If one member cannot go on, the command says why, and continues for the others. Ctrl-C ends it
-/// with exit status 0.
+/// It reports a failure once, and tries again with growing pauses. It follows a member's new key and a
+/// moved worktree. It exits with an error when it has no member left, or needs a newer program. Ctrl-C
+/// ends it with exit status 0.
 ///
 /// Git runs the hooks of each directory with your rights. If you have given the members' clones to
 /// containers, run this command inside each container instead.
@@ -49,6 +48,16 @@ pub struct TeamWatchArgs {
     /// The key file of this clone's only member [default: the one that it has made or joined with].
     #[arg(long, value_name = "FILE", env = "GIT_QUORUM_KEY")]
     key: Option<PathBuf>,
+    /// Run in the background, and start again after a reboot. Without other options, it takes those of
+    /// the last time. `git quorum stop` ends it.
+    #[arg(long, conflicts_with = "once")]
+    background: bool,
+    /// Be the watcher that --background has started.
+    #[arg(long, hide = true, conflicts_with_all = ["background", "once"])]
+    detached: bool,
+    /// A command that gets each event as JSON on standard input.
+    #[arg(long, value_name = "COMMAND")]
+    notify: Option<String>,
     /// Has no effect, because a team always lands what is decided.
     #[arg(long = "land")]
     _land: bool,
@@ -66,6 +75,32 @@ pub struct TeamWatchArgs {
 }
 
 impl TeamWatchArgs {
+    /// Returns the options that a watcher in the background needs. It has joined by then.
+    fn for_background(&self) -> WatcherOptions {
+        let mut options = self.each.for_background();
+        let arguments = &mut options.arguments;
+        arguments.extend(self.members.iter().map(|it| format!("--as={it}")));
+        arguments.extend(self.key.iter().map(|it| format!("--key={}", it.display())));
+        arguments.extend(self.notify.iter().map(|it| format!("--notify={it}")));
+        arguments.extend(self.remote.iter().map(|it| format!("--remote={it}")));
+        if self.local {
+            arguments.push("--local".to_owned());
+        }
+        options
+    }
+
+    /// Starts the thread for `--notify`. The command runs at the top of the working tree.
+    fn notifier(&self, repo: &Repo) -> Result<Option<Notifier>, Failure> {
+        let Some(line) = &self.notify else {
+            return Ok(None);
+        };
+        let words: Words = line.parse().map_err(|why| {
+            Failure::of_code(Code::Usage, format!("--notify: {why}.")).hint("correct the command")
+        })?;
+        let directory = repo.work_dir().to_owned();
+        Ok(Some(Notifier::start(&words, directory, &host(false)?)?))
+    }
+
     fn write_options(&self, member: Option<&MemberName>) -> WriteOptions {
         WriteOptions {
             member: member.map(MemberName::to_string),
@@ -83,8 +118,8 @@ pub const EXAMPLES: Examples = &[
         "Join the team that has your key, and keep voting and testing.",
     ),
     (
-        "git quorum team watch",
-        "Keep this running while the agents work.",
+        "git quorum team watch --background --notify ~/bin/tell-me",
+        "Keep it running across reboots, and hear of each proposal.",
     ),
     (
         "git quorum team watch --confine --check-timeout 600",
@@ -92,60 +127,62 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-/// Something that happened in a team.
-#[derive(Debug, Serialize, JsonSchema)]
-struct TeamEvent {
-    #[serde(flatten)]
-    seen: WatchedEvent,
-    /// The member whose watch reports it.
-    watcher: MemberName,
-}
-
-pub const DATA: Data = Data::either::<TeamEvent, Watched>();
-
-/// What the thread of a member sends to the thread that prints.
-enum Report {
-    Event(Box<TeamEvent>),
-    Note(Box<Note>),
-    Stopped(MemberName, Box<Error>),
-}
+pub const DATA: Data = Data::either::<TeamEvent, Summary>();
 
 pub fn run(mut args: TeamWatchArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let context = shell::context();
     let named = parse_names(&args.members)?;
     args.key = args.key.as_deref().map(shell::absolute).transpose()?;
-    args.each.expect_signal();
+    if !args.background {
+        args.each.expect_signal();
+    }
+    if args.detached {
+        interrupt::leave_session();
+    }
+    let notifier = args.notifier(&repo)?;
     join_team(&repo, &named, &args)?;
     let session = Session::open(repo.clone(), &context)?;
     let directories = member_directories(&session, &named)?;
     if !directories.iter().all(|it| it.is_tree_of(&repo)) {
         args.key = None;
     }
+    let mut exposure = None;
     if !session.charter()?.1.rules().checks.is_empty() && !shell::is_json() {
-        note_if_possible(
-            args.each
-                .checker(&repo, args.key.as_deref())?
-                .exposure(&repo)?,
+        let checker = args.each.checker(&repo, args.key.as_deref())?;
+        exposure = Some(checker.exposure(&repo)?);
+    }
+    if args.background {
+        let options = args.write_options(None);
+        return background::start(
+            &session,
+            &directories,
+            &options,
+            args.for_background(),
+            exposure,
         );
     }
+    if let Some(exposure) = exposure {
+        note_if_possible(exposure);
+    }
     drop(session);
+    let _claim = if args.detached {
+        Some(BackgroundWatcher::of(&repo, &environment::home()?, &host(false)?).claim()?)
+    } else {
+        None
+    };
     let members = Vec::from_iter(directories.iter().map(|it| it.member.clone()));
-    if !args.each.once && !shell::is_json() {
+    if !args.each.once && !args.detached && !shell::is_json() {
         note_if_possible(format!(
             "Watching for {} until you press Ctrl-C. This approves nothing: `git quorum next` lists what to review.",
             with_and(&members)
         ));
     }
-    let (sender, reports) = channel();
-    let watched = thread::scope(|scope| {
-        for directory in &directories {
-            let sender = sender.clone();
-            scope.spawn(|| run_member(directory, &repo, &args, sender));
-        }
-        drop(sender);
-        print_reports(reports, members, args.each.once)
-    })?;
+    let supervisor = Supervisor {
+        each: &args.each,
+        options: args.write_options(None),
+    };
+    let watched = supervisor.run(&repo, directories, notifier)?;
     Reply::new(&watched, summary(&watched))
 }
 
@@ -177,115 +214,4 @@ fn join_team(repo: &Repo, named: &[MemberName], args: &TeamWatchArgs) -> Result<
         noted = news;
         context.clock.sleep(args.each.request(false).interval);
     }
-}
-
-/// Watches for one member, and reports a failure that stops it.
-fn run_member(
-    directory: &MemberDirectory,
-    repo: &Repo,
-    args: &TeamWatchArgs,
-    sender: Sender<Report>,
-) {
-    if let Err(error) = lazily_despite_damage(|| watch_for(directory, repo, args, &sender)) {
-        // This fails only if the command is ending anyway.
-        let _ = sender.send(Report::Stopped(directory.member.clone(), Box::new(error)));
-    }
-}
-
-fn watch_for(
-    directory: &MemberDirectory,
-    repo: &Repo,
-    args: &TeamWatchArgs,
-    sender: &Sender<Report>,
-) -> Result<(), Error> {
-    let tree = directory.open(repo)?;
-    let options = args.write_options(Some(&directory.member));
-    let checker = Some(args.each.checker(&tree, args.key.as_deref())?);
-    let request = args.each.request(true);
-    let context = shell::context();
-    watch_with_requests(
-        &tree,
-        &context,
-        &options,
-        request,
-        checker,
-        |news, requests| {
-            let report = match news {
-                News::Note(note) => Report::Note(Box::new(note)),
-                News::Event(event) => Report::Event(Box::new(TeamEvent {
-                    seen: WatchedEvent::new(event, requests),
-                    watcher: directory.member.clone(),
-                })),
-            };
-            match sender.send(report) {
-                Ok(()) => ControlFlow::Continue(()),
-                Err(_) => ControlFlow::Break(()),
-            }
-        },
-    )?;
-    Ok(())
-}
-
-/// Prints reports until all threads have ended. Fails if one of them has failed.
-fn print_reports(
-    reports: Receiver<Report>,
-    mut running: Vec<MemberName>,
-    once: bool,
-) -> Result<Watched, Failure> {
-    let mut watched = Watched { events: 0 };
-    let mut noted = Vec::new();
-    let mut failure = None;
-    // A signal also makes Git fail, and those failures are no news.
-    for report in reports.iter().take_while(|_| interrupt::check().is_ok()) {
-        match report {
-            Report::Note(note) if noted.contains(&note) => {}
-            Report::Note(note) => {
-                note_if_possible(notes::describe(&note));
-                noted.push(note);
-            }
-            Report::Event(event) => {
-                let text = if !is_seen_by_all(event.seen.event.kind) {
-                    format!("{}: {}", event.watcher, event.seen.text())
-                } else if running.first() == Some(&event.watcher) {
-                    event.seen.text()
-                } else {
-                    continue;
-                };
-                watched.events += 1;
-                let printed = print_one("team", &Reply::new(&event, text)?, shell::is_json());
-                if goes_on(printed).is_break() && !once {
-                    interrupt::ask_to_end();
-                }
-            }
-            Report::Stopped(member, error) => {
-                running.retain(|it| *it != member);
-                // The only member's failure is printed as that of the command.
-                if !running.is_empty() || failure.is_some() {
-                    note_if_possible(format!(
-                        "Stopped watching for {member}. {}\n{}",
-                        error.message,
-                        hints::after(&error).text
-                    ));
-                }
-                failure = Some(Failure::from(*error));
-            }
-        }
-    }
-    failure.map_or(Ok(watched), Err)
-}
-
-/// Returns whether every member reads such events from the ledger, so that one can speak for all.
-fn is_seen_by_all(kind: EventKind) -> bool {
-    matches!(
-        kind,
-        EventKind::Proposed
-            | EventKind::Approved
-            | EventKind::Rejected
-            | EventKind::Commented
-            | EventKind::Asked
-            | EventKind::Decided
-            | EventKind::Landed
-            | EventKind::Contained
-            | EventKind::NeedsPerson
-    )
 }

@@ -1,6 +1,7 @@
 //! Runs the checks that are due from a member, one at a time, and reports them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -12,9 +13,9 @@ use super::confined::describe_exposure;
 use super::due::CheckId;
 use super::job::Job;
 use super::log::Logs;
+use super::neighbours::Neighbours;
 use super::turns::Turns;
 use crate::backoff::Backoff;
-use crate::client::Retry;
 use crate::client::changes::check::{CheckOutcome, check};
 use crate::client::changes::no_result::announce_no_result;
 use crate::client::changes::status::is_pending;
@@ -22,10 +23,13 @@ use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::timer_file::TimerFile;
 use crate::client::session::watch_mark::{CheckOf, mark_given_up};
+use crate::client::session::watch_report::RunningCheck;
 use crate::client::session::writer::Writer;
+use crate::client::{Code, Context, NextStep, Retry};
 use crate::confine::Confinement;
 use crate::consensus::{Slot, State};
 use crate::id::EntryId;
+use crate::quote;
 use crate::repo::Repo;
 
 /// What happened to a check.
@@ -57,6 +61,7 @@ pub struct Checker {
     /// Whether code that no quorum approves may run, if a runner or the confinement allows it.
     runs_unapproved: bool,
     confinement: Option<Confinement>,
+    neighbours: Option<Neighbours>,
     run: Option<Run>,
     /// Whether a check is due that this member may run later.
     is_waiting: bool,
@@ -71,6 +76,9 @@ struct Run {
     check: CheckOf,
     id: CheckId,
     job: Job<CheckOutcome>,
+    shown: RunningCheck,
+    /// Tells the neighbours of this run. `None` if the change is not approved.
+    _mark: Option<File>,
 }
 
 impl Checker {
@@ -80,6 +88,7 @@ impl Checker {
             options,
             runs_unapproved: true,
             confinement: None,
+            neighbours: None,
             run: None,
             is_waiting: false,
             given_up: BTreeMap::new(),
@@ -98,6 +107,17 @@ impl Checker {
     pub(crate) fn confined(mut self, confinement: Option<Confinement>) -> Self {
         self.confinement = confinement;
         self
+    }
+
+    /// Lets the runs of this user's other members hold back a run that only a passed turn would start.
+    pub(crate) fn on_machine(mut self, context: &Context) -> Self {
+        self.neighbours = Neighbours::of(context);
+        self
+    }
+
+    /// Returns the check that was started and is not reported yet.
+    pub(crate) fn running(&self) -> Option<RunningCheck> {
+        self.run.as_ref().map(|run| run.shown.clone())
     }
 
     /// Says what the code under test can reach.
@@ -156,7 +176,7 @@ impl Checker {
         };
         match signed {
             Ok(Some(news)) => Ok(Some(news)),
-            Err(error) if error.retry() == Retry::Never && !error.may_be_full_disk() => {
+            Err(error) if !may_sign_later(&error) => {
                 self.give_up(writer, &run.check, &error, now).map(Some)
             }
             unfinished => {
@@ -182,7 +202,7 @@ impl Checker {
         {
             // Any member can propose a command that never ends. It gives way, and runs again later.
             self.run = None;
-            news = Some(match self.launch(writer, &check) {
+            news = Some(match self.launch(writer, &check, now) {
                 Ok(started) => started,
                 Err(error) => self.give_up(writer, &check, &error, now)?,
             });
@@ -196,14 +216,25 @@ impl Checker {
     }
 
     /// Starts the command of the charter.
-    fn launch(&mut self, writer: &Writer, check: &CheckOf) -> Result<CheckNews> {
+    fn launch(&mut self, writer: &Writer, check: &CheckOf, now: i64) -> Result<CheckNews> {
         let (session, proposal, name) = (writer.session(), check.0, &check.1);
         let request = charter_command(session, proposal, name, &self.options)?;
         let confined = self.options.confine(request, self.confinement.as_ref())?;
         let logs = Logs::of(&session.repo);
         let run = CheckRun::on_proposal(session, proposal, name, confined.into(), &logs)?;
         let text = describe_run(name, run.log.path());
+        // Any member can propose a command that never ends, and that must hold nobody back.
+        let mark = match &self.neighbours {
+            Some(it) if is_approved(session, proposal) => it.mark_run(session.ledger()),
+            _ => None,
+        };
         self.run = Some(Run {
+            shown: RunningCheck {
+                change: session.change_id(proposal),
+                name: name.clone(),
+                since: now,
+            },
+            _mark: mark,
             check: check.clone(),
             id: CheckId::new(&session.loaded.tally, proposal, name, writer.member()),
             job: Job::start(move |stop| run.run(stop)),
@@ -227,7 +258,16 @@ impl Checker {
         backoff.fail(now, CHECK_BACKOFF.0, CHECK_BACKOFF.1);
         let (proposal, name) = (check.0, &check.1);
         announce_no_result(writer, proposal, name, error)?;
-        let (why, id) = (&error.message, writer.session().change_id(proposal).short());
+        let id = writer.session().change_id(proposal).short();
+        let mut why = error.message.clone();
+        // Another run would lack the same files. The further lines are about options of `check`.
+        if error.code == Code::FilesMissing
+            && let Some(NextStep::Do(steps)) = error.next.as_deref()
+            && let Some(first) = steps.lines().next()
+        {
+            let clone = quote::path(writer.session().repo.work_dir());
+            why += &format!(" In {clone}, {first}.");
+        }
         Ok(CheckNews {
             proposal,
             stage: CheckStage::GivenUp,
@@ -290,13 +330,21 @@ impl Checker {
                 }
             }
         }
+        let is_machine_busy = self
+            .neighbours
+            .as_ref()
+            .is_some_and(|it| it.has_run(session.ledger()));
         Ok(session
             .loaded
             .tally
             .next_check(&candidates, member, |id, name| {
                 let backoff = self.given_up.get(&(id, name.clone()));
-                let is_paused = backoff.is_some_and(|it| !it.left(now).is_zero());
-                (!is_paused).then(|| turns.wait_for(id, name, round_timeout, now))
+                if backoff.is_some_and(|it| !it.left(now).is_zero()) {
+                    return None;
+                }
+                // The timer runs meanwhile, so the turns count as soon as the machine is free.
+                let passed = turns.wait_for(id, name, round_timeout, now);
+                Some(if is_machine_busy { 0 } else { passed })
             }))
     }
 
@@ -306,6 +354,13 @@ impl Checker {
         }
         Ok(self.bound.contains(&id))
     }
+}
+
+/// Returns whether a result is worth keeping after a failure to sign or push it.
+fn may_sign_later(error: &Error) -> bool {
+    error.retry() != Retry::Never
+        || error.may_be_full_disk()
+        || matches!(error.code, Code::Agent | Code::Refused | Code::AccessDenied)
 }
 
 fn is_approved(session: &Session, id: EntryId) -> bool {

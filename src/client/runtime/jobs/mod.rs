@@ -9,6 +9,7 @@ mod due;
 mod extra_files;
 mod job;
 mod log;
+mod neighbours;
 mod trial;
 mod tried_review;
 mod turns;

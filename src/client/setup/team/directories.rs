@@ -8,12 +8,15 @@ use crate::client::changes::status::is_pending;
 use crate::client::session::identity::not_a_member;
 use crate::client::session::own_key::OwnKey;
 use crate::client::session::{MEMBER_KEY, configured_member};
-use crate::client::{Code, Error, Result, Session};
+use crate::client::setup::join::{Join, join};
+use crate::client::setup::join_request::JoinRequest;
+use crate::client::{Code, Context, Error, Result, Session, parse_name};
 use crate::quote;
 use crate::repo::Repo;
 use crate::wording::with_and;
 
 /// The directory in which a member works. Somebody may have deleted it.
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) struct MemberDirectory {
     pub member: MemberName,
     path: PathBuf,
@@ -35,6 +38,20 @@ impl MemberDirectory {
             let remedy = format!("restore it: git quorum team new {member}");
             Error::new(Code::NotFound, message).remedied(Some(remedy))
         })
+    }
+
+    /// Looks for the member again, whose directory may have moved. If her key was replaced by one that
+    /// this directory has asked for, it joins with that key. Returns `None` if she is gone.
+    pub fn find_again(&self, repo: &Repo, context: &Context) -> Result<Option<Self>> {
+        if let Some(tree) = repo.working_tree_at(&self.path)?
+            && let Some(key) = OwnKey::requested(&tree)?
+            && tree.config_path("quorum.key")? != Some(key.file)
+        {
+            join(&tree, context, &Join::default())?;
+        }
+        let mut all = known_directories(&Session::open(repo.clone(), context)?)?;
+        all.retain(|it| it.member == self.member || it.path == self.path);
+        Ok(all.into_iter().min_by_key(|it| it.member != self.member))
     }
 }
 
@@ -61,7 +78,7 @@ pub(crate) fn member_directories(
 }
 
 /// Returns one directory for each present member: the one that `team new` made, or else a working
-/// tree of this clone that signs as the member.
+/// tree of this clone that signs as the member. So a worktree that has moved is found.
 pub(super) fn known_directories(session: &Session) -> Result<Vec<MemberDirectory>> {
     let repo = &session.repo;
     let mut joined = vec![(configured_member(repo)?, repo.work_dir().to_owned())];
@@ -76,8 +93,15 @@ pub(super) fn known_directories(session: &Session) -> Result<Vec<MemberDirectory
         let tree = joined
             .iter()
             .find(|(name, _)| name.as_deref() == Some(member.name.as_str()));
-        let recorded = recorded_paths::recorded_directory(repo, &member.name)?;
-        if let Some(path) = recorded.or(tree.map(|(_, path)| path.clone())) {
+        let path = match (
+            recorded_paths::recorded_directory(repo, &member.name)?,
+            tree,
+        ) {
+            (Some(recorded), _) if recorded.exists() => Some(recorded),
+            (_, Some((_, path))) => Some(path.clone()),
+            (recorded, None) => recorded,
+        };
+        if let Some(path) = path {
             let member = member.name.clone();
             directories.push(MemberDirectory { member, path });
         }
@@ -111,8 +135,24 @@ fn no_member(session: &Session) -> Result<Error> {
             session.repo.own_file_with(MEMBER_KEY),
         ));
     }
+    if let Some(key) = OwnKey::requested(&session.repo)? {
+        return not_proposed(session, key);
+    }
     let message = "This clone has no key that the team's charter lists.";
     let remedy = "a member adds --as NAME to this command; anybody else asks to join: \
                   git quorum join --as NAME --request";
     Ok(Error::new(Code::NotFound, message).remedied(Some(remedy.to_owned())))
+}
+
+/// Explains that nobody has acted on this clone's request to join.
+fn not_proposed(session: &Session, key: OwnKey) -> Result<Error> {
+    let message = "You have asked to join, but no member has proposed your key yet.";
+    // A key from `join --request` has the name that was asked for.
+    let file = key.file.file_stem().unwrap_or_default().to_string_lossy();
+    let line = match parse_name(&file) {
+        Ok(name) => JoinRequest::new(&name, key, Some(session.charter()?.1)).command,
+        Err(_) => "the line that you sent".to_owned(),
+    };
+    let remedy = format!("repeat this command after a member has run: {line}");
+    Ok(Error::new(Code::NotFound, message).remedied(Some(remedy)))
 }

@@ -4,11 +4,13 @@ use std::path::Path;
 
 use super::directories::known_directories;
 use super::new::install_hooks;
+use crate::charter::MemberName;
 use crate::client::session::configured_member;
 use crate::client::session::own_key::{JOIN_WITH_ID, OwnKey};
 use crate::client::setup::join::{Join, join};
 use crate::client::{Code, Context, Error, Note, Result, Session, has_service, pinned_ledger};
 use crate::repo::Repo;
+use crate::wording::with_and;
 
 /// Does what is left of joining. A clone that has joined needs no network for this.
 ///
@@ -33,6 +35,13 @@ pub(crate) fn enrol(
     let mut notes = Vec::new();
     if must_join(repo, context, request)? {
         notes = join(repo, context, request)?.notes;
+    }
+    if request.options.member.is_none()
+        && let Some(member) = member_with_key_here(repo, context)?
+    {
+        let mut named = request.clone();
+        named.options.member = Some(member.to_string());
+        notes = join(repo, context, &named)?.notes;
     }
     let after = configured_member(repo)?;
     if after != before
@@ -62,7 +71,8 @@ fn must_join(repo: &Repo, context: &Context, request: &Join) -> Result<bool> {
         return Ok(true);
     }
     let Some(name) = &request.options.member else {
-        return Ok(false);
+        let has_key = request.options.key.is_some();
+        return Ok(has_key && known_directories(&session)?.is_empty());
     };
     // A name never takes a working tree away from its member, or from the team that it observes.
     let directories = known_directories(&session)?;
@@ -71,6 +81,40 @@ fn must_join(repo: &Repo, context: &Context, request: &Join) -> Result<bool> {
         None => directories.is_empty(),
     };
     Ok(is_free && directories.iter().all(|it| it.member.as_str() != name))
+}
+
+/// Returns the member whose key this user has made, for a clone that has neither a member nor a request.
+///
+/// # Errors
+/// If the user has the keys of several members, because each needs a directory of its own.
+fn member_with_key_here(repo: &Repo, context: &Context) -> Result<Option<MemberName>> {
+    if configured_member(repo)?.is_some() || OwnKey::requested(repo)?.is_some() {
+        return Ok(None);
+    }
+    let session = Session::open(repo.clone(), context)?;
+    if !known_directories(&session)?.is_empty() {
+        return Ok(None);
+    }
+    let own = Vec::from_iter(OwnKey::all(context).map(|it| it.public));
+    let members = session.charter()?.1.members().iter();
+    let mut names = Vec::from_iter(
+        members
+            .filter(|it| own.contains(&it.key))
+            .map(|it| it.name.clone()),
+    );
+    if names.len() <= 1 {
+        return Ok(names.pop());
+    }
+    let message = format!(
+        "You have the keys of {}, and this clone has a directory for none of them.",
+        with_and(&names)
+    );
+    let words = Vec::from_iter(names.iter().map(MemberName::as_str)).join(" ");
+    let remedy = format!(
+        "for one member, add --as NAME; if `team new` made these keys, give each a worktree: \
+         git quorum team new {words}"
+    );
+    Err(Error::new(Code::NotFound, message).remedied(Some(remedy)))
 }
 
 fn no_team(repo: &Repo) -> Result<Error> {

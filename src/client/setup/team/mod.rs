@@ -4,6 +4,7 @@ mod branch;
 mod directories;
 mod enrol;
 mod new;
+mod own_team;
 mod recorded_paths;
 mod remove;
 

@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::{default_branch, local_branch, local_value, no_remote, pushed_value};
+use super::own_team::find_own_team;
 use super::recorded_paths;
 use crate::audit::account::notebook::Notebook;
 use crate::charter::{
@@ -44,6 +45,10 @@ const COPIED: &[&str] = &[
     "quorum.runner",
     "user.email",
 ];
+
+/// What helps if Git cannot add a worktree.
+const WITHOUT_WORKTREES: &str = "remove the cause, and run the same command again: it keeps what \
+    exists; if a filter such as git-crypt fails in worktrees, add --clones";
 
 /// A team to make.
 #[derive(Debug, Clone)]
@@ -116,10 +121,7 @@ impl TeamMember {
     ) -> Result<Self> {
         let keys = match recorded_paths::keys(repo)? {
             Some(recorded) => recorded,
-            None => context
-                .sign_state_root()?
-                .join("teams")
-                .join(team.nonce.to_string()),
+            None => own_key::team_directory(context, team.nonce)?,
         };
         Ok(Self {
             name: name.clone(),
@@ -173,6 +175,7 @@ pub(crate) fn new_team_with(
     options: &TeamOptions,
 ) -> Result<Answer<Team>> {
     let program = options.program.as_deref();
+    let adopted = adopt_own_team(repo, context, request)?;
     let plan = TeamPlan::make(repo, context, request, options)?;
     plan.check_address()?;
     plan.check_ledger()?;
@@ -227,6 +230,7 @@ pub(crate) fn new_team_with(
     };
     Ok(Answer::yes(team)
         .next(next)
+        .notes(adopted)
         .notes((!plan.is_own_clone).then_some(Note::OneUser))
         .notes(founded.notes)
         .notes(hook_notes))
@@ -244,6 +248,33 @@ pub(super) fn install_hooks(clone: &Repo, program: &Path) -> Option<Note> {
         quote::line(&error.message),
         quote::shell_path(clone.work_dir())
     )))
+}
+
+/// Lets a new clone take over the remote's team, if this user has created it and has the keys of all
+/// named members. Returns a note that says so.
+fn adopt_own_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Option<Note>> {
+    if recorded_paths::keys(repo)?.is_some() || configured_member(repo)?.is_some() {
+        return Ok(None);
+    }
+    let Some(team) = find_own_team(repo, context, &request.names)? else {
+        return Ok(None);
+    };
+    let observer = Join {
+        genesis: Some(team.ledger.to_string()),
+        ..Join::default()
+    };
+    join(repo, context, &observer)?;
+    for name in &request.names {
+        let folder = directory_for(repo, name, request.parent.as_deref())?;
+        if is_absent_or_empty(&folder) {
+            recorded_paths::record_directory(repo, name, &folder)?;
+        }
+    }
+    recorded_paths::record_keys(repo, &team.keys)?;
+    Ok(Some(Note::ToDo(format!(
+        "You have created this team before, so this clone takes its keys in {}.",
+        quote::path(&team.keys)
+    ))))
 }
 
 /// Opens the ledger if the request only asks to make deleted directories again. The charter may
@@ -556,7 +587,9 @@ impl<'a> TeamPlan<'a> {
         } else if let Some(tree) = self.repo.restore_worktree(&member.folder)? {
             tree
         } else {
-            self.repo.add_worktree(&member.folder, self.start)?
+            let added = self.repo.add_worktree(&member.folder, self.start);
+            added
+                .map_err(|error| Error::from(error).remedied(Some(WITHOUT_WORKTREES.to_owned())))?
         };
         self.join(&tree, member, ledger)
     }

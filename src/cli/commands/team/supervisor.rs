@@ -1,0 +1,305 @@
+//! Runs the watcher of each member in a thread, prints what they report, and starts a watcher again
+//! that has ended while others run.
+
+use std::ops::ControlFlow;
+use std::sync::mpsc::{Sender, channel};
+use std::thread;
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::backoff::Backoff;
+use crate::charter::MemberName;
+use crate::cli::commands::watch::{LoopArgs, WatchedEvent};
+use crate::cli::output::{note_if_possible, print_one};
+use crate::cli::texts::event::goes_on;
+use crate::cli::{Failure, Reply, hints, notes, shell};
+use crate::client::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
+use crate::client::runtime::watch::{EventKind, News, Watched, watch_with_requests};
+use crate::client::setup::team::MemberDirectory;
+use crate::client::{Code, Error, Note, WriteOptions};
+use crate::interrupt;
+use crate::repo::Repo;
+use crate::service::panel::Notifier;
+use crate::store::lazily_despite_damage;
+
+/// The first pause before a member's watcher starts again.
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
+
+/// Something that happened in a team.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct TeamEvent {
+    #[serde(flatten)]
+    seen: WatchedEvent,
+    /// The member whose watch reports it.
+    watcher: MemberName,
+}
+
+/// What the thread of a member sends to the thread that prints.
+enum Report {
+    Event(Box<TeamEvent>),
+    Note(Box<Note>),
+    Ended(MemberName, Option<Box<Error>>),
+}
+
+/// The watcher of one member.
+struct Watcher {
+    directory: MemberDirectory,
+    is_running: bool,
+    backoff: Backoff,
+    /// The last failure that was printed.
+    failure: Option<Code>,
+}
+
+pub(super) struct Supervisor<'a> {
+    pub each: &'a LoopArgs,
+    /// The options of all members, without a name.
+    pub options: WriteOptions,
+}
+
+impl Supervisor<'_> {
+    /// Returns when no watcher runs any more. Fails with the last failure of a member.
+    pub fn run(
+        &self,
+        repo: &Repo,
+        directories: Vec<MemberDirectory>,
+        notifier: Option<Notifier>,
+    ) -> Result<Watched, Failure> {
+        let clock = shell::context().clock;
+        let mut team = Team {
+            repo: repo.clone(),
+            watchers: Vec::from_iter(directories.into_iter().map(Watcher::new)),
+            once: self.each.once,
+            notifier,
+            noted: Vec::new(),
+            events: 0,
+            failure: None,
+        };
+        let (sender, reports) = channel();
+        thread::scope(|scope| {
+            // A signal also makes Git fail, and those failures are no news.
+            while interrupt::check().is_ok() {
+                // A process that only waits would look alive, and nobody would restart it.
+                if team.watchers.iter().all(Watcher::is_paused) {
+                    break;
+                }
+                for watcher in &mut team.watchers {
+                    if !watcher.is_running && watcher.backoff.left(clock.now()).is_zero() {
+                        watcher.is_running = true;
+                        let directory = watcher.directory.clone();
+                        let repo = team.repo.clone();
+                        let sender = sender.clone();
+                        scope.spawn(move || self.run_member(&directory, &repo, &sender));
+                    }
+                }
+                if let Ok(report) = reports.recv_timeout(FIRST_PAUSE)
+                    && interrupt::check().is_ok()
+                {
+                    team.handle(report, clock.now());
+                }
+                if let Some(notifier) = &team.notifier {
+                    notifier.failures().into_iter().for_each(note_if_possible);
+                }
+            }
+            // The threads end when nobody reads their reports.
+            drop(reports);
+        });
+        if let Some(notifier) = team.notifier {
+            notifier.finish().into_iter().for_each(note_if_possible);
+        }
+        let watched = Watched {
+            events: team.events,
+        };
+        team.failure.map_or(Ok(watched), |error| Err(error.into()))
+    }
+
+    fn run_member(&self, directory: &MemberDirectory, repo: &Repo, sender: &Sender<Report>) {
+        let failure = lazily_despite_damage(|| self.watch_for(directory, repo, sender)).err();
+        // This fails only if the command is ending anyway.
+        let _ = sender.send(Report::Ended(
+            directory.member.clone(),
+            failure.map(Box::new),
+        ));
+    }
+
+    fn watch_for(
+        &self,
+        directory: &MemberDirectory,
+        repo: &Repo,
+        sender: &Sender<Report>,
+    ) -> Result<(), Error> {
+        let tree = directory.open(repo)?;
+        let options = WriteOptions {
+            member: Some(directory.member.to_string()),
+            ..self.options.clone()
+        };
+        let checker = Some(self.each.checker(&tree, options.key.as_deref())?);
+        let request = self.each.request(true);
+        let context = shell::context();
+        watch_with_requests(
+            &tree,
+            &context,
+            &options,
+            request,
+            checker,
+            |news, requests| {
+                let report = match news {
+                    News::Note(note) => Report::Note(Box::new(note)),
+                    News::Event(event) => Report::Event(Box::new(TeamEvent {
+                        seen: WatchedEvent::new(event, requests),
+                        watcher: directory.member.clone(),
+                    })),
+                };
+                match sender.send(report) {
+                    Ok(()) => ControlFlow::Continue(()),
+                    Err(_) => ControlFlow::Break(()),
+                }
+            },
+        )?;
+        Ok(())
+    }
+}
+
+impl Watcher {
+    fn new(directory: MemberDirectory) -> Self {
+        Self {
+            directory,
+            is_running: false,
+            backoff: Backoff::default(),
+            failure: None,
+        }
+    }
+
+    fn is_paused(&self) -> bool {
+        !self.is_running && self.backoff.failures > 0
+    }
+}
+
+/// What the thread that prints knows.
+struct Team {
+    repo: Repo,
+    /// The watchers that run, or that will start again.
+    watchers: Vec<Watcher>,
+    once: bool,
+    notifier: Option<Notifier>,
+    noted: Vec<Note>,
+    events: usize,
+    failure: Option<Error>,
+}
+
+impl Team {
+    fn handle(&mut self, report: Report, now: i64) {
+        match report {
+            Report::Note(note) if self.noted.contains(&note) => {}
+            Report::Note(note) => {
+                note_if_possible(notes::describe(&note));
+                self.noted.push(*note);
+            }
+            Report::Event(event) => self.print(&event),
+            Report::Ended(member, error) => {
+                let mut all = self.watchers.iter();
+                let Some(index) = all.position(|it| it.directory.member == member) else {
+                    return;
+                };
+                let watcher = self.watchers.remove(index);
+                if let Some(error) = error {
+                    let next = self.after_failure(watcher, *error, now);
+                    self.watchers.extend(next);
+                }
+            }
+        }
+    }
+
+    fn print(&mut self, event: &TeamEvent) {
+        let speaker = self.watchers.iter().find(|it| it.is_running);
+        let text = if !is_seen_by_all(event.seen.event.kind) {
+            format!("{}: {}", event.watcher, event.seen.text())
+        } else if speaker.is_some_and(|it| it.directory.member == event.watcher) {
+            event.seen.text()
+        } else {
+            return;
+        };
+        self.events += 1;
+        // An event always has a form in JSON.
+        let Ok(reply) = Reply::new(event, text) else {
+            return;
+        };
+        if let Some(notifier) = &self.notifier
+            && let Ok(line) = serde_json::to_string(event)
+        {
+            notifier.send(line);
+        }
+        if goes_on(print_one("team", &reply, shell::is_json())).is_break() && !self.once {
+            interrupt::ask_to_end();
+        }
+    }
+
+    /// Reports a failure, and returns the watcher that takes the place of this one, if any does.
+    fn after_failure(&mut self, mut watcher: Watcher, error: Error, now: i64) -> Option<Watcher> {
+        let member = watcher.directory.member.clone();
+        if !self.once
+            && let Some(found) = self.find_elsewhere(&watcher.directory)
+        {
+            note_if_possible(if found.member == member {
+                format!("The directory of {member} has moved, and the watcher follows it.")
+            } else {
+                format!("Watching for {}, who has replaced {member}.", found.member)
+            });
+            return Some(Watcher::new(found));
+        }
+        let is_final = self.once || ends_watching(&error);
+        let is_alone = self.watchers.is_empty() && self.failure.is_none();
+        // The only member's failure is printed as that of the command.
+        if !is_alone && watcher.failure.replace(error.code) != Some(error.code) {
+            let what = if is_final {
+                format!("Stopped watching for {member}.")
+            } else {
+                format!("Cannot watch for {member}, and will try again.")
+            };
+            note_if_possible(format!(
+                "{what} {}\n{}",
+                error.message,
+                hints::after(&error).text
+            ));
+        }
+        self.failure = Some(error);
+        if is_final {
+            return None;
+        }
+        watcher.is_running = false;
+        watcher.backoff.fail(now, FIRST_PAUSE, WATCHER_BACKOFF);
+        Some(watcher)
+    }
+
+    /// Returns the member's new directory or new name. `None` if neither has changed.
+    fn find_elsewhere(&mut self, directory: &MemberDirectory) -> Option<MemberDirectory> {
+        // The working directory of a process follows a clone that is moved. If any of this fails, the
+        // caller reports the failure that led here.
+        self.repo = shell::open_repo().ok()?;
+        let found = directory.find_again(&self.repo, &shell::context()).ok()??;
+        // A repository remembers its settings, and joining has changed them.
+        self.repo = shell::open_repo().ok()?;
+        let is_watched = self
+            .watchers
+            .iter()
+            .any(|it| it.directory.member == found.member);
+        (found != *directory && !is_watched).then_some(found)
+    }
+}
+
+/// Returns whether every member reads such events from the ledger, so that one can speak for all.
+fn is_seen_by_all(kind: EventKind) -> bool {
+    matches!(
+        kind,
+        EventKind::Proposed
+            | EventKind::Approved
+            | EventKind::Rejected
+            | EventKind::Commented
+            | EventKind::Asked
+            | EventKind::Decided
+            | EventKind::Landed
+            | EventKind::Contained
+            | EventKind::NeedsPerson
+    )
+}

@@ -1,0 +1,121 @@
+//! What a member's `watch` is doing, for the other commands of its clone. A report counts only while
+//! its `watch` runs.
+
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+use super::Session;
+use super::watch_mark::{Mark, has_watched, is_watching};
+use crate::charter::MemberName;
+use crate::client::note::Note;
+use crate::consensus::State;
+use crate::id::EntryId;
+use crate::quote;
+use crate::repo::Repo;
+use crate::time::rfc3339_of_millis;
+
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct WatchReport {
+    /// What keeps failing, as the end of a sentence about the watcher.
+    pub failure: Option<String>,
+    pub run: Option<RunningCheck>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RunningCheck {
+    pub change: EntryId,
+    pub name: MemberName,
+    /// In milliseconds since 1970.
+    pub since: i64,
+}
+
+fn path(repo: &Repo, member: &MemberName) -> PathBuf {
+    repo.git_dir()
+        .join("quorum")
+        .join(format!("watch-{member}.json"))
+}
+
+impl WatchReport {
+    /// A file that is missing or damaged reports nothing, until the next tick writes it again.
+    fn read(repo: &Repo, member: &MemberName) -> Self {
+        let bytes = std::fs::read(path(repo, member)).unwrap_or_default();
+        serde_json::from_slice(&bytes).unwrap_or_default()
+    }
+
+    /// Ignores failures, because a full disk must not end the watcher. The next tick tries again.
+    pub fn publish(&self, repo: &Repo, member: &MemberName) {
+        if *self != Self::read(repo, member)
+            && let Ok(sharing) = repo.sharing()
+            && let Ok(bytes) = serde_json::to_vec(self)
+        {
+            let _ = sharing.write(&path(repo, member), &bytes);
+        }
+    }
+
+    fn sentences(self, member: &MemberName) -> Vec<String> {
+        let mut sentences = Vec::new();
+        if let Some(failure) = self.failure {
+            let failure = quote::line(&failure);
+            sentences.push(format!(
+                "The watcher of {member} keeps trying, but {failure}"
+            ));
+        }
+        if let Some(run) = self.run {
+            sentences.push(format!(
+                "{member} has been running the check {} on {} since {}.",
+                run.name,
+                run.change.short(),
+                rfc3339_of_millis(run.since)
+            ));
+        }
+        sentences
+    }
+}
+
+impl Session {
+    /// Says what the watchers of this clone and its worktrees are testing, and what keeps failing. Also
+    /// says if this member's watcher is missing while a change needs it.
+    pub(crate) fn notes_on_watchers(&self) -> Vec<Note> {
+        // The command has done its work, so a note that cannot be made must not fail it.
+        let (Ok((_, charter)), Ok(own)) = (self.charter(), self.member()) else {
+            return Vec::new();
+        };
+        let mut sentences = Vec::new();
+        for member in charter.members() {
+            let name = &member.name;
+            if is_watching(&self.repo, name, Mark::Runs) {
+                sentences.extend(WatchReport::read(&self.repo, name).sentences(name));
+            } else if own.as_ref() == Some(name) && member.vote && self.lacks_watcher(name) {
+                sentences.push(format!(
+                    "An approved change is waiting, and no watcher runs for {name} in this clone. \
+                     Each member tests, votes and lands with: git quorum team watch"
+                ));
+            }
+        }
+        Vec::from_iter(sentences.into_iter().map(Note::ToDo))
+    }
+
+    /// Any sync casts votes, so only a check shows that a member who never had a watcher needs one.
+    fn lacks_watcher(&self, member: &MemberName) -> bool {
+        // A watcher of an earlier release sets only this mark.
+        if is_watching(&self.repo, member, Mark::Exchanges) {
+            return false;
+        }
+        let tally = &self.loaded.tally;
+        let had_one = has_watched(&self.repo, member);
+        for slot in tally.next_ref_slots() {
+            for report in tally.rivals(&slot).filter_map(|it| tally.report(it.id)) {
+                if !report.has_quorum() {
+                    continue;
+                }
+                let waits_for_run = report.state == State::Open
+                    && tally.due_checks(&report).iter().any(|due| due.has_command);
+                if waits_for_run || (had_one && report.state == State::Approved) {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+}

@@ -1,0 +1,217 @@
+//! Starts and ends the `team watch` of one clone in the background, and remembers its options.
+
+use std::fs::{self, File};
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use super::process::{
+    Daemon, START_TIME, passed_variables, silent_command, spawn_detached, wait_for,
+};
+use super::registration::{Manager, Registration};
+use super::units::Unit;
+use crate::client::excerpt::{REASON, start_of};
+use crate::client::file::{create_private_directory, json_line, remove_if_present, replace};
+use crate::client::{Code, Error, Exit, NextStep, Note, Result};
+use crate::repo::Repo;
+use crate::reviewer::isolation::Host;
+use crate::service::state::home::Home;
+use crate::service::state::lock;
+
+/// The variables that lead to the member's key and sign state. One key must have one sign state.
+const OF_MEMBER: [&str; 5] = [
+    "GIT_QUORUM_PASSPHRASE_FILE",
+    "GIT_QUORUM_STATE",
+    "SSH_AUTH_SOCK",
+    "XDG_CACHE_HOME",
+    "XDG_STATE_HOME",
+];
+
+/// A wrong option, a clone or member that is gone, and a newer ledger do not pass with time.
+const FINAL_STATUSES: [u8; 4] = [
+    Exit::Usage as u8,
+    Exit::NotFound as u8,
+    Exit::No as u8,
+    Exit::Unverified as u8,
+];
+
+/// What a watcher is started with.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct WatcherOptions {
+    /// The options of `team watch`.
+    pub arguments: Vec<String>,
+    /// The variables that these options pass to checks.
+    pub variables: Vec<String>,
+}
+
+/// The watcher of a clone and its worktrees.
+pub(crate) struct BackgroundWatcher<'a> {
+    host: &'a Host,
+    /// The working tree in which it runs.
+    tree: PathBuf,
+    /// Tells its unit from those of other clones.
+    id: String,
+    /// Its files are outside of the clone, where an agent in a sandbox could change its options.
+    directory: PathBuf,
+    pub options: WatcherOptions,
+}
+
+impl<'a> BackgroundWatcher<'a> {
+    pub fn of(repo: &Repo, home: &Home, host: &'a Host) -> Self {
+        let digest = Sha256::digest(repo.git_dir().as_os_str().as_encoded_bytes());
+        let id = String::from_iter(hex::encode(digest).chars().take(12));
+        Self {
+            host,
+            tree: repo.work_dir().to_owned(),
+            directory: home.0.join("watchers").join(&id),
+            id,
+            options: WatcherOptions::default(),
+        }
+    }
+
+    /// Returns whether this clone has ever had a watcher in the background.
+    pub fn is_known(&self) -> bool {
+        self.directory.exists()
+    }
+
+    /// Returns the options of the last start. Without one, there are none.
+    pub fn remembered_options(&self) -> Result<WatcherOptions> {
+        let file = self.options_file();
+        let bytes = match fs::read(&file) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                return Ok(WatcherOptions::default());
+            }
+            read => read.map_err(|error| Error::file(&file, error))?,
+        };
+        // Without its options, the watcher might run checks unconfined.
+        serde_json::from_slice(&bytes).map_err(|error| {
+            let next = NextStep::Do("repeat the command with its options".to_owned());
+            Error::file(&file, error.into()).next(next)
+        })
+    }
+
+    /// Replaces a running watcher by one with these options. Returns what keeps it running.
+    pub fn start(&self, notes: &mut Vec<Note>) -> Result<Manager> {
+        let _turn = lock::wait_for(&self.directory.join("start.lock"))?;
+        replace(&self.options_file(), json_line(&self.options)?.as_ref())?;
+        let registration = Registration::of(self);
+        // `launch` meets the same manager, and reports it if it hangs.
+        let _ = registration.halt();
+        self.end_process()?;
+        registration.launch(notes)?;
+        wait_for(START_TIME, || self.process()).ok_or_else(|| self.not_started())?;
+        Ok(registration.manager())
+    }
+
+    /// Ends the watcher until its next start. Returns whether it ran.
+    pub fn stop(&self) -> Result<bool> {
+        Registration::of(self).stop()
+    }
+
+    /// Returns whether the watcher would last longer if the user lingered.
+    pub fn lacks_lingering(&self, manager: Manager) -> bool {
+        Registration::of(self).lacks_lingering(manager)
+    }
+
+    /// Makes this process the clone's watcher until the file is dropped.
+    pub fn claim(&self) -> Result<File> {
+        create_private_directory(&self.directory)?;
+        let Some(file) = lock::acquire(&self.lock_file())? else {
+            let message = "Another watcher runs in the background for this clone.";
+            let next = NextStep::Do("end it first: git quorum stop".to_owned());
+            return Err(Error::new(Code::Locked, message).next(next));
+        };
+        replace(
+            &self.process_file(),
+            std::process::id().to_string().as_bytes(),
+        )?;
+        Ok(file)
+    }
+
+    /// The output of a watcher that systemd does not run.
+    pub fn log(&self) -> PathBuf {
+        self.directory.join("watch.log")
+    }
+
+    pub fn unit_name(&self) -> String {
+        format!("git-quorum-team-{}", self.id)
+    }
+
+    fn options_file(&self) -> PathBuf {
+        self.directory.join("options.json")
+    }
+
+    fn lock_file(&self) -> PathBuf {
+        self.directory.join("watch.lock")
+    }
+
+    fn process_file(&self) -> PathBuf {
+        self.directory.join("process")
+    }
+
+    fn not_started(&self) -> Error {
+        // Under systemd there is no such file.
+        let log = fs::read_to_string(self.log()).unwrap_or_default();
+        let message = format!("The watcher did not start. {}", start_of(&log, REASON));
+        let next = "to see why, run the command without --background".to_owned();
+        Error::new(Code::Io, message.trim_end()).next(NextStep::Do(next))
+    }
+}
+
+impl Daemon for BackgroundWatcher<'_> {
+    fn host(&self) -> &Host {
+        self.host
+    }
+
+    fn unit(&self) -> Unit {
+        let tree = self.tree.display().to_string();
+        let command = ["-C", &tree, "team", "watch", "--detached"].map(str::to_owned);
+        let mut further = Vec::from(OF_MEMBER);
+        further.extend(self.options.variables.iter().map(String::as_str));
+        Unit {
+            name: self.unit_name(),
+            label: format!("git-quorum.team.{}", self.id),
+            origin: "git quorum team watch --background",
+            description: "tests, votes and lands for a team",
+            program: self.host.program.display().to_string(),
+            arguments: [&command[..], &self.options.arguments].concat(),
+            variables: passed_variables(self.host, &further),
+            log: self.log().display().to_string(),
+            restart_seconds: 30,
+            final_statuses: &FINAL_STATUSES,
+        }
+    }
+
+    fn is_running(&self) -> bool {
+        // Whoever cannot read the lock cannot end the watcher either.
+        lock::is_held(&self.lock_file()).unwrap_or(false)
+    }
+
+    fn process(&self) -> Option<u32> {
+        // The file is missing until the watcher has written it.
+        let id = fs::read_to_string(self.process_file()).ok()?.parse().ok()?;
+        self.is_running().then_some(id)
+    }
+
+    fn forget_process(&self) -> Result<()> {
+        if self.is_running() {
+            return Ok(());
+        }
+        remove_if_present(&self.process_file())
+    }
+
+    fn launch_detached(&self) -> Result<()> {
+        let unit = self.unit();
+        let log = self.log();
+        let failed = |error| Error::file(&log, error);
+        let output = File::create(&log).map_err(failed)?;
+        let mut command = silent_command(self.host, Path::new(&unit.program));
+        command.args(&unit.arguments).envs(unit.variables);
+        command
+            .stderr(output.try_clone().map_err(failed)?)
+            .stdout(output);
+        spawn_detached(&mut command)
+    }
+}
