@@ -146,13 +146,15 @@ pub use git_quorum_core::{charter, consensus, id, ledger, lines, mutation};
 #[doc(inline)]
 pub use crate::{
     client::changes::forge::request::{RequestStage, RequestView},
-    client::changes::land::{LandAnswer, land},
-    client::changes::next::{Agenda, Task, TaskKind, next},
-    client::changes::proposal::ProposalView,
-    client::changes::propose::{Propose, ProposeOptions, Proposed, Target, propose, propose_with},
-    client::changes::response::ProposalAnswer,
-    client::changes::review::{ReviewOptions, review, review_with},
-    client::changes::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn},
+    client::changes::landing::land::{LandAnswer, land},
+    client::changes::proposing::propose::{
+        Propose, ProposeOptions, Proposed, Target, propose, propose_with,
+    },
+    client::changes::reviewing::response::ProposalAnswer,
+    client::changes::reviewing::review::{ReviewOptions, review, review_with},
+    client::changes::state::next::{Agenda, Task, TaskKind, next},
+    client::changes::state::proposal::ProposalView,
+    client::changes::state::status::{Blocker, Duty, ProposalState, StackStatus, Status, Turn},
     client::evidence::records,
     client::evidence::verify::{
         Verified, VerifiedWithRecords, Verify, verify, verify_with_records,

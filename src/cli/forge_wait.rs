@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::panel_health;
-use crate::client::changes::progress::{Progress, Stage};
+use crate::client::changes::state::progress::{Progress, Stage};
 use crate::repo::Repo;
 use crate::service::forge::Delivery;
 

@@ -13,7 +13,7 @@ use clap::builder::Styles;
 use super::clean::clean;
 use crate::repo::{Repo, RepoError};
 
-use crate::client::changes::status::ProposalState;
+use crate::client::changes::state::status::ProposalState;
 
 /// When to use colours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]

@@ -1,6 +1,6 @@
 //! The paths under which earlier releases had the modules of the client. New code does not use them.
 
-pub use crate::client::changes::pending as owed;
+pub use crate::client::changes::state::pending as owed;
 pub use crate::client::charter::edit as charter_edit;
 pub use crate::client::charter::file as charter_file;
 pub use crate::client::charter::first_check as charter_first_check;
@@ -13,12 +13,12 @@ pub mod reviewer {
 
 /// What a member or an observer can do.
 pub mod actions {
-    pub use crate::client::changes::check;
-    pub use crate::client::changes::comment;
-    pub use crate::client::changes::land;
-    pub use crate::client::changes::propose;
-    pub use crate::client::changes::response::ProposalAnswer;
-    pub use crate::client::changes::review;
+    pub use crate::client::changes::checks::check;
+    pub use crate::client::changes::landing::land;
+    pub use crate::client::changes::proposing::propose;
+    pub use crate::client::changes::reviewing::comment;
+    pub use crate::client::changes::reviewing::response::ProposalAnswer;
+    pub use crate::client::changes::reviewing::review;
     pub use crate::client::charter::propose as charter;
     pub use crate::client::charter::upgrade;
     pub use crate::client::evidence::checkpoint;
@@ -44,16 +44,16 @@ pub mod actions {
 
 /// What is known, as plain data.
 pub mod views {
-    pub use crate::client::changes::diff;
-    pub use crate::client::changes::lost;
-    pub use crate::client::changes::merged;
-    pub use crate::client::changes::next;
-    pub use crate::client::changes::objection;
-    pub use crate::client::changes::open_steps;
-    pub use crate::client::changes::proposal;
-    pub use crate::client::changes::queue;
-    pub use crate::client::changes::show;
-    pub use crate::client::changes::since;
+    pub use crate::client::changes::landing::queue;
+    pub use crate::client::changes::reviewing::diff;
+    pub use crate::client::changes::reviewing::merged;
+    pub use crate::client::changes::reviewing::show;
+    pub use crate::client::changes::reviewing::since;
+    pub use crate::client::changes::state::lost;
+    pub use crate::client::changes::state::next;
+    pub use crate::client::changes::state::objection;
+    pub use crate::client::changes::state::open_steps;
+    pub use crate::client::changes::state::proposal;
     pub use crate::client::charter::flow;
     pub use crate::client::charter::import as charter_import;
     pub use crate::client::charter::incentives;

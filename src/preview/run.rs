@@ -9,7 +9,7 @@ use super::reviewers::Reviewer;
 use super::selection::{Change, Selection};
 use super::view::{Fate, Opinion, Previewed, PreviewedChange, PreviewedFinding, PreviewedReview};
 use crate::charter::MemberName;
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::client::{Error, Result};
 use crate::id::Oid;
 use crate::repo::Repo;

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::MemberName;
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::client::{Code, Outcome};
 use crate::id::Oid;
 use crate::service::state::Usage;

@@ -8,8 +8,8 @@ use serde_json::Value;
 
 use super::loose_json::{after_reasoning, line_number, objects, prose, repaired, truth};
 use super::no_result::{NoResult, RunResult};
-use crate::client::changes::finding_state::Mark;
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::finding_state::Mark;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::client::excerpt::clipped;
 use crate::quote;
 use crate::reader::to_text_lossy;

@@ -3,9 +3,9 @@
 
 use super::reading::Reading;
 use crate::client::Result;
-use crate::client::changes::diff::patch_of;
-use crate::client::changes::facts::removed_since;
-use crate::client::changes::finding_state::{Mark, TrackedFinding};
+use crate::client::changes::reviewing::diff::patch_of;
+use crate::client::changes::reviewing::facts::removed_since;
+use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
 use crate::client::excerpt::clipped;
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};

@@ -7,9 +7,9 @@ use super::material::Material;
 use super::no_result::{NoResult, RunResult};
 use super::prompt::Assignment;
 use super::reading::REPEATS_DISMISSED;
-use crate::client::changes::finding_likeness::{is_same, repeats};
-use crate::client::changes::finding_state::TrackedFinding;
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::finding_likeness::{is_same, repeats};
+use crate::client::changes::reviewing::finding_state::TrackedFinding;
+use crate::client::changes::reviewing::findings::Finding;
 
 /// How many findings are compared with the files. More than these never fit into a review.
 const LOCATED: usize = 1000;
@@ -107,7 +107,7 @@ fn looks_dismissed(finding: &Finding, assignment: &Assignment) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::changes::finding_state::FindingState;
+    use crate::client::changes::reviewing::finding_state::FindingState;
 
     /// Returns the findings of a review that reports one finding, and upholds the `earlier` ones.
     fn after_upholding(earlier: &[&str], reported: &str) -> Vec<String> {

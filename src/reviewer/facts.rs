@@ -2,7 +2,7 @@
 //! (`docs/reference/prompts.md`, "Computed facts").
 
 use super::briefing::section_of_lines;
-use crate::client::changes::facts::Facts;
+use crate::client::changes::reviewing::facts::Facts;
 use crate::client::session::Session;
 use crate::id::EntryId;
 

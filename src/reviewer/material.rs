@@ -6,7 +6,7 @@ use super::export::{original_path, size_of};
 use super::no_result::{NoResult, RunResult};
 use super::notebook::has_notebook_name;
 use super::readable_patch::{FILE_BYTES, ReadablePatch, content};
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::id::Oid;
 use crate::repo::objects::patch::Pathspecs;
 use crate::repo::{Objects, Repo, TreeFile};

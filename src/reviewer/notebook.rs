@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::client::changes::binaries::has_ending;
+use crate::client::changes::hazards::binaries::has_ending;
 
 /// The most commas and opening brackets in a notebook that is parsed. Each can cost hundreds of
 /// bytes, as a value or as indentation.

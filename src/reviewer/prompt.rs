@@ -11,14 +11,14 @@ use super::reading::Reading;
 use super::rules::commit_with_rules;
 use super::settings::ReviewerSettings;
 use crate::charter::MemberName;
-use crate::client::changes::background::Background;
-use crate::client::changes::finding_likeness::{is_same, latest_forms};
-use crate::client::changes::finding_state::{
+use crate::client::changes::checks::test_result::{TestedAs, test_results};
+use crate::client::changes::forge::inherited_findings::open_findings;
+use crate::client::changes::reviewing::background::Background;
+use crate::client::changes::reviewing::finding_likeness::{is_same, latest_forms};
+use crate::client::changes::reviewing::finding_state::{
     FindingState, TrackedFinding, dismissed_findings, findings_without_maintainers,
 };
-use crate::client::changes::forge::inherited_findings::open_findings;
-use crate::client::changes::successor::replaced_changes;
-use crate::client::changes::test_result::{TestedAs, test_results};
+use crate::client::changes::state::successor::replaced_changes;
 use crate::client::design::{Design, DesignText, is_design_decision};
 use crate::client::session::Session;
 use crate::client::{Error, Result};

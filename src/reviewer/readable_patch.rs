@@ -8,7 +8,7 @@ use super::lock_files::{self, is_lock_file};
 use super::no_result::{NoResult, RunResult};
 use super::notebook::{Notebook, has_notebook_name};
 use super::rules::{Exemptions, GENERATED};
-use crate::client::changes::binaries::{has_binary_name, has_media_name};
+use crate::client::changes::hazards::binaries::{has_binary_name, has_media_name};
 use crate::client::excerpt::start_of;
 use crate::id::Oid;
 use crate::repo::objects::patch::{FileChange, visible};

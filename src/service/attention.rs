@@ -7,7 +7,7 @@ use crate::charter::MemberName;
 use crate::client::changes::attention::{
     Need, NeedKind, needs_in_ledger, owner_here, pause_step, replacement_notices,
 };
-use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::state::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::session::machines::Machine;
 use crate::client::{NextStep, Result};

@@ -11,8 +11,8 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::client::changes::proposal::ProposalView;
-use crate::client::changes::successor::replaced_changes;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::changes::state::successor::replaced_changes;
 use crate::client::{Code, Error, NextStep, Result, has_service, pinned_ledger};
 use crate::consensus::Tally;
 use crate::fault;

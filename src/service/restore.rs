@@ -13,7 +13,7 @@ use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
 use crate::charter::MemberName;
-use crate::client::changes::land::land;
+use crate::client::changes::landing::land::land;
 use crate::client::error::path_setting;
 use crate::client::{Code, Context, Error, Participant, Result, Session, WriteOptions, parse_name};
 use crate::id::Oid;

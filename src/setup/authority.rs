@@ -4,7 +4,7 @@ use super::amend::restate_first_charter;
 use super::document::Document;
 use super::owner::Owner;
 use super::request::Site;
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::client::evidence::records::maintainers::{Maintainer, maintainer_lists};
 use crate::client::{Result, Session, Writer};
 use crate::service::state::PanelHome;

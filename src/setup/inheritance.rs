@@ -8,7 +8,7 @@ use super::owner::Owner;
 use super::request::Site;
 use crate::client::changes::forge::inherited::last_without_history;
 use crate::client::changes::forge::standing_rejections::standing_rejections;
-use crate::client::changes::notice_format::{InheritedRejection, Notice};
+use crate::client::changes::messages::notice_format::{InheritedRejection, Notice};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::{Result, Session, Writer};
 use crate::id::{EntryId, Oid};

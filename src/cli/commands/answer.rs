@@ -8,7 +8,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::question::ids;
 use crate::client::Writer;
-use crate::client::changes::propose::Proposed;
+use crate::client::changes::proposing::propose::Proposed;
 use crate::client::questions::ask::{AnswerPlan, ProposeAnswer, plan_answer, propose_answer};
 
 /// Propose the answer to a question, approve it, and push.

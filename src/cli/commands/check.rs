@@ -16,15 +16,15 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, confining, texts};
-use crate::client::changes::by_hand::{is_waiver, mark_if_by_hand};
-use crate::client::changes::check::{
+use crate::client::changes::checks::by_hand::{is_waiver, mark_if_by_hand};
+use crate::client::changes::checks::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
     prepare_check, run_prepared,
 };
-use crate::client::changes::no_result::announce_no_result;
-use crate::client::changes::response::ProposalAnswer;
-use crate::client::changes::review::note_on_renewal;
-use crate::client::changes::status::Blocker;
+use crate::client::changes::checks::no_result::announce_no_result;
+use crate::client::changes::reviewing::response::ProposalAnswer;
+use crate::client::changes::reviewing::review::note_on_renewal;
+use crate::client::changes::state::status::Blocker;
 use crate::client::file::digest_and_size;
 use crate::client::runtime::jobs::{RunLog, SecondOpinion, charter_command};
 use crate::client::{Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};

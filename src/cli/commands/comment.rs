@@ -11,8 +11,8 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_text, text_input};
 use crate::client::NextStep;
 use crate::client::Writer;
-use crate::client::changes::comment::comment;
-use crate::client::changes::response::ProposalAnswer;
+use crate::client::changes::reviewing::comment::comment;
+use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::ledger::Comment;
 
 /// Comment on a proposal without a verdict, and push.

@@ -10,7 +10,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_text, text_input};
 use crate::cli::{CommandResult, Failure, texts};
-use crate::client::changes::parallel_work::{ParallelWork, merge_command};
+use crate::client::changes::proposing::parallel_work::{ParallelWork, merge_command};
 use crate::client::questions::decide::{Decide, DesignRecorded, decide};
 use crate::client::questions::design_list::{DesignList, DesignScope, list_design};
 use crate::client::questions::seen_design::SeenDesign;

@@ -6,7 +6,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::question::ids;
 use crate::client::Participant;
-use crate::client::changes::land::{LandAnswer, Landed, Stuck, land};
+use crate::client::changes::landing::land::{LandAnswer, Landed, Stuck, land};
 
 /// Move protected refs to the decided commits.
 ///

@@ -4,7 +4,7 @@ use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
-use crate::client::changes::pause::{Pauses, set_paused};
+use crate::client::changes::messages::pause::{Pauses, set_paused};
 use crate::client::{WriteOptions, Writer, configured_owner, parse_name};
 use crate::wording::with_commas;
 

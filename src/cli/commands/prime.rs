@@ -10,7 +10,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell, texts};
 use crate::client::changes::forge::branches::ForgeBranchView;
-use crate::client::changes::next::{TASKS_SHOWN, next};
+use crate::client::changes::state::next::{TASKS_SHOWN, next};
 use crate::client::runtime::after_review::only_proposes;
 use crate::client::setup::install::configured_remote;
 use crate::client::{Answer, Bounded, NextStep, Session};

@@ -12,13 +12,15 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, progress, texts};
-use crate::client::changes::branch_change::{Head, pin_target, stopped_halfway};
-use crate::client::changes::origins::Origins;
-use crate::client::changes::owners_override::OwnersOverride;
-use crate::client::changes::pending::record_owed;
-use crate::client::changes::progress::Stage;
-use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, submit};
-use crate::client::changes::propose_branch::{NewCommits, propose_branch};
+use crate::client::changes::proposing::branch_change::{Head, pin_target, stopped_halfway};
+use crate::client::changes::proposing::owners_override::OwnersOverride;
+use crate::client::changes::proposing::propose::{
+    Propose, ProposeOptions, Proposed, Target, submit,
+};
+use crate::client::changes::proposing::propose_branch::{NewCommits, propose_branch};
+use crate::client::changes::state::origins::Origins;
+use crate::client::changes::state::pending::record_owed;
+use crate::client::changes::state::progress::Stage;
 use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };

@@ -10,10 +10,10 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
 use crate::cli::texts::shown::shown_text;
 use crate::cli::{CommandResult, shell};
-use crate::client::changes::change_view::{
+use crate::client::changes::reviewing::change_view::{
     ChangeView, PATCH_BYTES, PatchView, Reader, change_view,
 };
-use crate::client::changes::since::{Since, since_up_to};
+use crate::client::changes::reviewing::since::{Since, since_up_to};
 use crate::client::{Session, parse_name};
 
 /// Show all that you need to review a proposal, or show an entry.

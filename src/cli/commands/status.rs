@@ -12,7 +12,7 @@ use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::roster::MachineRoster;
-use crate::client::changes::pending::{Owed, OwedKind, record_owed};
+use crate::client::changes::state::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, Result, SHOWN, Session, has_service};
 use crate::service::health::PanelHealth;

@@ -6,7 +6,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
 use crate::client::Participant;
-use crate::client::changes::pending::record_owed;
+use crate::client::changes::state::pending::record_owed;
 use crate::client::runtime::sync::{Synced, WaitingView, sync_ledger};
 use crate::wording::counted;
 

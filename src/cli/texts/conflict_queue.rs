@@ -1,7 +1,7 @@
 //! The conflict queue, in words.
 
-use crate::client::changes::conflict_queue::{Ahead, QueuePlace};
-use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::landing::conflict_queue::{Ahead, QueuePlace};
+use crate::client::changes::state::proposal::ProposalView;
 use crate::quote;
 use crate::wording::counted;
 

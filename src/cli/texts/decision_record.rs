@@ -8,7 +8,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::client::Bounded;
 use crate::client::changes::forge::repeated::Repeated;
-use crate::client::changes::merged::MergeFact;
+use crate::client::changes::reviewing::merged::MergeFact;
 use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
 use crate::client::evidence::facts::{CheckFact, DecisionFact, ProposalFacts, ReviewFact, Signer};
 use crate::consensus::{ConditionKind, ConditionReport};

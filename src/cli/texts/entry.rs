@@ -3,7 +3,7 @@
 use crate::audit::evidence_line::{MaintainerAct, NoCi};
 use crate::charter::MemberName;
 use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::notice_format::NoticeKind;
+use crate::client::changes::messages::notice_format::NoticeKind;
 use crate::client::entry::EntryView;
 use crate::client::excerpt::start_of;
 use crate::client::session::witnesses::is_witness_name;

@@ -3,7 +3,7 @@
 use crate::charter::MemberName;
 use crate::cli::hints;
 use crate::cli::style::{Role, Text};
-use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::state::proposal::ProposalView;
 use crate::quote;
 use crate::service::forge::MirrorCondition;
 use crate::service::health::{PanelHealth, PanelState};

@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::cli::style::{Role, Text};
 use crate::cli::{environment, hints, shell};
 use crate::client::changes::attention::{Need, NeedKind};
-use crate::client::changes::next::start_of;
+use crate::client::changes::state::next::start_of;
 use crate::client::{Bounded, Result, Session};
 use crate::quote;
 use crate::service::takeover::notice_in_clone;

@@ -2,7 +2,7 @@
 
 use super::proposal::ref_value;
 use crate::cli::style::{Role, Text};
-use crate::client::changes::background::{Background, ContainedChange};
+use crate::client::changes::reviewing::background::{Background, ContainedChange};
 use crate::repo::objects::patch::{Coverage, FileStat, visible};
 use crate::store::NamedCommit;
 use crate::wording::{counted, with_commas};

@@ -3,10 +3,10 @@
 use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};
 use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::lost::LostProposal;
-use crate::client::changes::objection::{FailedCheck, ObjectionView};
-use crate::client::changes::proposal::{ForcedMove, ProposalState, ProposalView};
-use crate::client::changes::status::Blocker;
+use crate::client::changes::state::lost::LostProposal;
+use crate::client::changes::state::objection::{FailedCheck, ObjectionView};
+use crate::client::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
+use crate::client::changes::state::status::Blocker;
 use crate::client::{Bounded, Result, Session};
 use crate::consensus::{ConditionKind, ConditionReport, Need, RoundReport};
 use crate::id::{EntryId, Oid};

@@ -4,7 +4,7 @@ use super::propose::{CharterPlan, submit};
 use crate::charter::{Charter, ProposedCharter, Version};
 use crate::client::Code;
 use crate::client::answer::Answer;
-use crate::client::changes::propose::Proposed;
+use crate::client::changes::proposing::propose::Proposed;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;

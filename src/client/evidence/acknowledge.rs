@@ -7,7 +7,7 @@ use super::merges::branch::{standing_rules, walk_afresh};
 use super::merges::commits::{AcceptedRange, GapView, view_gaps};
 use crate::audit::walk::Walk;
 use crate::charter::{PathPattern, RefName};
-use crate::client::changes::overruling::check_may_override;
+use crate::client::changes::reviewing::overruling::check_may_override;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::writer::Writer;

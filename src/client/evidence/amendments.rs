@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::audit::grounds::{DecidingVotes, approval_in, overrides};
 use crate::charter::MemberName;
-use crate::client::changes::objection::reasons_of;
+use crate::client::changes::state::objection::reasons_of;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Entry, Verdict};

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::audit::decisions_about;
 use crate::charter::RefName;
-use crate::client::changes::merged::shown_paths;
+use crate::client::changes::reviewing::merged::shown_paths;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;

@@ -5,10 +5,10 @@ use serde::Serialize;
 
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
-use crate::client::changes::draft::approve;
-use crate::client::changes::propose::{Proposed, check_title};
-use crate::client::changes::response::ProposalAnswer;
-use crate::client::changes::status::{is_pending, open_changes};
+use crate::client::changes::proposing::draft::approve;
+use crate::client::changes::proposing::propose::{Proposed, check_title};
+use crate::client::changes::reviewing::response::ProposalAnswer;
+use crate::client::changes::state::status::{is_pending, open_changes};
 use crate::client::design::is_topic;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;

@@ -9,8 +9,8 @@ use super::ask::append;
 use super::design_list::DesignDecisionView;
 use super::seen_design::SeenDesign;
 use crate::charter::{MemberName, RefName};
-use crate::client::changes::draft::approve;
-use crate::client::changes::parallel_work::ParallelWork;
+use crate::client::changes::proposing::draft::approve;
+use crate::client::changes::proposing::parallel_work::ParallelWork;
 use crate::client::design::{
     Design, DesignDecision, DesignState, DesignText, REPEAL, is_topic, reserving_question, topic,
 };

@@ -5,9 +5,9 @@ use serde::Serialize;
 
 use super::seen_design::SeenDesign;
 use crate::charter::MemberName;
-use crate::client::changes::findings::Finding;
-use crate::client::changes::notices::needs_person;
-use crate::client::changes::parallel_work::{ParallelWork, short_name};
+use crate::client::changes::messages::notices::needs_person;
+use crate::client::changes::proposing::parallel_work::{ParallelWork, short_name};
+use crate::client::changes::reviewing::findings::Finding;
 use crate::client::design::{Design, DesignDecision, DesignState, reason_of_repeal};
 use crate::client::excerpt::clipped;
 use crate::client::{Answer, Bounded, Code, Error, NextStep, Result, Session};

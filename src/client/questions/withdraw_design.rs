@@ -3,10 +3,10 @@
 use super::decide::{Decide, check_not_reserved, find_decision, sign};
 use super::seen_design::SeenDesign;
 use crate::charter::MemberName;
-use crate::client::changes::draft::approve;
-use crate::client::changes::former_members::{give_up_once, is_inherited};
-use crate::client::changes::response::ProposalAnswer;
-use crate::client::changes::review::withdraw_because;
+use crate::client::changes::proposing::draft::approve;
+use crate::client::changes::reviewing::response::ProposalAnswer;
+use crate::client::changes::reviewing::review::withdraw_because;
+use crate::client::changes::state::former_members::{give_up_once, is_inherited};
 use crate::client::design::{Design, DesignState, REPEAL, is_repeal};
 use crate::client::{Answer, Code, Error, NextStep, Result, Session, Writer};
 use crate::id::EntryId;

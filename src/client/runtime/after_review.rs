@@ -3,7 +3,7 @@
 use super::inbox::identify;
 use super::inbox_memory::InboxMemory;
 use crate::charter::{Charter, MemberName};
-use crate::client::changes::next::{Task, TaskKind};
+use crate::client::changes::state::next::{Task, TaskKind};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, is_watching};
 use crate::client::{NextStep, Result, SeenTasks};

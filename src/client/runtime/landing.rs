@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::client::changes::land::land;
+use crate::client::changes::landing::land::land;
 use crate::client::error::{Error, Result};
 use crate::client::session::participant::Participant;
 use crate::client::{Code, Outcome};

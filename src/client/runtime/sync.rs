@@ -5,10 +5,10 @@ use serde::Serialize;
 
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
-use crate::client::changes::lost::LostProposal;
-use crate::client::changes::proposal::{ProposalState, ProposalView};
-use crate::client::changes::renew::vote_and_renew;
-use crate::client::changes::stacking::propose_stacked;
+use crate::client::changes::landing::renew::vote_and_renew;
+use crate::client::changes::proposing::stacking::propose_stacked;
+use crate::client::changes::state::lost::LostProposal;
+use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::participant::Participant;

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use super::events::{Event, EventKind};
 use crate::backoff::{Backoff, time_between};
-pub use crate::client::changes::renew::Merges;
-use crate::client::changes::renew::vote_and_renew;
-use crate::client::changes::status::open_changes;
+pub use crate::client::changes::landing::renew::Merges;
+use crate::client::changes::landing::renew::vote_and_renew;
+use crate::client::changes::state::status::open_changes;
 use crate::client::error::{Error, Result};
 use crate::client::session::remote::Remote;
 use crate::client::session::writer::Writer;

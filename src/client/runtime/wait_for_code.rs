@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::member_loop::{CloneNode, LoopOptions};
 use super::wait::INTERVAL;
-use crate::client::changes::parallel_work::ParallelWork;
+use crate::client::changes::proposing::parallel_work::ParallelWork;
 use crate::client::{Context, Result, WriteOptions};
 use crate::repo::Repo;
 

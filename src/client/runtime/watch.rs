@@ -13,7 +13,7 @@ use super::landing::Lander;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
-use crate::client::changes::pending::record_owed;
+use crate::client::changes::state::pending::record_owed;
 use crate::client::error::Result;
 use crate::client::note::Note;
 use crate::client::session::watch_mark::{Mark, mark_watching};

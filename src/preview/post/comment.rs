@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::client::{Error, NextStep};
 use crate::id::Oid;
 use crate::ledger::Verdict;

@@ -1,5 +1,5 @@
 use super::*;
-use crate::client::changes::binaries::tests::lfs_pointer;
+use crate::client::changes::hazards::binaries::tests::lfs_pointer;
 use crate::repo::objects::patch::Pathspecs;
 use crate::repo::testing::Sandbox;
 

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use flate2::read::GzDecoder;
 
-use crate::client::changes::conflict_queue::QUEUE_HEADER;
+use crate::client::changes::landing::conflict_queue::QUEUE_HEADER;
 use crate::client::runtime::subscription::{FIRST_STAMP, STAMP_PREFIX, WAIT_HEADER};
 use crate::gate::clone::POLL_HEADER;
 use crate::gate::pkt_line;

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use super::Reader;
 use crate::charter::MemberName;
 use crate::client::Result;
-use crate::client::changes::branch_claim::claimed_branch;
-use crate::client::changes::conflict_queue::QueuePlace;
-use crate::client::changes::findings::SignedFinding;
+use crate::client::changes::checks::test_result::{TestResult, TestedAs, test_results};
 use crate::client::changes::forge::relayed::RelayedAct;
-use crate::client::changes::proposal::ProposalView;
-use crate::client::changes::test_result::{TestResult, TestedAs, test_results};
+use crate::client::changes::landing::conflict_queue::QueuePlace;
+use crate::client::changes::proposing::branch_claim::claimed_branch;
+use crate::client::changes::reviewing::findings::SignedFinding;
+use crate::client::changes::state::proposal::ProposalView;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::Verdict;
 

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use crate::charter::MemberName;
 use crate::client::changes::attention::Need;
-use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::state::proposal::ProposalView;
 use crate::client::{Context, Result, Session};
 use crate::repo::Repo;
 use crate::service::health::PanelHealth;

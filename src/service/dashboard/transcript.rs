@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use super::Reader;
 use crate::charter::MemberName;
-use crate::client::changes::proposal::ProposalView;
-use crate::client::changes::test_result::test_results;
+use crate::client::changes::checks::test_result::test_results;
+use crate::client::changes::state::proposal::ProposalView;
 use crate::client::evidence::facts::proposal_facts;
 use crate::client::runtime::jobs::Logs;
 use crate::client::{Code, Error, NextStep, Result};

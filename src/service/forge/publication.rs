@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::lacking::{commit_of, is_undecided};
 use crate::client::Result;
 use crate::client::changes::attention::{need_of_change, owner_of};
-use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::state::proposal::ProposalView;
 use crate::client::session::machines::Machine;
 use crate::client::session::published::{Geneses, landed_ref};
 use crate::client::session::{Session, usual_remote};

@@ -8,10 +8,10 @@ use super::repetition::fingerprint;
 use super::settings::Settings;
 use super::survey::paths_of;
 use crate::charter::MemberName;
-use crate::client::changes::response::ProposalAnswer;
-use crate::client::changes::review::review;
-use crate::client::changes::stopped::kind_for_person;
-use crate::client::changes::withdrawn::check_not_withdrawn;
+use crate::client::changes::reviewing::response::ProposalAnswer;
+use crate::client::changes::reviewing::review::review;
+use crate::client::changes::reviewing::withdrawn::check_not_withdrawn;
+use crate::client::changes::state::stopped::kind_for_person;
 use crate::client::session::Session;
 use crate::client::{
     Answer, Code, Context, Error, NextStep, Result, WriteOptions, Writer, parse_name,

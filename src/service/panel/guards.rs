@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use super::planner::{Guard, OpenChange};
 use crate::backoff::Backoff;
-use crate::client::changes::binaries::BinaryGuard;
-use crate::client::changes::guards::{Hazard, HazardKind, inspect};
+use crate::client::changes::hazards::binaries::BinaryGuard;
+use crate::client::changes::hazards::guards::{Hazard, HazardKind, inspect};
 use crate::client::runtime::jobs::{Alarm, Job};
 use crate::client::session::Session;
 use crate::client::{Error, Result};

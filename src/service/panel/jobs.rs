@@ -13,7 +13,7 @@ use super::survey::date;
 use super::test_run::TestRun;
 use super::testers::Testers;
 use crate::charter::MemberName;
-use crate::client::changes::check::CheckOutcome;
+use crate::client::changes::checks::check::CheckOutcome;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
 use crate::client::session::Session;

@@ -3,8 +3,8 @@
 use super::members::Keys;
 use super::settings::Settings;
 use crate::charter::MemberName;
-use crate::client::changes::last_word::check_may_still_count;
-use crate::client::changes::review::{check_objects, repeats_latest_review};
+use crate::client::changes::reviewing::last_word::check_may_still_count;
+use crate::client::changes::reviewing::review::{check_objects, repeats_latest_review};
 use crate::client::runtime::member_loop::CloneNode;
 use crate::client::runtime::tick::Node as _;
 use crate::client::{Code, Error, GitRemote, MemberClone, Participant, Result, Writer};

@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use super::waiters::Waiters;
-use crate::client::changes::conflict_queue::ConflictQueue;
+use crate::client::changes::landing::conflict_queue::ConflictQueue;
 use crate::client::runtime::jobs::Alarm;
 use crate::id::EntryId;
 
@@ -108,7 +108,7 @@ impl Waker {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::changes::conflict_queue::{QueueItem, QueuePlace};
+    use crate::client::changes::landing::conflict_queue::{QueueItem, QueuePlace};
 
     #[test]
     fn a_poll_wakes_the_panel_only_if_its_author_is_new_or_hears_of_her_turn() {

@@ -9,10 +9,10 @@ use super::planner::{
 };
 use super::repetition;
 use crate::charter::MemberName;
-use crate::client::changes::finding_state::TrackedFinding;
-use crate::client::changes::proposal::ProposalView;
-use crate::client::changes::status::Blocker;
-use crate::client::changes::stopped::kind_for_person;
+use crate::client::changes::reviewing::finding_state::TrackedFinding;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::changes::state::status::Blocker;
+use crate::client::changes::state::stopped::kind_for_person;
 use crate::client::runtime::events::Moment;
 use crate::client::runtime::jobs::is_safe_to_check;
 use crate::client::session::Session;

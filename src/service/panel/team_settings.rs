@@ -3,7 +3,7 @@
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use crate::charter::MemberName;
-use crate::client::changes::notice_format::TeamSettings;
+use crate::client::changes::messages::notice_format::TeamSettings;
 use crate::client::session::machines::is_witness;
 use crate::client::{Code, Error, Result, Session};
 use crate::consensus::Tally;

@@ -9,7 +9,7 @@ use super::company::{CHECKS, Company};
 use super::warm_run::WarmRun;
 use crate::charter::MemberName;
 use crate::client::Result;
-use crate::client::changes::check::CheckOutcome;
+use crate::client::changes::checks::check::CheckOutcome;
 use crate::client::runtime::jobs::CheckRun;
 use crate::repo::{Keeping, prune_cache};
 

@@ -15,8 +15,8 @@ use super::survey::main_branch;
 use super::test_run::{NewDirectoryRun, TestRun};
 use super::warm_run::{Directories, Tested, WarmRun};
 use crate::charter::MemberName;
-use crate::client::changes::by_hand::command_of;
-use crate::client::changes::check::proposed_commit;
+use crate::client::changes::checks::by_hand::command_of;
+use crate::client::changes::checks::check::proposed_commit;
 use crate::client::runtime::jobs::{
     CheckCommand, CheckRun, Logs, RunOptions, create_log, shell_command,
 };

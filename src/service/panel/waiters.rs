@@ -10,8 +10,8 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::client::Session;
-use crate::client::changes::proposal::ProposalView;
-use crate::client::changes::status::Blocker;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::changes::state::status::Blocker;
 use crate::id::EntryId;
 
 /// How long a change is remembered after the last request about it.

@@ -10,7 +10,7 @@ use super::check_directory::{CheckDirectory, Pass};
 use super::company::CHECKS;
 use super::reruns::{self, Base, Candidate, Ended, Next, Run};
 use crate::charter::MemberName;
-use crate::client::changes::check::{CheckOutcome, note_on_lacking, refuse_lacking_in};
+use crate::client::changes::checks::check::{CheckOutcome, note_on_lacking, refuse_lacking_in};
 use crate::client::runtime::jobs::{CheckCommand, RunLog};
 use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};

@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use super::request::OpenRequest;
 use crate::charter::MemberName;
-use crate::client::changes::conflict_queue::ConflictQueue;
+use crate::client::changes::landing::conflict_queue::ConflictQueue;
 use crate::id::{EntryId, Oid};
 use crate::quote;
 

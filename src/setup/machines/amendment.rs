@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::{models, rules};
 use crate::charter::{Charter, MemberName};
 use crate::client::changes::forge::ending_approvals::{ended_by_charter, ended_by_settings};
-use crate::client::changes::notice_format::{Notice, TeamSettings};
+use crate::client::changes::messages::notice_format::{Notice, TeamSettings};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::forge::{ForgeEdit, with_forge_edits};
 use crate::client::charter::propose::{ProposeCharter, propose_charter_with};

@@ -10,7 +10,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::patch::indented;
 use crate::cli::{CommandResult, Failure};
-use crate::client::changes::propose::Proposed;
+use crate::client::changes::proposing::propose::Proposed;
 use crate::client::charter::file::CharterFile;
 use crate::client::charter::merged_lines::repeats_default;
 use crate::client::charter::propose::{

@@ -11,7 +11,7 @@ use super::first_change;
 use super::liar::{Liar, prevote};
 use super::play::Play;
 use crate::cli::Failure;
-use crate::client::changes::draft::approval;
+use crate::client::changes::proposing::draft::approval;
 use crate::id::EntryId;
 use crate::ledger::Statement;
 use crate::repo::list_directory;

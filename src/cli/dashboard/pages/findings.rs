@@ -6,7 +6,7 @@ use super::status::location;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, line, sentence};
 use crate::cli::texts::defects;
-use crate::client::changes::finding_state::{FindingState, TrackedFinding};
+use crate::client::changes::reviewing::finding_state::{FindingState, TrackedFinding};
 use crate::client::evidence::records::defects::KnownDefect;
 use crate::service::dashboard::history::SEARCHED_FOR_DEFECTS;
 

@@ -8,7 +8,7 @@ use crate::cli::dashboard::parts::{Tone, ago, hint, line, output, prose, request
 use crate::cli::hints;
 use crate::client::NextStep;
 use crate::client::changes::attention::{Need, NeedKind};
-use crate::client::changes::status::Duty;
+use crate::client::changes::state::status::Duty;
 use crate::id::{Digest, EntryId};
 use crate::service::dashboard::board::{Board, OwnTurn};
 use crate::service::dashboard::progress::Progress;

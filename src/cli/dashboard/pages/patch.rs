@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use crate::cli::dashboard::parts::{command, hint, line, prose, sentence};
 use crate::cli::hints;
 use crate::cli::texts::patch::file_facts;
-use crate::client::changes::findings::{Finding, SignedFinding};
+use crate::client::changes::reviewing::findings::{Finding, SignedFinding};
 use crate::repo::objects::patch::{Coverage, LineKind, NumberedFile, NumberedLine, visible};
 use crate::service::dashboard::change::{Change, Content};
 use crate::wording::counted;

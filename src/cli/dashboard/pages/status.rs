@@ -3,10 +3,10 @@
 use maud::{Markup, html};
 
 use crate::cli::dashboard::parts::{Tone, line};
-use crate::client::changes::findings::Finding;
 use crate::client::changes::forge::relayed::RelayedAct;
-use crate::client::changes::proposal::{ProposalState, ProposalView};
-use crate::client::changes::status::Blocker;
+use crate::client::changes::reviewing::findings::Finding;
+use crate::client::changes::state::proposal::{ProposalState, ProposalView};
+use crate::client::changes::state::status::Blocker;
 use crate::service::dashboard::progress::{Step, StepKind, StepState};
 
 /// How many steps a row or a card has.

@@ -10,7 +10,7 @@ use crate::cli::style::Text;
 use crate::cli::texts::decision_record::{self, Times};
 use crate::cli::texts::merges;
 use crate::cli::texts::proposal::ref_value;
-use crate::client::changes::finding_state::Mark;
+use crate::client::changes::reviewing::finding_state::Mark;
 use crate::client::evidence::merges::report::{ClearanceView, ForgeReport};
 use crate::client::evidence::records::history::Records;
 use crate::client::evidence::register::model::{ListedDecision, Question, Register};

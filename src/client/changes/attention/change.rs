@@ -2,13 +2,13 @@
 
 use super::need::{Need, NeedKind};
 use crate::charter::{Charter, MemberName};
-use crate::client::changes::finding_state::{FindingState, findings_of, held_approvals};
+use crate::client::changes::checks::no_result::could_not_check;
 use crate::client::changes::forge::clearance::objecting_owners;
-use crate::client::changes::no_result::could_not_check;
-use crate::client::changes::notices::is_disputed;
-use crate::client::changes::proposal::ProposalView;
-use crate::client::changes::show::charter_difference;
-use crate::client::changes::status::Blocker;
+use crate::client::changes::messages::notices::is_disputed;
+use crate::client::changes::reviewing::finding_state::{FindingState, findings_of, held_approvals};
+use crate::client::changes::reviewing::show::charter_difference;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::changes::state::status::Blocker;
 use crate::client::session::Session;
 use crate::client::session::service::MAINTAINER_REQUIREMENT;
 use crate::client::session::witnesses::is_witness_name;

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::charter::{Charter, MemberName};
-use crate::client::changes::comments::statements_of_owners;
-use crate::client::changes::finding_state::Mark;
-use crate::client::changes::request_versions::reviews_of_version;
-use crate::client::changes::successor::replaced_changes;
+use crate::client::changes::reviewing::comments::statements_of_owners;
+use crate::client::changes::reviewing::finding_state::Mark;
+use crate::client::changes::reviewing::request_versions::reviews_of_version;
+use crate::client::changes::state::successor::replaced_changes;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};

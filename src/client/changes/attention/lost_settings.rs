@@ -2,7 +2,7 @@
 
 use super::need::{Need, NeedKind};
 use crate::client::NextStep;
-use crate::client::changes::notice_format::TeamSettings;
+use crate::client::changes::messages::notice_format::TeamSettings;
 use crate::consensus::Tally;
 
 /// For how long the loss is shown, in seconds. Its owner may not want to repeat the change.

@@ -12,8 +12,8 @@ pub(crate) use need::{Need, NeedKind};
 pub(crate) use replaced_design::replacement_notices;
 
 use super::forge::branches::ForgeBranchView;
-use super::proposal::ProposalView;
 use crate::charter::{Charter, MemberName};
+use crate::client::changes::state::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::session::service::OWNER_MEMBER;
 use crate::client::{NextStep, Result, configured_owner};

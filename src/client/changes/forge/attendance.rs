@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::charter::{Charter, MemberName};
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::client::session::machines::Machine;
 use crate::consensus::Tally;
 use crate::ledger::Entry;

@@ -1,6 +1,6 @@
 //! What a ledger has inherited about pull requests (`ledger-spec/succession.md`, section 4).
 
-use crate::client::changes::notice_format::{InheritedRejection, Notice, NoticeKind};
+use crate::client::changes::messages::notice_format::{InheritedRejection, Notice, NoticeKind};
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Place, Statement};

@@ -3,10 +3,10 @@
 
 use super::inherited::rejections;
 use crate::charter::{Charter, MemberName};
-use crate::client::changes::finding_state::{
+use crate::client::changes::reviewing::finding_state::{
     FindingState, Mark, TrackedFinding, finding_id, findings_of,
 };
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 

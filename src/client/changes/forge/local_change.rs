@@ -1,9 +1,9 @@
 //! Where a member's own change for a forge branch starts, and what it cannot be.
 
-use crate::client::changes::branch::Branch;
-use crate::client::changes::draft::{Wanted, bind};
-use crate::client::changes::guards::needs_merge_by_author;
-use crate::client::changes::propose_request::Target;
+use crate::client::changes::hazards::guards::needs_merge_by_author;
+use crate::client::changes::proposing::branch::Branch;
+use crate::client::changes::proposing::draft::{Wanted, bind};
+use crate::client::changes::proposing::propose_request::Target;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::consensus::Period;

@@ -2,8 +2,8 @@
 
 use super::clearance::forge_state;
 use super::request::{Requests, is_web_address};
-use crate::client::changes::next::Agenda;
-use crate::client::changes::status::ProposalState;
+use crate::client::changes::state::next::Agenda;
+use crate::client::changes::state::status::ProposalState;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::consensus::{Proposal, Tally};

@@ -2,7 +2,7 @@
 
 use super::attendance::Attendance;
 use crate::charter::MemberName;
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::client::session::machines::Machine;
 use crate::consensus::Tally;
 use crate::ledger::{Dag, EntryIndex, Statement};

@@ -1,6 +1,6 @@
 //! What a panel saw on the forge after a merge (`ledger-spec/records.md`, section 1).
 
-use crate::client::changes::notice_format::{Notice, Observation, json_of};
+use crate::client::changes::messages::notice_format::{Notice, Observation, json_of};
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Entry, Statement, limits};
@@ -39,7 +39,7 @@ mod tests {
     use git_quorum_forge::Account;
 
     use super::*;
-    use crate::client::changes::notice_format::ObservedReview;
+    use crate::client::changes::messages::notice_format::ObservedReview;
 
     #[test]
     fn a_thousand_approvals_fit_into_a_comment_and_hide_no_request_for_changes() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::relayed::RelayedAct;
-use crate::client::changes::notice_format::{Notice, OverrulingReason};
+use crate::client::changes::messages::notice_format::{Notice, OverrulingReason};
 use crate::client::session::machines::Machine;
 use crate::consensus::Tally;
 use crate::id::EntryId;

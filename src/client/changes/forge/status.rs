@@ -9,12 +9,14 @@ use super::clearance::{forge_state, has_tips, objecting_owners, present_head, pr
 use super::relayed::Relayed;
 use super::request::{RequestStage, RequestView, is_web_address};
 use crate::charter::MemberName;
-use crate::client::changes::guards::needs_merge_by_author;
-use crate::client::changes::no_result::could_not_check;
-use crate::client::changes::notices::{could_not_review, needs_person};
-use crate::client::changes::objection::failed_version;
-use crate::client::changes::status::{Blocker, Duty, ProposalState, Status, missing_members};
-use crate::client::changes::successor::successor;
+use crate::client::changes::checks::no_result::could_not_check;
+use crate::client::changes::hazards::guards::needs_merge_by_author;
+use crate::client::changes::messages::notices::{could_not_review, needs_person};
+use crate::client::changes::state::objection::failed_version;
+use crate::client::changes::state::status::{
+    Blocker, Duty, ProposalState, Status, missing_members,
+};
+use crate::client::changes::state::successor::successor;
 use crate::client::session::Session;
 use crate::consensus::{Need, Proposal, ProposalReport, State, Tally};
 use crate::id::EntryId;

@@ -1,6 +1,6 @@
 //! Which version of the team's settings applies (`ledger-spec/team-settings.md`).
 
-use crate::client::changes::notice_format::{Notice, TeamSettings};
+use crate::client::changes::messages::notice_format::{Notice, TeamSettings};
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Entry, EntryIndex};

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::MemberName;
-use crate::client::changes::merged::MergeFact;
+use crate::client::changes::reviewing::merged::MergeFact;
 use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
 pub use crate::client::evidence::facts::{CheckFact, DecisionFact, ReviewFact, Signer, VoteFact};
 use crate::client::evidence::facts::{ProposalFacts, is_taken_back, taken_back_by};

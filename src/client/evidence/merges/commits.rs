@@ -10,7 +10,7 @@ use crate::audit::walk::{Acknowledgement, CommitResult, Merge, ReceiptCode, Walk
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::forge::request::is_web_address;
-use crate::client::changes::notice_format::Observation;
+use crate::client::changes::messages::notice_format::Observation;
 use crate::client::evidence::facts::own_grounds;
 use crate::client::evidence::unexplained::MoveContent;
 use crate::client::session::Session;

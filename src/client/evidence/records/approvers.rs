@@ -6,8 +6,10 @@ use serde::Serialize;
 use super::testimony::Testimony;
 use crate::audit::provenance::Provenance;
 use crate::charter::{MemberKind, MemberName};
-use crate::client::changes::notice_format::Observation;
-use crate::client::changes::request_versions::{rejections_of_version, reviews_of_version};
+use crate::client::changes::messages::notice_format::Observation;
+use crate::client::changes::reviewing::request_versions::{
+    rejections_of_version, reviews_of_version,
+};
 use crate::client::evidence::facts::{ProposalFacts, ReviewFact};
 use crate::consensus::Tally;
 use crate::ledger::Verdict;

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use super::commits::Commits;
 use super::record::ChangeRecord;
 use super::testimony::Testimony;
-use crate::client::changes::branch_claim::claimed_branch;
 use crate::client::changes::forge::request::is_web_address;
-use crate::client::changes::notice_format::Observation;
-use crate::client::changes::squash_text::split_trailers;
+use crate::client::changes::messages::notice_format::Observation;
+use crate::client::changes::proposing::branch_claim::claimed_branch;
+use crate::client::changes::proposing::squash_text::split_trailers;
 use crate::client::evidence::merges::commits::RequestFact;
 use crate::consensus::Tally;
 

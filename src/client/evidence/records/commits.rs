@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::audit::cherry_picks::cherry_picks;
 use crate::client::Result;
-use crate::client::changes::earlier_failures::tests_edited_after_failure;
+use crate::client::changes::checks::earlier_failures::tests_edited_after_failure;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::repo::objects::history::CommitText;

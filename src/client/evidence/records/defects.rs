@@ -10,17 +10,17 @@ use super::moved_line::follow;
 use super::testimony::Testimony;
 use crate::charter::MemberName;
 use crate::client::Result;
-use crate::client::changes::finding_state::{
+use crate::client::changes::forge::relayed::reason_in;
+use crate::client::changes::messages::notice_format::OverrulingReason;
+use crate::client::changes::reviewing::finding_state::{
     FindingState, TrackedFinding, apply_overrulings, findings_of, findings_without_maintainers,
     held_approvals,
 };
-use crate::client::changes::findings::{Finding, latest_reviews};
-use crate::client::changes::forge::relayed::reason_in;
-use crate::client::changes::notice_format::OverrulingReason;
-use crate::client::changes::request_versions::{
+use crate::client::changes::reviewing::findings::{Finding, latest_reviews};
+use crate::client::changes::reviewing::request_versions::{
     equal_proposals, rejections_of_version, reviews_of_version,
 };
-use crate::client::changes::successor::replaced_changes;
+use crate::client::changes::state::successor::replaced_changes;
 use crate::client::session::witnesses::Claim;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};

@@ -8,11 +8,13 @@ use super::rejected::is_accepted;
 use crate::audit::account::{Cause, CommitStatus};
 use crate::audit::grounds::DecidingVotes;
 use crate::charter::RefName;
-use crate::client::changes::earlier_rejections::{EarlierRejection, Link, RejectionSearch};
-use crate::client::changes::request_versions::{
+use crate::client::changes::reviewing::earlier_rejections::{
+    EarlierRejection, Link, RejectionSearch,
+};
+use crate::client::changes::reviewing::request_versions::{
     SignedReview, rejections_of_version, standing_reviews, standing_verdict,
 };
-use crate::client::changes::shown_rejections::named_in;
+use crate::client::changes::reviewing::shown_rejections::named_in;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;

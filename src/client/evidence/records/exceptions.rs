@@ -9,9 +9,9 @@ use super::record::{ChangeException, ChangeRecord, ExceptionKind as Kind, ForgeC
 use super::testimony::Testimony;
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
-use crate::client::changes::finding_state::{Mark, TrackedFinding};
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct, reason_in};
-use crate::client::changes::notice_format::{Notice, Observation, OverrulingReason};
+use crate::client::changes::messages::notice_format::{Notice, Observation, OverrulingReason};
+use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
 use crate::client::evidence::facts::ProposalFacts;
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::session::witnesses::Claim;

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::charter::MemberName;
 use crate::client::changes::forge::team_settings::notices_of_owners;
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::time::rfc3339;

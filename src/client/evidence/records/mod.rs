@@ -24,7 +24,7 @@ pub(crate) mod testimony;
 
 pub use super::merges::commits::RequestFact;
 pub use crate::audit::evidence_line::NoCi;
-pub use crate::client::changes::findings::Finding;
+pub use crate::client::changes::reviewing::findings::Finding;
 pub use approvers::{ApprovalBasis, Approvers, ModelApproval, PersonApproval, Rejection};
 pub use checks::{CheckOutcome, CheckRecord};
 pub use defects::{KnownDefect, LineNow};

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use git_quorum_forge::Account;
 
-use crate::client::changes::notice_format::Observation;
+use crate::client::changes::messages::notice_format::Observation;
 use crate::client::session::witnesses::Witnesses;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use super::record::ChangeRecord;
 use crate::client::changes::forge::clearance::forge_state;
-use crate::client::changes::request_versions::rejections_of_version;
-use crate::client::changes::successor::replaced_changes;
+use crate::client::changes::reviewing::request_versions::rejections_of_version;
+use crate::client::changes::state::successor::replaced_changes;
 use crate::consensus::{Proposal, Tally};
 use crate::id::{EntryId, Oid};
 

@@ -26,7 +26,7 @@ use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
 use crate::charter::{MemberKind, RefName};
 use crate::client::answer::Answer;
-use crate::client::changes::proposal::ProposalState;
+use crate::client::changes::state::proposal::ProposalState;
 use crate::client::error::Result;
 use crate::client::session::published::Refresh;
 use crate::client::session::ref_choice::choose_audited_ref;

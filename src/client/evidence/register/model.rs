@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::analysis::flow::FlowStep;
 use crate::analysis::reviewers::Reviewer;
 use crate::charter::{MemberKind, MemberName, RefName, RefPattern};
-use crate::client::changes::proposal::ProposalState;
+use crate::client::changes::state::proposal::ProposalState;
 use crate::client::evidence::facts::{ProposalFacts, Signer};
 use crate::consensus::Subject;
 use crate::id::EntryId;

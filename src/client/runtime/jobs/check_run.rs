@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::command::{CheckCommand, SecondOpinion};
 use super::log::{Logs, RunLog, secrets_beside};
 use crate::charter::MemberName;
-use crate::client::changes::check::{
+use crate::client::changes::checks::check::{
     CheckOutcome, check_whole, note_on_lacking, prepare_check, proposed_commit,
 };
 use crate::client::error::Result;

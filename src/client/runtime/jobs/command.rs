@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use super::extra_files::ExtraFiles;
 use crate::charter::MemberName;
-use crate::client::changes::by_hand::command_of;
-use crate::client::changes::check::{CheckOutcome, outcome_of};
-use crate::client::changes::no_result::FailedInConfinement;
-use crate::client::changes::retry::SECOND_RUN;
+use crate::client::changes::checks::by_hand::command_of;
+use crate::client::changes::checks::check::{CheckOutcome, outcome_of};
+use crate::client::changes::checks::no_result::FailedInConfinement;
+use crate::client::changes::checks::retry::SECOND_RUN;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};

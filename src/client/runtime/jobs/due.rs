@@ -2,7 +2,7 @@
 //! the checks to start from [`Tally::due_checks`].
 
 use crate::charter::MemberName;
-use crate::client::changes::retry::due_retries;
+use crate::client::changes::checks::retry::due_retries;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 

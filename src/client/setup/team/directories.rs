@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use super::recorded_paths;
 use crate::charter::MemberName;
-use crate::client::changes::status::is_pending;
+use crate::client::changes::state::status::is_pending;
 use crate::client::session::identity::not_a_member;
 use crate::client::session::own_key::OwnKey;
 use crate::client::session::{MEMBER_KEY, configured_member};

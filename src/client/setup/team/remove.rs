@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::recorded_paths;
 use crate::charter::{MemberName, ProposedCharter};
-use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::propose::{NextCharter, ProposeCharter, plan_charter, propose_charter};
 use crate::client::session::configured_member;

@@ -6,11 +6,11 @@
 use super::landed::{LandedBranch, rewritten_values};
 use crate::audit::account::MIRROR_MERGE;
 use crate::charter::MemberName;
-use crate::client::changes::draft::expected_value;
-use crate::client::changes::proposal::ProposalView;
-use crate::client::changes::propose::{Propose, ProposeOptions, Target, propose_with};
-use crate::client::changes::review::withdraw_because;
-use crate::client::changes::status::{Blocker, Duty, ProposalState};
+use crate::client::changes::proposing::draft::expected_value;
+use crate::client::changes::proposing::propose::{Propose, ProposeOptions, Target, propose_with};
+use crate::client::changes::reviewing::review::withdraw_because;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::changes::state::status::{Blocker, Duty, ProposalState};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
 use crate::client::{Context, Result, SHOWN, WriteOptions, Writer};

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::removal::ForgeMemory;
 use crate::charter::RefName;
-use crate::client::changes::guards::lock_file_recipe;
+use crate::client::changes::hazards::guards::lock_file_recipe;
 use crate::client::{ForgeAction, ForgeStep, NextStep, Result};
 use crate::id::{EntryId, Oid};
 use crate::quote;

@@ -10,7 +10,7 @@ use super::reconciler::{HeadFacts, History};
 use super::settings::RequestSettings;
 use crate::audit::walk::{ReceiptCode, Walk, WalkCache};
 use crate::charter::RefName;
-use crate::client::changes::guards::unsafe_forge_merges;
+use crate::client::changes::hazards::guards::unsafe_forge_merges;
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::consensus::Period;

@@ -10,7 +10,7 @@ use super::reader::Poll;
 use super::view::{ForgeView, SeenMerge};
 use crate::backoff::time_between;
 use crate::client;
-use crate::client::changes::notice_format::ObservedReview;
+use crate::client::changes::messages::notice_format::ObservedReview;
 
 /// For how long a failed read is tried again.
 const RETRIES: Duration = Duration::from_secs(3600);

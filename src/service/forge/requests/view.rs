@@ -9,7 +9,7 @@ use git_quorum_forge::{
 
 use super::conversation::Conversation;
 use crate::charter::RefName;
-use crate::client::changes::notice_format::ObservedReview;
+use crate::client::changes::messages::notice_format::ObservedReview;
 use crate::id::{EntryId, Oid};
 pub(crate) use crate::service::state::request::LABEL;
 

@@ -10,9 +10,9 @@ use super::remembered::repeat_failures;
 use super::situation::OpenChange;
 use crate::backoff::Backoff;
 use crate::charter::MemberName;
-use crate::client::changes::check::CheckOutcome;
-use crate::client::changes::no_result::no_result_notices;
-use crate::client::changes::retry::{due_retries, evidence_of_retry};
+use crate::client::changes::checks::check::CheckOutcome;
+use crate::client::changes::checks::no_result::no_result_notices;
+use crate::client::changes::checks::retry::{due_retries, evidence_of_retry};
 use crate::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
 use crate::client::{Code, Result};
 use crate::consensus::{

@@ -3,8 +3,8 @@
 
 use super::plan::Planning;
 use super::situation::OpenChange;
-use crate::client::changes::status::{Blocker, ProposalState};
-use crate::client::changes::successor::replaced_changes;
+use crate::client::changes::state::status::{Blocker, ProposalState};
+use crate::client::changes::state::successor::replaced_changes;
 use crate::client::design::is_design_decision;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};

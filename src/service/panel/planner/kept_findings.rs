@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use super::history::History;
 use crate::charter::Charter;
-use crate::client::changes::finding_likeness::is_same_in_unchanged_file;
-use crate::client::changes::finding_state::{FindingState, TrackedFinding, findings_of};
-use crate::client::changes::request_versions::{VERSIONS, rejected_versions};
+use crate::client::changes::reviewing::finding_likeness::is_same_in_unchanged_file;
+use crate::client::changes::reviewing::finding_state::{FindingState, TrackedFinding, findings_of};
+use crate::client::changes::reviewing::request_versions::{VERSIONS, rejected_versions};
 use crate::consensus::Tally;
 
 /// Returns the blocking findings of earlier versions that stay, whatever their reviewers say now.

@@ -7,7 +7,7 @@ use super::load::Priority;
 use super::plan::{JobId, Planning, Work};
 use super::situation::MainBranch;
 use crate::charter::{Charter, MemberName};
-use crate::client::changes::check::CheckOutcome;
+use crate::client::changes::checks::check::CheckOutcome;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::runtime::jobs::CheckId;
 use crate::client::{Code, Result};

@@ -4,10 +4,10 @@
 use std::fmt;
 
 use crate::charter::MemberName;
-use crate::client::changes::findings::Finding;
-use crate::client::changes::guards::Hazard;
-use crate::client::changes::notice_format::{CallReason, Notice};
-use crate::client::changes::request_versions::VERSIONS;
+use crate::client::changes::hazards::guards::Hazard;
+use crate::client::changes::messages::notice_format::{CallReason, Notice};
+use crate::client::changes::reviewing::findings::Finding;
+use crate::client::changes::reviewing::request_versions::VERSIONS;
 use crate::id::EntryId;
 use crate::ledger::Statement;
 use crate::wording::with_commas;

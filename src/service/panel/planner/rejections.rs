@@ -7,10 +7,10 @@ use super::plan::{Planning, ReviewId};
 use super::referral::Referral;
 use super::review_text::Remarks;
 use super::situation::Situation;
-use crate::client::changes::finding_state::{FindingState, findings_of};
-use crate::client::changes::findings::latest_reviews;
-use crate::client::changes::notices::is_disputed;
-use crate::client::changes::request_versions::{
+use crate::client::changes::messages::notices::is_disputed;
+use crate::client::changes::reviewing::finding_state::{FindingState, findings_of};
+use crate::client::changes::reviewing::findings::latest_reviews;
+use crate::client::changes::reviewing::request_versions::{
     VERSIONS, is_answered_by_maintainer, standing_verdict,
 };
 use crate::reviewer::prompt::review_key;

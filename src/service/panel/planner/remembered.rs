@@ -3,8 +3,8 @@
 
 use super::plan::Planning;
 use crate::audit::evidence_line::EvidenceLine;
-use crate::client::changes::objection::signed_report;
-use crate::client::changes::retry::exhausted_copy;
+use crate::client::changes::checks::retry::exhausted_copy;
+use crate::client::changes::state::objection::signed_report;
 use crate::id::EntryId;
 use crate::ledger::{CheckReport, Statement};
 

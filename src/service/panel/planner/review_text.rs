@@ -4,8 +4,8 @@
 //! Ledgers and remembered verdicts hold these lines as English text, so their words cannot change.
 //! The rules branch on the values of this file, and never on the text.
 
-use crate::client::changes::finding_state::Mark;
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::finding_state::Mark;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::ledger::Verdict;
 use crate::reviewer::is_cut;
 use crate::reviewer::reading::REPEATS_DISMISSED;

@@ -12,13 +12,13 @@ use super::referral::Referral;
 use super::situation::{Guard, OpenChange, budget_holder};
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::forge::inherited_findings::open_findings;
-use crate::client::changes::notice_format::{CallReason, Notice};
-use crate::client::changes::notices::call_for_person;
-use crate::client::changes::request_versions::{
+use crate::client::changes::messages::notice_format::{CallReason, Notice};
+use crate::client::changes::messages::notices::call_for_person;
+use crate::client::changes::reviewing::request_versions::{
     VERSIONS, carried_rejections, rejections_of_version, standing_verdict,
 };
-use crate::client::changes::status::{Blocker, ProposalState};
-use crate::client::changes::successor::replaced_changes;
+use crate::client::changes::state::status::{Blocker, ProposalState};
+use crate::client::changes::state::successor::replaced_changes;
 use crate::client::session::witnesses::Witnesses;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;

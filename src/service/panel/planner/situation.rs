@@ -5,9 +5,9 @@ use std::num::NonZeroU8;
 use std::time::Duration;
 
 use crate::charter::{Charter, MemberName, RefName};
-use crate::client::changes::finding_state::TrackedFinding;
-use crate::client::changes::guards::Hazard;
-use crate::client::changes::status::{Blocker, ProposalState, Status};
+use crate::client::changes::hazards::guards::Hazard;
+use crate::client::changes::reviewing::finding_state::TrackedFinding;
+use crate::client::changes::state::status::{Blocker, ProposalState, Status};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
 use crate::reviewer::reading::Reading;

@@ -8,9 +8,9 @@ use super::contender::{Contender, Phase, TurnState};
 use super::history::rejecters;
 use super::plan::Planning;
 use super::situation::{Guard, OpenChange, Roster, Situation};
-use crate::client::changes::conflict_queue::{QueueItem, QueuePlace};
-use crate::client::changes::status::Blocker;
-use crate::client::changes::successor::replaced_changes;
+use crate::client::changes::landing::conflict_queue::{QueueItem, QueuePlace};
+use crate::client::changes::state::status::Blocker;
+use crate::client::changes::state::successor::replaced_changes;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 

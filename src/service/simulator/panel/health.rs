@@ -2,7 +2,7 @@
 
 use super::programs::{Habit, Quality};
 use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes};
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::service::panel::readiness::assess;
 use crate::service::state::{HealthStatus, Readiness};
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use crate::charter::MemberName;
 use crate::client::Error;
-use crate::client::changes::check::CheckOutcome;
-use crate::client::changes::finding_state::Mark;
+use crate::client::changes::checks::check::CheckOutcome;
+use crate::client::changes::reviewing::finding_state::Mark;
 use crate::client::design::Design;
 use crate::client::runtime::jobs::CheckId;
 use crate::consensus::{Subject, Tally};

@@ -9,8 +9,8 @@ use super::process::Disk;
 use super::programs::{Dice, Habit, Quality, Suite};
 use super::promises::{check_repetitions, check_safety};
 use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes, review};
-use crate::client::changes::notice_format::Notice;
-use crate::client::changes::retry::due_retries;
+use crate::client::changes::checks::retry::due_retries;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::consensus::State;
 use crate::ledger::{Statement, Verdict, Withdraw};
 

@@ -10,10 +10,10 @@ use crate::charter::{
     Charter, Condition, History, Holders, Member, MemberKind, MemberName, Policy, ProposedCharter,
     Version, Workflow,
 };
-use crate::client::changes::draft::append_proposal;
-use crate::client::changes::notice_format::Notice;
-use crate::client::changes::notices::needs_person;
-use crate::client::changes::renew::vote_and_renew;
+use crate::client::changes::landing::renew::vote_and_renew;
+use crate::client::changes::messages::notice_format::Notice;
+use crate::client::changes::messages::notices::needs_person;
+use crate::client::changes::proposing::draft::append_proposal;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble_in};
 use crate::client::charter::workflow::parse_paths;

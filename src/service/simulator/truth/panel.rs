@@ -1,7 +1,7 @@
 //! A panel of four reviewers in direct mode, with crashes and an owner who steps in.
 
 use super::{Contents, Log, Trial, audit, bypass, in_turn, judge, ledger_at};
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::id::EntryId;
 use crate::service::panel::planner::Work;
 use crate::service::simulator::panel::{Dice, Ending, Habit, Quality, Setup, World, minutes};

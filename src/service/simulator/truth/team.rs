@@ -2,8 +2,8 @@
 
 use super::{Contents, Log, Trial, audit, bypass, in_turn, judge, ledger_at, slander};
 use crate::charter::{Charter, Holders, MemberKind, Policy, ProposedCharter, Version, Workflow};
-use crate::client::changes::notice_format::Notice;
-use crate::client::changes::renew::vote_and_renew;
+use crate::client::changes::landing::renew::vote_and_renew;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::client::charter::file::{RulesInput, assemble_in};
 use crate::id::EntryId;
 use crate::ledger::{CharterProposal, Review, Statement, Verdict};

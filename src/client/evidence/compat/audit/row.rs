@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::client::changes::merged::MergeFact;
+use crate::client::changes::reviewing::merged::MergeFact;
 use crate::client::evidence::compat::decision_record::{Dossier, Signer};
 use crate::client::evidence::register::model::{ListedDecision, Question};
 use crate::id::EntryId;

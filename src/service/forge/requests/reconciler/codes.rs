@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::input::Input;
 use crate::charter::MemberName;
-use crate::client::changes::request_versions::{SignedReview, equal_proposals, reviews_of_version};
+use crate::client::changes::reviewing::request_versions::{
+    SignedReview, equal_proposals, reviews_of_version,
+};
 use crate::client::session::witnesses::Witnesses;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::Verdict;

@@ -9,7 +9,7 @@ use super::people::People;
 use super::untrusted;
 use crate::audit::evidence_line::{MaintainerAct, Source};
 use crate::charter::MemberName;
-use crate::client::changes::request_versions::{SignedReview, rejections_of_version};
+use crate::client::changes::reviewing::request_versions::{SignedReview, rejections_of_version};
 use crate::consensus::{ConditionReport, ProposalReport};
 use crate::service::forge::requests::command::{Command, Place};
 use crate::service::forge::requests::marker::Purpose;

@@ -11,7 +11,7 @@ use super::{status, untrusted};
 use crate::backoff::time_between;
 use crate::client::Result;
 use crate::client::changes::forge::inherited::last_without_history;
-use crate::client::changes::notices::needs_person;
+use crate::client::changes::messages::notices::needs_person;
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::repo::lock_command;

@@ -4,7 +4,7 @@ use git_quorum_forge::Account;
 
 use super::plan::Planning;
 use super::untrusted;
-use crate::client::changes::notice_format::Observation;
+use crate::client::changes::messages::notice_format::Observation;
 use crate::id::{EntryId, Oid};
 use crate::service::forge::requests::view::SeenRequest;
 

@@ -9,10 +9,12 @@ use super::plan::Planning;
 use super::{checks, revoking, untrusted};
 use crate::audit::evidence_line::{EvidenceKind, EvidenceLine, MaintainerAct};
 use crate::charter::MemberName;
-use crate::client::changes::finding_state::{Mark, findings_without_maintainers};
-use crate::client::changes::findings::latest_reviews;
 use crate::client::changes::forge::relayed::REASON;
-use crate::client::changes::request_versions::{SignedReview, is_answered_by_maintainer};
+use crate::client::changes::reviewing::finding_state::{Mark, findings_without_maintainers};
+use crate::client::changes::reviewing::findings::latest_reviews;
+use crate::client::changes::reviewing::request_versions::{
+    SignedReview, is_answered_by_maintainer,
+};
 use crate::client::excerpt::clipped;
 use crate::consensus::{ConditionKind, ProposalReport, head_evidence};
 use crate::id::EntryId;

@@ -1,7 +1,7 @@
 //! The states of findings, held approvals, and readings that outlast their version.
 
 use super::*;
-use crate::client::changes::finding_state::{dismissed_findings, held_approvals};
+use crate::client::changes::reviewing::finding_state::{dismissed_findings, held_approvals};
 
 #[test]
 fn a_finding_is_fixed_when_its_own_reviewer_approves_a_revision_even_if_that_is_held_back() {

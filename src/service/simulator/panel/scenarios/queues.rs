@@ -1,7 +1,7 @@
 //! Changes that share their test runs.
 
 use super::*;
-use crate::client::changes::status::{ProposalState, Status};
+use crate::client::changes::state::status::{ProposalState, Status};
 use crate::service::simulator::panel::programs::Dice;
 use crate::service::simulator::panel::variable;
 use crate::service::simulator::panel::world::AUTHORS;

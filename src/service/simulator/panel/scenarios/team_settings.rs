@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::charter::Holders;
-use crate::client::changes::notice_format::TeamSettings;
+use crate::client::changes::messages::notice_format::TeamSettings;
 
 const HEIR: &str = "ann";
 

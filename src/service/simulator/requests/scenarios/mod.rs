@@ -31,7 +31,7 @@ use git_quorum_forge::CheckState;
 use super::world::{Setup, World};
 use crate::backoff::time_between;
 use crate::client::Code;
-use crate::client::changes::notices::needs_person;
+use crate::client::changes::messages::notices::needs_person;
 use crate::id::EntryId;
 use crate::service::simulator::forge::page::Page;
 use crate::service::simulator::panel::{Habit, minutes, name};

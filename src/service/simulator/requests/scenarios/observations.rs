@@ -7,9 +7,9 @@ use super::super::panel::BUG;
 use super::super::world::{LIAR, PROPOSER, VOTERS, World};
 use super::{world, world_with_liar};
 use crate::audit::provenance::panel_of;
-use crate::client::changes::findings::latest_reviews;
-use crate::client::changes::notice_format::Observation;
-use crate::client::changes::notices::is_disputed;
+use crate::client::changes::messages::notice_format::Observation;
+use crate::client::changes::messages::notices::is_disputed;
+use crate::client::changes::reviewing::findings::latest_reviews;
 use crate::service::simulator::forge::site::{WRITER, account};
 use crate::service::simulator::panel::minutes;
 

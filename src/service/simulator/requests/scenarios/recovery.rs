@@ -7,11 +7,11 @@ use git_quorum_forge::RequestState;
 
 use super::super::world::{AUTHOR, VOTERS, World};
 use super::team;
-use crate::client::changes::finding_state::Mark;
 use crate::client::changes::forge::inherited::last_without_history;
 use crate::client::changes::forge::inherited_findings::open_findings;
 use crate::client::changes::forge::standing_rejections::standing_rejections;
-use crate::client::changes::notice_format::{InheritedRejection, Notice};
+use crate::client::changes::messages::notice_format::{InheritedRejection, Notice};
+use crate::client::changes::reviewing::finding_state::Mark;
 use crate::ledger::{PullRequest, Verdict};
 use crate::service::simulator::panel::{Habit, OWNER, Power, name, review};
 

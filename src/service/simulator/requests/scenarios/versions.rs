@@ -6,11 +6,11 @@ use super::super::panel::BUG;
 use super::super::world::{PROPOSER, Setup, World};
 use super::world_with;
 use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, Source};
-use crate::client::changes::finding_state::{
+use crate::client::changes::messages::notices::needs_person;
+use crate::client::changes::reviewing::finding_state::{
     FindingState, Mark, TrackedFinding, findings_of, findings_without_maintainers,
 };
-use crate::client::changes::notices::needs_person;
-use crate::client::changes::request_versions::{equal_proposals, rejected_versions};
+use crate::client::changes::reviewing::request_versions::{equal_proposals, rejected_versions};
 use crate::id::EntryId;
 use crate::ledger::{Comment, Review, Verdict};
 use crate::service::panel::planner::History;

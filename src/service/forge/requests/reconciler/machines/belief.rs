@@ -2,8 +2,8 @@
 
 use crate::charter::MemberName;
 use crate::client::changes::forge::relayed::Relayed;
-use crate::client::changes::notice_format::OverrulingReason;
-use crate::client::changes::request_versions::{
+use crate::client::changes::messages::notice_format::OverrulingReason;
+use crate::client::changes::reviewing::request_versions::{
     equal_proposals, rejections_of_version, standing_verdict,
 };
 use crate::client::session::machines::Machine;

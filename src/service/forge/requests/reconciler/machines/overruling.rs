@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use super::waiting::{self, Verdicts};
 use crate::charter::MemberName;
-use crate::client::changes::findings::latest_reviews;
 use crate::client::changes::forge::relayed::{Relayed, RelayedAct};
-use crate::client::changes::notice_format::{Notice, OverrulingReason};
-use crate::client::changes::request_versions::{carried_rejections, rejections_of_version};
+use crate::client::changes::messages::notice_format::{Notice, OverrulingReason};
+use crate::client::changes::reviewing::findings::latest_reviews;
+use crate::client::changes::reviewing::request_versions::{
+    carried_rejections, rejections_of_version,
+};
 use crate::id::EntryId;
 use crate::ledger::{Overrule, Review, Statement, Verdict};
 use crate::service::forge::requests::reconciler::input::Input;

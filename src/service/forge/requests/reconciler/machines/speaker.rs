@@ -3,7 +3,7 @@
 use git_quorum_forge::Status;
 
 use super::waiting;
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::id::Oid;
 use crate::service::forge::requests::reconciler::input::Input;
 use crate::service::forge::requests::reconciler::plan::{Action, PageWrite, Planning};

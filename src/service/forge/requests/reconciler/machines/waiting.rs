@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use crate::charter::MemberName;
-use crate::client::changes::notice_format::Notice;
-use crate::client::changes::pause::paused_reviewers;
-use crate::client::changes::request_versions::standing_verdict;
+use crate::client::changes::messages::notice_format::Notice;
+use crate::client::changes::messages::pause::paused_reviewers;
+use crate::client::changes::reviewing::request_versions::standing_verdict;
 use crate::client::session::machines::Machine;
 use crate::id::{EntryId, Oid};
 use crate::ledger::Statement;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::context::Page;
 use super::markdown;
 use crate::audit::provenance::is_for_maintainer;
-use crate::client::changes::findings::latest_reviews;
+use crate::client::changes::reviewing::findings::latest_reviews;
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::reconciler::plan::PageWrite;
 use crate::service::state::request::{Actor, CiHold, Decision, HeadState};

@@ -4,8 +4,8 @@ use git_quorum_forge::RequestState;
 
 use super::layout;
 use super::problems::{self, Fate, Problem};
-use crate::client::changes::finding_state::{TrackedFinding, findings_of};
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::finding_state::{TrackedFinding, findings_of};
+use crate::client::changes::reviewing::findings::Finding;
 use crate::id::{EntryId, Oid};
 use crate::service::forge::requests::conversation::Conversation;
 use crate::service::forge::requests::marker::{Marker, Purpose};

@@ -6,7 +6,7 @@ use git_quorum_forge::{Kind, Request, text};
 
 use super::markdown::{self, folded, limited, prose};
 use crate::charter::MemberName;
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::wording::{counted, with_and};

@@ -2,7 +2,7 @@
 
 use git_quorum_forge::text;
 
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::wording::and_more;
 
 /// The longest name or path, and the longest text by a model or a person, in bytes.

@@ -8,11 +8,11 @@ use super::context::Page;
 use super::markdown::{paragraphs, prose, some_of};
 use super::problems::Fate;
 use crate::backoff::time_between;
-use crate::client::changes::notices::is_disputed;
-use crate::client::changes::objection::signed_report;
-use crate::client::changes::request_versions::{
+use crate::client::changes::messages::notices::is_disputed;
+use crate::client::changes::reviewing::request_versions::{
     VERSIONS, rejected_versions, rejections_of_version,
 };
+use crate::client::changes::state::objection::signed_report;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::service::forge::requests::reconciler::checks::{self, Ci};
 use crate::service::forge::requests::reconciler::plan::LiveVersion;

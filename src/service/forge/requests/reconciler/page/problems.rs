@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::layout::{is_one_problem, shares_line};
 use crate::charter::MemberName;
-use crate::client::changes::finding_likeness::{is_same, repeats};
-use crate::client::changes::finding_state::{
+use crate::client::changes::reviewing::finding_likeness::{is_same, repeats};
+use crate::client::changes::reviewing::finding_state::{
     FindingState, TrackedFinding, findings_of, findings_without_maintainers,
 };
-use crate::client::changes::findings::Finding;
+use crate::client::changes::reviewing::findings::Finding;
 use crate::id::EntryId;
 use crate::service::forge::requests::reconciler::input::Input;
 

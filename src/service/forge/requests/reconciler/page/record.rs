@@ -9,12 +9,14 @@ use super::markdown::prose;
 use crate::audit::evidence_line::MaintainerAct;
 use crate::audit::provenance::{Provenance, is_for_maintainer};
 use crate::charter::MemberName;
-use crate::client::changes::findings::{Finding, latest_reviews};
 use crate::client::changes::forge::inherited::unanswered_inherited;
 use crate::client::changes::forge::relayed::{Relayed, reason_in};
-use crate::client::changes::notice_format::{Notice, OverrulingReason};
-use crate::client::changes::objection::signed_report;
-use crate::client::changes::request_versions::{comments_of_version, reviews_of_version};
+use crate::client::changes::messages::notice_format::{Notice, OverrulingReason};
+use crate::client::changes::reviewing::findings::{Finding, latest_reviews};
+use crate::client::changes::reviewing::request_versions::{
+    comments_of_version, reviews_of_version,
+};
+use crate::client::changes::state::objection::signed_report;
 use crate::consensus::head_of_report;
 use crate::id::EntryId;
 use crate::ledger::{Review, Verdict};

@@ -7,7 +7,7 @@ use super::layout::{self, LIST_BYTES, PROBLEM_BYTES, Reported, with_details};
 use super::markdown::{self, folded, limited, paragraphs, prose, some_of};
 use super::problems::{Fate, Problem};
 use super::{next_step, record, threads};
-use crate::client::changes::finding_state::{Mark, TrackedFinding};
+use crate::client::changes::reviewing::finding_state::{Mark, TrackedFinding};
 use crate::service::forge::requests::marker::Purpose;
 use crate::service::forge::requests::reconciler::checks::Ci;
 use crate::service::state::request::{CiHold, Decision, HeadState};

@@ -7,7 +7,7 @@ use git_quorum_forge::{LineComment, NewReview};
 use super::context::Page;
 use super::markdown::{self, paragraphs};
 use super::problems::{Fate, Problem};
-use crate::client::changes::request_versions::{
+use crate::client::changes::reviewing::request_versions::{
     VERSIONS, rejected_versions, rejections_of_version,
 };
 use crate::service::forge::requests::conversation::OwnThread;

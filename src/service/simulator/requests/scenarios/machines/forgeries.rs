@@ -6,7 +6,7 @@ use git_quorum_forge::CheckState::Pending;
 use super::super::super::liar::request_statement;
 use super::super::super::world::World;
 use super::{MACHINES, WAIT, WITNESSES, four_machines};
-use crate::client::changes::notice_format::{CallReason, Notice};
+use crate::client::changes::messages::notice_format::{CallReason, Notice};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Verdict;
 use crate::service::simulator::panel::{minutes, review};

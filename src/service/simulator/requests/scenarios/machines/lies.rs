@@ -10,7 +10,7 @@ use super::super::super::panel::BUG;
 use super::super::super::world::World;
 use super::{MACHINES, WAIT, WITNESSES, four_machines, with_one_critic};
 use crate::audit::evidence_line::{EvidenceLine, MaintainerAct, Source};
-use crate::client::changes::notice_format::Notice;
+use crate::client::changes::messages::notice_format::Notice;
 use crate::consensus::head_evidence;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{CheckReport, Review, Statement, Verdict};

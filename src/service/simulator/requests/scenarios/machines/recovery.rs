@@ -7,7 +7,7 @@ use super::super::super::world::{AUTHOR, World};
 use super::{one_machine, with_one_critic};
 use crate::charter::{Holders, MemberKind};
 use crate::client::changes::attention::lost_settings;
-use crate::client::changes::notice_format::{Notice, TeamSettings};
+use crate::client::changes::messages::notice_format::{Notice, TeamSettings};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::evidence::consent::Consent;
 use crate::service::simulator::panel::{OWNER, member, name};

@@ -7,7 +7,7 @@ use super::super::super::world::{LIAR, Setup, VOTERS, World};
 use super::super::world_with;
 use super::{MACHINES, WITNESSES, with_one_critic};
 use crate::audit::walk::CommitResult;
-use crate::client::changes::notice_format::{Notice, Observation};
+use crate::client::changes::messages::notice_format::{Notice, Observation};
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::commits::{GapView, MergeView};
 use crate::client::evidence::records::history::{BranchFacts, LedgerFacts};

@@ -1,0 +1,298 @@
+//! Reporting the result of a check, and running a check on the files of a proposal.
+
+use std::path::Path;
+
+use serde_json::json;
+
+use super::by_hand::is_waiver;
+use crate::client::answer::Answer;
+use crate::client::changes::reviewing::last_word::check_may_still_count;
+use crate::client::changes::reviewing::response::ProposalAnswer;
+use crate::client::changes::reviewing::review::{check_not_superseded, check_objects};
+use crate::client::changes::reviewing::withdrawn::check_not_withdrawn;
+use crate::client::changes::state::status::Blocker;
+use crate::client::error::{Error, Result};
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::client::{Code, NextStep};
+use crate::confine;
+use crate::id::{Digest, EntryId, Oid};
+use crate::ledger::{CheckReport, Statement};
+use crate::quote;
+use crate::repo::{Ending, IsolatedCommand, Lacking, Prepared, Ran, Repo, RepoError, StartError};
+
+/// How a command ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CheckOutcome {
+    /// Whether the command ended with status 0 in time.
+    pub passed: bool,
+    /// How the command ended, in a few words.
+    pub text: String,
+    /// The SHA-256 of everything that the command printed.
+    pub log: Digest,
+}
+
+/// Adds the report, casts the votes that it makes due, and pushes.
+///
+/// Reporting a pass needs all objects of the proposal, which must be what the proposal says. A
+/// report is refused when the author has withdrawn the proposal ([`Code::Withdrawn`]).
+pub fn check(writer: &mut Writer, report: CheckReport) -> Result<Answer<ProposalAnswer>> {
+    check_not_withdrawn(writer, report.proposal)?;
+    check_anyway(writer, report)
+}
+
+/// The same as [`check()`], also for a proposal that its author has withdrawn.
+pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<ProposalAnswer>> {
+    let id = report.proposal;
+    let session = writer.session();
+    let waives = is_waiver(session.charter()?.1, writer.member(), &report);
+    if !waives || !session.view(id)?.state.is_open() {
+        check_not_superseded(writer, id)?;
+    }
+    if report.passed {
+        check_may_still_count(writer, id, Some(&report.name))?;
+        check_objects(writer, id)?;
+    }
+    let passed = report.passed;
+    let mut statements = Vec::new();
+    if waives {
+        statements = waivers_of_other_versions(writer, &report);
+    }
+    statements.push(Statement::Check(report));
+    writer.append(statements, None)?;
+    writer.finish(&[])?;
+    let mut answer = ProposalAnswer::of(writer, id)?;
+    // Whoever reports a failure must not read that a review is the next step.
+    if !passed && let Some(NextStep::Review(change) | NextStep::OthersReview(change)) = answer.next
+    {
+        let proposal = &answer.view.proposal;
+        answer.next = Some(match proposal.status.blocker {
+            Some(Blocker::FailedCheck) => writer
+                .session()
+                .after_objection(proposal, Some(writer.member())),
+            _ => NextStep::OthersCheck(change),
+        });
+    }
+    Ok(answer)
+}
+
+/// Repeats a waiver for the other versions of its change on which the check has failed.
+fn waivers_of_other_versions(writer: &Writer, waiver: &CheckReport) -> Vec<Statement> {
+    let tally = &writer.session().loaded.tally;
+    let mut statements = Vec::new();
+    for version in tally.versions(waiver.proposal) {
+        let mut results = tally.check_results(version);
+        results.retain(|result| result.check == waiver.name);
+        let has_failed = results.iter().any(|it| !it.passed);
+        let is_waived = results
+            .iter()
+            .any(|it| it.passed && it.member == *writer.member());
+        if version != waiver.proposal && has_failed && !is_waived {
+            statements.push(Statement::Check(CheckReport {
+                proposal: version,
+                ..waiver.clone()
+            }));
+        }
+    }
+    statements
+}
+
+/// Fails if a report is about another version than the one that was `tested`.
+///
+/// Why: a renewal or batch has other files, and the check is all that looks at them.
+pub fn check_is_tested(session: &Session, tested: EntryId, report: &CheckReport) -> Result<()> {
+    let proposal = report.proposal;
+    if tested == proposal {
+        return Ok(());
+    }
+    let message = format!(
+        "{} was carried over to {}, which has other files. A report must name the version that was \
+         tested, so nothing was signed.",
+        tested.short(),
+        proposal.short()
+    );
+    let next = if session.view(proposal)?.state.is_open() {
+        NextStep::Check {
+            proposal,
+            name: report.name.clone(),
+        }
+    } else {
+        NextStep::Status(tested)
+    };
+    Err(Error::new(Code::Superseded, message).next(next))
+}
+
+/// Fails if [`check()`] would refuse a report by the member on this check. So nobody runs a long
+/// check in vain.
+pub fn check_may_report(writer: &Writer, report: &CheckReport) -> Result<()> {
+    check_not_withdrawn(writer, report.proposal)?;
+    check_may_report_anyway(writer, report)
+}
+
+/// The same for [`check_anyway`].
+pub fn check_may_report_anyway(writer: &Writer, report: &CheckReport) -> Result<()> {
+    check_not_superseded(writer, report.proposal)?;
+    check_may_still_count(writer, report.proposal, Some(&report.name))?;
+    check_objects(writer, report.proposal)?;
+    writer.check_counts(Statement::Check(report.clone()))
+}
+
+/// Runs a command on the files of a proposal, away from every repository. `output` receives what
+/// the command prints.
+///
+/// # Errors
+/// If the files cannot be written, or the command cannot be started. Also if this clone lacks files
+/// of submodules or of Git LFS ([`Code::FilesMissing`]). Then nothing was checked.
+pub fn run_check(
+    session: &Session,
+    proposal: EntryId,
+    request: &IsolatedCommand,
+    output: &mut dyn FnMut(&[u8]),
+) -> Result<CheckOutcome> {
+    let prepared = prepare_check(session, proposal, &request.scratch)?;
+    session.check_bound(proposal)?;
+    check_whole(session, proposal, &prepared)?;
+    run_prepared(&prepared, request, output)
+}
+
+/// Writes the files of a proposal for [`run_prepared`], into a new directory in `parent`.
+/// Submodules and files of Git LFS are there too, as far as this clone has them.
+///
+/// # Errors
+/// If the files cannot be written, or are more than one check may write ([`RepoError::TooLarge`]).
+pub fn prepare_check(session: &Session, proposal: EntryId, parent: &Path) -> Result<Prepared> {
+    let commit = proposed_commit(session, proposal)?;
+    let prepared = session.loaded.objects().prepare(commit, parent);
+    let next = "run the check in a working tree of your own, and report how it ended with \
+                --pass or --fail";
+    prepared.map_err(|error| match error {
+        RepoError::TooLarge { .. } => Error::from(error).next(NextStep::Do(next.to_owned())),
+        other => other.into(),
+    })
+}
+
+pub(crate) fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
+    let change = session.loaded.tally.ref_change(proposal);
+    change.and_then(|change| change.to).ok_or_else(|| {
+        let message = "The proposal has no files: it changes the charter, or deletes a ref.";
+        Error::new(Code::BadInput, message).next(NextStep::Show(proposal))
+    })
+}
+
+/// Refuses to check files of which some are not here.
+///
+/// Why: a test that finds no input often passes, and the members would take that for a result.
+pub fn check_whole(session: &Session, proposal: EntryId, prepared: &Prepared) -> Result<()> {
+    refuse_lacking(session, proposal, &prepared.lacking)
+}
+
+pub(crate) fn refuse_lacking(
+    session: &Session,
+    proposal: EntryId,
+    lacking: &Lacking,
+) -> Result<()> {
+    let commit = proposed_commit(session, proposal)?;
+    let change = session.loaded.tally.ref_change(proposal);
+    let from = change.and_then(|change| change.from);
+    refuse_lacking_in(&session.repo, (from, commit), lacking)
+}
+
+/// The same for the change from one commit to another.
+pub(crate) fn refuse_lacking_in(
+    repo: &Repo,
+    (from, commit): (Option<Oid>, Oid),
+    lacking: &Lacking,
+) -> Result<()> {
+    let lacking = repo.needed_of(lacking, (from, commit))?;
+    if lacking.is_empty() {
+        return Ok(());
+    }
+    let steps = fetch_steps(&lacking, commit);
+    let mut message = format!(
+        "This clone lacks {lacking}, so the command was not run. Without them, a test could pass \
+         because it finds no input. Nothing was signed."
+    );
+    // A panel shows only the message.
+    if let Some(source) = repo.source_directory().map(quote::path) {
+        message = format!("The clone {source} lacks {lacking}. Run this there: {steps}");
+    }
+    let next = NextStep::Do(format!(
+        "bring them: {steps}\nor check the rest, and let the report say so: --incomplete"
+    ));
+    let details = json!({"submodules": lacking.submodules, "lfs": lacking.large_files});
+    Err(Error::new(Code::FilesMissing, message)
+        .next(next)
+        .details(details))
+}
+
+/// Returns what the report of a panel says about missing files. Empty if none is missing.
+pub(crate) fn note_on_lacking(lacking: &Lacking, commit: Oid) -> String {
+    if lacking.is_empty() {
+        return String::new();
+    }
+    let steps = fetch_steps(lacking, commit);
+    format!(" It ran without {lacking}. To bring them, run this in the owner's clone: {steps}")
+}
+
+/// Returns the commands that bring the missing files into a clone.
+fn fetch_steps(lacking: &Lacking, commit: Oid) -> String {
+    let mut steps = Vec::new();
+    if !lacking.submodules.is_empty() {
+        steps.push(format!(
+            "git checkout --detach {commit}; git submodule update --init --recursive"
+        ));
+    }
+    if !lacking.large_files.is_empty() {
+        steps.push(format!("git lfs fetch REMOTE {commit}"));
+    }
+    steps.join("; ")
+}
+
+/// Runs a command on files that [`prepare_check`] wrote. `output` receives what the command prints.
+pub fn run_prepared(
+    prepared: &Prepared,
+    request: &IsolatedCommand,
+    output: &mut dyn FnMut(&[u8]),
+) -> Result<CheckOutcome> {
+    outcome_of(request, prepared.run(request, output))
+}
+
+/// Says how a command ended, or why it did not start.
+pub(crate) fn outcome_of(
+    request: &IsolatedCommand,
+    result: std::result::Result<Ran, StartError>,
+) -> Result<CheckOutcome> {
+    let ran = result.map_err(|error| {
+        let message = format!("{error}. Nothing was checked, and nothing was signed.");
+        let next = if error.is_of_runner() {
+            "start what the runner needs, or correct it: git config quorum.runner"
+        } else {
+            "correct the command after --; it runs in the top directory of the proposed files"
+        };
+        Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned()))
+    })?;
+    if confine::is_confined(&request.command)
+        && ran.ending == Ending::Status(confine::NOT_STARTED.into())
+    {
+        let message = "The command could not be started in confinement (status 125). \
+                       Nothing was checked, and nothing was signed.";
+        let next = "read the reason in its output, and see what holds here: git quorum doctor";
+        return Err(Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned())));
+    }
+    let text = match ran.ending {
+        Ending::Status(0) => "The command succeeded.".to_owned(),
+        Ending::Status(status) => format!("The command ended with status {status}."),
+        Ending::Killed => "The command was killed by a signal.".to_owned(),
+        Ending::TooLate => {
+            format!(
+                "The command took longer than {} s.",
+                request.time_limit.as_secs()
+            )
+        }
+    };
+    Ok(CheckOutcome {
+        passed: ran.ending == Ending::Status(0),
+        text,
+        log: ran.output,
+    })
+}

@@ -1,0 +1,108 @@
+//! Tells authors that a check had no result (`ledger-spec/steps.md`, "Running checks"). The
+//! notice is a comment, which no rule reads.
+
+use std::error::Error as _;
+
+use crate::charter::MemberName;
+use crate::client::Code;
+use crate::client::changes::messages::notice_format::Notice;
+use crate::client::error::{Error, Result};
+use crate::client::excerpt::{REASON, start_of};
+use crate::client::session::writer::Writer;
+use crate::consensus::{ProposalReport, Tally};
+use crate::id::EntryId;
+use crate::ledger::{Comment, Statement};
+
+/// A possible cause of a failure that a change is not to blame for.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "The confinement may also be the cause, because it hides files outside the repository and the \
+     system. Commit what the command needs, or use quorum.runner in place of --confine."
+)]
+pub(crate) struct FailedInConfinement;
+
+/// Tells the author of a proposal, or those of all parts of a batch, that the member's run of a
+/// check had no result. Says the same only once. `error` is why there is no result.
+pub fn announce_no_result(
+    writer: &mut Writer,
+    tested: EntryId,
+    check: &MemberName,
+    error: &Error,
+) -> Result<()> {
+    let notices = no_result_notices(
+        &writer.session().loaded.tally,
+        writer.member(),
+        tested,
+        check,
+        error,
+    );
+    if !notices.is_empty() {
+        writer.append(notices, None)?;
+    }
+    writer.finish(&[])
+}
+
+/// Returns the comments of [`announce_no_result`] that the member has not signed yet.
+pub(crate) fn no_result_notices(
+    tally: &Tally,
+    member: &MemberName,
+    tested: EntryId,
+    check: &MemberName,
+    error: &Error,
+) -> Vec<Statement> {
+    let Some(change) = tally.ref_change(tested) else {
+        return Vec::new();
+    };
+    // The message of the error may name paths of this machine, and the ledger keeps a text for ever.
+    let branch = change.name.short();
+    let cause = match error.code {
+        _ if error
+            .source()
+            .is_some_and(|it| it.is::<FailedInConfinement>()) =>
+        {
+            format!("it fails in confinement, which may hide a file. Or {branch} is red.")
+        }
+        Code::CommandFailed if change.from.is_some() => format!(
+            "it fails on {branch} too. Either {branch} is red, or this machine lacks a tool."
+        ),
+        code => code.meaning().to_owned(),
+    };
+    let notice = Notice::CouldNotCheck {
+        check: Some(check.clone()),
+        cause: &cause,
+        tested,
+    };
+    let text = notice.text();
+    let mut notices = Vec::new();
+    for proposal in tally.parts_or_itself(tested) {
+        let mut earlier = tally.comments(proposal).into_iter();
+        if !earlier.any(|(entry, old)| entry.member == *member && old.text == text) {
+            let text = text.clone();
+            notices.push(Statement::Comment(Comment { proposal, text }));
+        }
+    }
+    notices
+}
+
+/// Returns a notice on a change by a holder that has still not reported on `tested`, which is
+/// its latest version or its batch.
+pub(crate) fn could_not_check(
+    tally: &Tally,
+    id: EntryId,
+    tested: &ProposalReport,
+) -> Option<String> {
+    let mut comments = tally.versions(id).flat_map(|it| tally.comments(it));
+    let (entry, notice) = comments.find(|(entry, comment)| {
+        matches!(Notice::parse(&comment.text),
+            Some(Notice::CouldNotCheck { tested: named, .. }) if named == tested.id)
+            && tally
+                .due_checks(tested)
+                .iter()
+                .any(|due| due.holders.contains(&entry.member))
+    })?;
+    Some(format!(
+        "{} {}",
+        entry.member,
+        start_of(&notice.text, REASON)
+    ))
+}

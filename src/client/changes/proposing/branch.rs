@@ -1,0 +1,259 @@
+//! Finds the earlier changes among the commits that an author proposes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::squash_text::rank_as_title;
+use super::stack_files::{Lower, StackFiles};
+use crate::charter::{History, RefName};
+use crate::client::changes::forge::clearance::is_final;
+use crate::client::changes::state::origins::Origins;
+use crate::client::changes::state::status::ProposalState;
+use crate::client::error::Result;
+use crate::client::session::Session;
+use crate::id::{Digest, EntryId, Oid};
+
+/// How many commits of a branch are compared with proposals by their files.
+const COMPARED: usize = 64;
+
+/// The commits that a ref lacks, and what the ledger knows about them.
+pub(crate) struct Branch {
+    pub tip: Oid,
+    /// The commits that have not landed in any form, children before their parents.
+    pub commits: Vec<Oid>,
+    /// The changes that have landed as other commits, the latest first.
+    pub landed: Vec<Lower>,
+    /// The changes that are open or stacked, or that another agent still revises, the latest first.
+    pub open: Vec<Lower>,
+    /// The changes that were decided, or replaced by a decided one, and that the commits bring again.
+    pub repeated: Vec<Lower>,
+}
+
+/// The changes whose last commit is this one.
+type Marks = BTreeMap<Oid, BTreeSet<EntryId>>;
+
+impl Branch {
+    /// Reads the commits of `tip` that `from` lacks. With `squashes`, leaves out those that have
+    /// landed as other commits.
+    pub fn read(
+        session: &Session,
+        name: &RefName,
+        (from, tip): (Oid, Oid),
+        squashes: bool,
+    ) -> Result<Self> {
+        let objects = session.loaded.objects();
+        let mut branch = Self {
+            tip,
+            commits: vec![tip],
+            landed: Vec::new(),
+            open: Vec::new(),
+            repeated: Vec::new(),
+        };
+        if objects.parents(tip)? == [from] {
+            return Ok(branch);
+        }
+        branch.commits = session.repo.commits_between(&[from], tip)?;
+        let mut marks = marks_by_id(session, name, &branch.commits)?;
+        if squashes {
+            add_marks_by_files(session, name, &branch.commits, &mut marks)?;
+        }
+        let is_linear = session.charter()?.1.policy().history == History::Linear
+            || session.loaded.tally.period(name).is_some();
+        let waiting = StackFiles::of(session).waiting()?;
+        for &commit in &branch.commits {
+            for &id in marks.get(&commit).into_iter().flatten() {
+                let view = session.view(session.latest_version(id))?;
+                let has_landed =
+                    view.state == ProposalState::Contained || is_decided_within(session, id, from);
+                if view.is_under_way() || (commit != tip && is_revised_elsewhere(session, id)?) {
+                    branch.open.push(Lower { id, commit });
+                } else if squashes && has_landed {
+                    branch.landed.push(Lower { id, commit });
+                } else if is_linear && was_decided(session, id) {
+                    branch.repeated.push(Lower { id, commit });
+                }
+            }
+            for record in &waiting {
+                if record.commit == commit && record.intent.name == *name {
+                    let id = record.id();
+                    branch.open.push(Lower { id, commit });
+                }
+            }
+        }
+        if !branch.landed.is_empty() {
+            let mut old: Vec<_> = branch.landed.iter().map(|it| it.commit).collect();
+            old.push(from);
+            let commits = session.repo.commits_between(&old, tip)?;
+            branch.open.retain(|it| commits.contains(&it.commit));
+            branch.repeated.retain(|it| commits.contains(&it.commit));
+            branch.commits = commits;
+        }
+        Ok(branch)
+    }
+
+    /// Returns the new commit whose subject is the best title, and the oldest of equal ones. Returns
+    /// the tip if all are merges.
+    pub fn title_commit(&self, session: &Session) -> Result<Oid> {
+        let objects = session.loaded.objects();
+        let is_new = |commit: &&Oid| self.open.iter().all(|it| it.commit != **commit);
+        let (mut best, mut best_rank) = (self.tip, 0);
+        for &commit in self.commits.iter().take_while(is_new) {
+            let rank = rank_as_title(&objects.commit_head(commit)?.title);
+            if objects.parents(commit)?.len() < 2 && rank >= best_rank {
+                (best, best_rank) = (commit, rank);
+            }
+        }
+        Ok(best)
+    }
+
+    /// Returns the last commit that has landed as another one, if the author should catch up by
+    /// rebasing what follows it. `None` if she should merge, because a rebase would drop her merges
+    /// or no commit has landed.
+    ///
+    /// Why: Git does not know that the commit has landed, so a merge would silently bring back
+    /// whatever the later commits have removed from it.
+    pub fn rebase_after(&self, session: &Session) -> Result<Option<Oid>> {
+        for &commit in &self.commits {
+            if session.loaded.objects().parents(commit)?.len() > 1 {
+                return Ok(None);
+            }
+        }
+        Ok(self.landed.first().map(|it| it.commit))
+    }
+
+    /// Returns the open change that the branch is built on. The change that the author `replaces`
+    /// does not count. Nor does one to which the branch adds nothing but merges.
+    pub fn lower(
+        &self,
+        session: &Session,
+        from: Oid,
+        replaces: &[EntryId],
+    ) -> Result<Option<Lower>> {
+        let is_below = |it: &&Lower| {
+            let is_replaced = replaces.contains(&it.id)
+                || session
+                    .successor(it.id)
+                    .is_some_and(|new| replaces.contains(&session.change_id(new)));
+            it.commit != self.tip && !is_replaced
+        };
+        for lower in self.open.iter().filter(is_below) {
+            let above = session
+                .repo
+                .commits_between(&[from, lower.commit], self.tip)?;
+            for commit in above {
+                if session.loaded.objects().parents(commit)?.len() < 2 {
+                    return Ok(Some(*lower));
+                }
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Returns whether another working tree has yet to land a change or its revision. A branch on top
+/// must wait for that, or it would be rejected for the other agent's faults.
+fn is_revised_elsewhere(session: &Session, id: EntryId) -> Result<bool> {
+    let latest = session.change_view(id)?;
+    Ok((latest.is_under_way() || latest.state.is_lost())
+        && Origins::of(session)?.is_elsewhere(latest.change_id))
+}
+
+/// Returns whether a change is decided, and the value `from` has that decision.
+pub(super) fn is_decided_within(session: &Session, id: EntryId, from: Oid) -> bool {
+    let (decided, objects) = (session.decided_value(id), session.loaded.objects());
+    // `from` is here with its history, so a commit that cannot be read is not part of it.
+    decided.is_some_and(|to| objects.is_ancestor(to, from).unwrap_or(false))
+}
+
+fn was_decided(session: &Session, id: EntryId) -> bool {
+    let tally = &session.loaded.tally;
+    is_final(tally, session.successor(id).unwrap_or(id))
+}
+
+/// Finds the proposals of these commits, and of the commits that `propose` made of them.
+fn marks_by_id(session: &Session, name: &RefName, commits: &[Oid]) -> Result<Marks> {
+    let tally = &session.loaded.tally;
+    let commits: BTreeSet<_> = commits.iter().copied().collect();
+    let mut sources = StackFiles::of(session).sources()?;
+    sources.retain(|(_, source)| commits.contains(source));
+    let mut marks = Marks::new();
+    for proposal in tally.proposals() {
+        let id = proposal.id;
+        let Some(change) = tally.ref_change(id).filter(|it| it.name == *name) else {
+            continue;
+        };
+        // Nothing says yet that the commit of another member's renewal is the right one.
+        if proposal.proposer != proposal.author && session.latest_version(id) != id {
+            continue;
+        }
+        let made_of = sources.iter().filter(|(made, _)| change.to == Some(*made));
+        let mut last: Vec<_> = made_of.map(|(_, source)| *source).collect();
+        if tally.is_withdrawn(id) || tally.is_decided(tally.current_version(id)) {
+            last.extend(change.to);
+        } else {
+            last.extend(session.loaded.last_commits(change));
+        }
+        for commit in last.into_iter().filter(|it| commits.contains(it)) {
+            marks
+                .entry(commit)
+                .or_default()
+                .insert(tally.first_version(id));
+        }
+    }
+    Ok(marks)
+}
+
+/// Finds the proposals that make exactly the change of some first commits of the branch.
+///
+/// Why: only the clone that made one commit of them has a record of that, and a rebase changes ids.
+fn add_marks_by_files(
+    session: &Session,
+    name: &RefName,
+    commits: &[Oid],
+    marks: &mut Marks,
+) -> Result<()> {
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let mut by_digest: BTreeMap<Digest, Vec<EntryId>> = BTreeMap::new();
+    for proposal in tally.proposals() {
+        if let Some(change) = tally.ref_change(proposal.id)
+            && change.name == *name
+            && !change.is_renewal_or_batch()
+        {
+            by_digest
+                .entry(change.change)
+                .or_default()
+                .push(proposal.id);
+        }
+    }
+    by_digest.remove(&Digest::of(b""));
+
+    let (mut line, mut next) = (Vec::new(), commits.first().copied());
+    let new: BTreeSet<_> = commits.iter().collect();
+    while let Some(commit) = next.filter(|it| new.contains(it)) {
+        line.push(commit);
+        next = objects.parents(commit)?.first().copied();
+    }
+    let Some(mut start) = next else {
+        return Ok(());
+    };
+    let mut merged = Vec::new();
+    for commit in line.into_iter().rev().take(COMPARED) {
+        merged.extend(objects.parents(commit)?.into_iter().skip(1));
+        // A commit without a digest counts as new. Proposing it reports the cause.
+        let digest = objects.change_digest(Some(start), Some(commit)).ok();
+        let mut same = digest
+            .and_then(|digest| by_digest.get(&digest).cloned())
+            .unwrap_or_default();
+        // Whoever makes a change again after its revert means it.
+        same.retain(|id| !tally.is_withdrawn(*id) && !is_decided_within(session, *id, start));
+        // A merge that brings a landed change is not that change. The commits before it have not landed.
+        same.retain(|id| !merged.iter().any(|it| is_decided_within(session, *id, *it)));
+        if !same.is_empty() {
+            marks.entry(commit).or_default().extend(same);
+        }
+        let mut ids = marks.get(&commit).into_iter().flatten();
+        if ids.any(|id| !tally.is_withdrawn(*id)) {
+            start = commit;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,685 @@
+//! Finds the value that `propose` asks for, and signs the proposal.
+
+use super::amended::check_not_amended;
+use super::borrowed::Borrowed;
+use super::branch::Branch;
+use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_value};
+use super::file_sizes::check_file_sizes;
+use super::old_base::old_bases;
+use super::own_hooks;
+use super::own_merge::Merger;
+use super::propose_request::Target;
+use super::squash::Squash;
+use super::stack::Below;
+use super::stack_files::{Intent, Lower, StackFiles, Stage, stacked_id};
+use crate::charter::{History, RefName};
+use crate::client::changes::forge::clearance::forge_state;
+use crate::client::changes::forge::local_change::{cannot_stack, check_options, starting_commit};
+use crate::client::changes::landing::known_queue::ask_for_queue;
+use crate::client::changes::landing::renewable::NextMove;
+use crate::client::changes::reviewing::review::{ReviewOptions, review_with};
+use crate::client::changes::state::former_members::{give_up_once, giving_up};
+use crate::client::changes::state::status::ProposalState;
+use crate::client::error::{Error, Result};
+use crate::client::excerpt::clipped;
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::client::{Code, NextStep, Note};
+use crate::consensus::{Slot, State, Subject};
+use crate::id::{EntryId, Oid};
+use crate::ledger::limits;
+use crate::quote::shell_word;
+use crate::store::{Fit, holds_first_versions};
+
+/// A request whose names are looked up.
+pub(super) struct Order<'a> {
+    pub intent: &'a Intent,
+    pub target: &'a Target,
+    pub ratify: bool,
+    pub keep_commits: bool,
+    /// Whether [`Target::Commit`] is merged with a branch that has moved, although the author has not
+    /// asked for a merge.
+    pub merges_if_moved: bool,
+    /// The changes that it does not wait for, because it replaces them.
+    pub replaces: &'a [EntryId],
+    /// Whether a conflict with the ref leads to a place in the conflict queue, if the service has
+    /// one.
+    pub joins_queue: bool,
+    /// The time of a merge, in seconds since 1970.
+    pub seconds: u64,
+}
+
+/// What an order comes to.
+pub(super) enum Prepared {
+    Ready(Box<Ready>),
+    /// The member has an open proposal of this commit, in these words.
+    Open(EntryId),
+    /// The commit is built on an open change.
+    Waits {
+        commit: Oid,
+        lower: Lower,
+    },
+}
+
+/// A proposal that can be signed.
+pub(super) struct Ready {
+    pub wanted: Wanted,
+    /// The commit that the author named.
+    pub commit: Option<Oid>,
+    /// The commits of the author that the proposed one stands for, although it lacks them.
+    sources: Vec<Oid>,
+    pub notes: Vec<Note>,
+}
+
+impl Order<'_> {
+    /// Makes the commit to propose. Signs nothing, and moves no ref.
+    pub fn prepare(&self, writer: &Writer) -> Result<Prepared> {
+        let (base, from) = expected_value(writer, &self.intent.name)?;
+        let latest = NextMove { base, from };
+        match self.prepare_on(writer, latest) {
+            Err(conflict) if conflict.code == Code::MergeConflict && self.joins_queue => {
+                let ready = self.prepare_for_queue(writer, latest)?;
+                ready.map(Prepared::Ready).ok_or(conflict)
+            }
+            prepared => prepared,
+        }
+    }
+
+    /// Makes the commit on an earlier decision, where the panel finds it and gives it a place in
+    /// its conflict queue. Returns `None` if the author should hear of the conflict at once.
+    fn prepare_for_queue(&self, writer: &Writer, latest: NextMove) -> Result<Option<Box<Ready>>> {
+        let session = writer.session();
+        let tally = &session.loaded.tally;
+        let name = &self.intent.name;
+        let outlives_slot = holds_first_versions(tally) && session.charter()?.1.rules().carry_over;
+        if !outlives_slot || tally.period(name).is_some() {
+            return Ok(None);
+        }
+        if let Some(queue) = ask_for_queue(&session.repo, self.replaces.first().copied())?
+            && !self
+                .replaces
+                .iter()
+                .any(|old| queue.holders().contains(old))
+            && let Some(tip) = self.commit(session, latest.from)?
+        {
+            for slot in old_bases(session, name, latest, tip)? {
+                // Whatever fails on the old bases, resolving the conflict is the way on.
+                if let Ok(Prepared::Ready(ready)) = self.prepare_on(writer, slot) {
+                    if is_proposed(writer, &ready.wanted) {
+                        break;
+                    }
+                    // Git sees conflicts that the charter does not, as in a list.
+                    let change = bind(session, ready.wanted.clone())?;
+                    let fit = session.carrier(latest.base)?.fit(&change)?;
+                    return Ok((fit == Fit::Conflicts).then_some(ready));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    fn prepare_on(&self, writer: &Writer, slot: NextMove) -> Result<Prepared> {
+        let session = writer.session();
+        let name = &self.intent.name;
+        let NextMove { base, from } = slot;
+        if let Some(period) = session.loaded.tally.period(name) {
+            check_options(&period, self.target, self.ratify, self.keep_commits)?;
+            if from.is_none() {
+                let message = format!("{name} is absent here, and only the forge can create it.");
+                return Err(Error::new(Code::NotFetched, message).next(NextStep::SyncAndFetch));
+            }
+        }
+        let commit = self.commit(session, from);
+        let moved = session.forced_move(name, base, from)?;
+        // A proposal of the decided value undoes the forced move, so it has nothing to ratify.
+        let is_undone = moved.is_some_and(|decided| matches!(commit, Ok(to) if to == decided));
+        if !is_undone {
+            check_forced_move(name, moved, from, self.ratify)?;
+        }
+        let commit = commit?;
+        let mut ready = Ready {
+            wanted: Wanted {
+                name: name.clone(),
+                base,
+                from,
+                to: commit,
+                title: self.intent.title.clone(),
+                text: self.intent.description.clone().unwrap_or_default(),
+                because: self.intent.because.clone(),
+            },
+            commit,
+            sources: Vec::new(),
+            notes: Vec::new(),
+        };
+        if let (Some(from), Some(commit)) = (from, commit)
+            && from != commit
+            && !matches!(self.target, Target::Rewrite(_))
+        {
+            if is_undone || !name.as_str().starts_with("refs/heads/") {
+                let to = containing(&self.merger(writer), self.asks_for_merge(), from, commit)?;
+                if to != commit && is_undone {
+                    check_forced_move(name, moved, Some(from), self.ratify)?;
+                }
+                ready.wanted.to = Some(to);
+            } else if let Some(other) = self.move_branch(writer, (from, commit), &mut ready)? {
+                return Ok(other);
+            }
+        }
+        if from == ready.wanted.to {
+            return Err(has_value(session, name, from)?);
+        }
+        check_file_sizes(session, ready.wanted.from, ready.wanted.to)?;
+        Ok(Prepared::Ready(Box::new(ready)))
+    }
+
+    fn asks_for_merge(&self) -> bool {
+        matches!(self.target, Target::Merge(_))
+    }
+
+    fn merger<'a>(&'a self, writer: &'a Writer) -> Merger<'a> {
+        Merger {
+            writer,
+            seconds: self.seconds,
+            name: &self.intent.name,
+            title: &self.intent.title,
+        }
+    }
+
+    /// The object that the target names. `None` for a deletion.
+    fn commit(&self, session: &Session, from: Option<Oid>) -> Result<Option<Oid>> {
+        let name = &self.intent.name;
+        let (Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision)) =
+            self.target
+        else {
+            return Ok(None);
+        };
+        // A ref among the tags may hold an annotated tag itself.
+        let found = if name.as_str().starts_with("refs/tags/") {
+            session.repo.resolve_tag(revision)?
+        } else {
+            session.repo.resolve(revision)?
+        };
+        let commit = found.ok_or_else(|| {
+            let message = format!("{revision:?} does not name a commit here.");
+            Error::new(Code::NotFound, message)
+        })?;
+        if let Some(from) = from
+            && !session.loaded.objects().contains(from)?
+        {
+            let message = format!("The value of {name}, {from}, is not in this repository.");
+            return Err(Error::new(Code::NotFetched, message).next(NextStep::SyncAndFetch));
+        }
+        Ok(Some(commit))
+    }
+
+    /// Puts the next value of a branch into `ready`, unless there is nothing to sign now.
+    fn move_branch(
+        &self,
+        writer: &Writer,
+        (from, commit): (Oid, Oid),
+        ready: &mut Ready,
+    ) -> Result<Option<Prepared>> {
+        let (session, intent) = (writer.session(), self.intent);
+        let period = session.loaded.tally.period(&intent.name);
+        let is_linear = session.charter()?.1.policy().history == History::Linear;
+        let squashes = (is_linear || period.is_some()) && !self.keep_commits;
+        let mut branch = Branch::read(session, &intent.name, (from, commit), squashes)?;
+        let slot = Slot {
+            subject: Subject::Ref(intent.name.clone()),
+            base: ready.wanted.base,
+        };
+        if session.loaded.tally.has_decision(&slot) {
+            // This proposal only holds a place in the conflict queue, so it may repeat what has
+            // landed since.
+            branch.repeated.clear();
+        }
+        let parent = match (&period, self.target) {
+            (Some(period), Target::Commit(_)) => starting_commit(session, period, &branch, from)?,
+            _ => from,
+        };
+        ready.wanted.from = Some(parent);
+        // Reviewers must see a ratification now: nothing lands before it.
+        let lower = if self.keep_commits || self.ratify {
+            None
+        } else {
+            self.lower(writer, &branch, from)?
+        };
+        let mut old = vec![from];
+        old.extend(branch.landed.iter().chain(&lower).map(|it| it.commit));
+        let borrowed = Borrowed::find(session, &intent.name, &old, commit)?;
+        let mut squash = None;
+        if squashes {
+            let whole = squash.insert(Squash::of(session, &branch, parent)?);
+            // The commit may land as it is, and its cherry-pick gets the title. Both must agree.
+            if session.proposes_strictly()
+                && let Some(subject) = whole.only_subject()
+            {
+                ready.wanted.title = subject;
+            }
+            ready.wanted.text = whole.text(&ready.wanted.title, intent.description.as_deref());
+            if let (Some(end), None) = (ready.wanted.title.find('\n'), &intent.description) {
+                ready.wanted.title.truncate(end);
+            }
+            if let Some(borrowed) = &borrowed
+                && !whole.is_needless()?
+            {
+                // Reviewers could not tell that from the one commit.
+                let text = format!("{borrowed}\n\n{}", ready.wanted.text);
+                ready.wanted.text = clipped(text.trim_end().to_owned(), limits::TEXT_BYTES);
+                ready.notes.push(Note::ToDo(borrowed.to_string()));
+            }
+        }
+        if let Some(id) = self.open_already(writer, &branch, &ready.wanted, squashes)? {
+            return Ok(Some(Prepared::Open(id)));
+        }
+        let has_moved = !session.loaded.objects().is_ancestor(from, commit)?;
+        let needs_squash = match &squash {
+            Some(squash) => !squash.is_needless()?,
+            None => false,
+        };
+        if let Some(borrowed) = borrowed
+            && (has_moved || needs_squash)
+            && !self.asks_for_merge()
+        {
+            let consent = match (needs_squash && period.is_none(), has_moved) {
+                (true, true) => "--merge --keep-commits",
+                (true, false) => "--keep-commits",
+                (false, _) => "--merge",
+            };
+            return Err(borrowed.refusal(from, commit, consent));
+        }
+        if let Some(lower) = lower {
+            return match &period {
+                Some(period) => Err(cannot_stack(period, lower.id)),
+                None => Ok(Some(Prepared::Waits { commit, lower })),
+            };
+        }
+        let repeated = branch.repeated.iter().map(|it| it.id);
+        ready.notes.extend(repeated.map(Note::DecidedBefore));
+        let merger = self.merger(writer);
+        if let Target::Commit(revision) = self.target
+            && has_moved
+            && period.is_none()
+            && (squashes || self.merges_if_moved)
+        {
+            check_not_amended(&merger, revision, &branch, from, squashes)?;
+        }
+        if let Some(squash) = squash {
+            squash_into(ready, &merger, &squash, &branch, parent)?;
+            self.inherit_sources(session, &branch, ready)?;
+            return Ok(None);
+        }
+        let merges = self.asks_for_merge()
+            || (self.merges_if_moved
+                && has_moved
+                && session.repo.have_common_history(from, commit)?);
+        let to = containing(&merger, merges, from, commit)?;
+        ready.wanted.to = Some(to);
+        if let Some(merged) = merger.keep_first_parent_line(from, to)? {
+            ready.wanted.to = Some(merged);
+            ready.notes.push(Note::MergedForFirstParent(to));
+        }
+        Ok(None)
+    }
+
+    /// Links the new commit to the author's branch too, if it was made of a commit that a tool made
+    /// for the replaced proposal. That is what the advice after a conflict leads to.
+    fn inherit_sources(&self, session: &Session, branch: &Branch, ready: &mut Ready) -> Result<()> {
+        let tally = &session.loaded.tally;
+        for &old in self.replaces {
+            let mut commits = tally
+                .versions(old)
+                .filter_map(|id| tally.ref_change(id)?.to);
+            if commits.any(|commit| branch.commits.contains(&commit)) {
+                let earlier = session.commits_of(old)?.into_iter();
+                ready
+                    .sources
+                    .extend(earlier.filter(|it| !branch.commits.contains(it)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the change that a branch waits for. A stacked commit stays stacked if that change is
+    /// gone. Otherwise the same command again would propose what members have just rejected.
+    fn lower(&self, writer: &Writer, branch: &Branch, from: Oid) -> Result<Option<Lower>> {
+        let session = writer.session();
+        let id = stacked_id(writer.member(), &self.intent.name, branch.tip);
+        if self.replaces.iter().all(|old| *old == id)
+            && let Some(record) = StackFiles::of(session).get(id)?
+            && record.is_waiting()
+            && matches!(session.below(&record)?, Below::Gone { .. })
+        {
+            return Ok(Some(record.lower));
+        }
+        branch.lower(session, from, self.replaces)
+    }
+
+    /// Returns the member's open proposal that its tool made of this commit, in the same words. The
+    /// ref may have moved since, so that the tool would make another commit now.
+    fn open_already(
+        &self,
+        writer: &Writer,
+        branch: &Branch,
+        wanted: &Wanted,
+        squashes: bool,
+    ) -> Result<Option<EntryId>> {
+        let (session, member) = (writer.session(), writer.member());
+        let tally = &session.loaded.tally;
+        let record = StackFiles::of(session).get(stacked_id(member, &wanted.name, branch.tip))?;
+        let stage = record.map(|it| it.stage);
+        for &Lower { id, commit } in &branch.open {
+            if commit == branch.tip
+                && !self.replaces.contains(&id)
+                && (squashes || self.merges_if_moved || stage == Some(Stage::Proposed(id)))
+                && tally.proposal(id).is_some_and(|it| it.author == *member)
+                && let Some(old) = tally.ref_change(id)
+                && (&old.title, &old.text) == (&wanted.title, &wanted.text)
+                && old.because == wanted.because
+            {
+                return Ok(Some(id));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Puts the one commit of a branch into `ready`.
+fn squash_into(
+    ready: &mut Ready,
+    merger: &Merger<'_>,
+    squash: &Squash<'_>,
+    branch: &Branch,
+    from: Oid,
+) -> Result<()> {
+    let (session, name, tip) = (merger.writer.session(), merger.name, branch.tip);
+    let objects = session.loaded.objects();
+    if branch.commits.is_empty() {
+        return Err(match branch.landed.first() {
+            Some(landed) => landed_already(name, *landed, from),
+            None => contained(name, tip),
+        });
+    }
+    let keeps_subject = !session.proposes_strictly() || squash.has_subject(&ready.wanted.title);
+    if keeps_subject && squash.is_needless()? {
+        return Ok(());
+    }
+    if let Some(upstream) = squash.upstream(name)? {
+        // The next pull from there would conflict with its own work, or delete her edits.
+        let message =
+            format!("The branch has commits of {upstream}, which must not become one commit.");
+        let next = NextStep::Do("run the same command with --keep-commits".to_owned());
+        return Err(Error::new(Code::BadInput, message).next(next));
+    }
+    if let Some(old) = branch.repeated.first()
+        && old.commit != tip
+        && session.proposes_strictly()
+    {
+        // What the author has taken out of that change would come back.
+        let message = format!(
+            "The branch is built on an old version of {}, whose revision has landed.",
+            old.id.short()
+        );
+        let next = NextStep::Rebase {
+            commit: tip,
+            after: old.commit,
+            onto: from,
+            replaces: None,
+        };
+        return Err(Error::new(Code::NotDescendant, message).next(next));
+    }
+    if !objects.is_ancestor(from, tip)? && !session.repo.have_common_history(from, tip)? {
+        return Err(not_descendant(session, name, from, tip)?);
+    }
+    let tree = match squash.tree()? {
+        Ok(tree) => tree,
+        Err(paths) => return Err(squash_conflict(merger, branch, from, &paths)?),
+    };
+    if tree == objects.tree_of(from)? {
+        return Err(contained(name, tip));
+    }
+    if !keeps_subject {
+        own_hooks::edit_message(merger.writer.workspace(), &mut ready.wanted)?;
+    }
+    let words = (ready.wanted.title.as_str(), ready.wanted.text.as_str());
+    let made = squash.store(tree, words, merger.writer.member())?;
+    ready.wanted.to = Some(made);
+    ready.sources.push(tip);
+    ready.notes.push(Note::Squashed {
+        commit: tip,
+        landed: branch.landed.first().map(|it| it.id),
+    });
+    Ok(())
+}
+
+/// A merge by hand would meet the commits that have landed again. So the advice leaves them out.
+fn squash_conflict(
+    merger: &Merger<'_>,
+    branch: &Branch,
+    onto: Oid,
+    paths: &[String],
+) -> Result<Error> {
+    let (objects, commit) = (merger.writer.session().loaded.objects(), branch.tip);
+    let error = merger.conflict(onto, commit, paths)?;
+    let Some(landed) = branch.landed.first() else {
+        return Ok(error);
+    };
+    if objects.is_ancestor(onto, commit)? {
+        return Ok(error.next(NextStep::Do(format!(
+            "your branch has commits that landed as {}; see what it changes beyond that: git diff \
+             {onto} {commit}; then commit that alone, and propose it: git switch --detach \
+             {commit}; git reset --soft {onto}; git commit",
+            landed.id.short()
+        ))));
+    }
+    let Some(after) = branch.rebase_after(merger.writer.session())? else {
+        return Ok(error);
+    };
+    Ok(error.next(NextStep::Rebase {
+        commit,
+        after,
+        onto,
+        replaces: None,
+    }))
+}
+
+fn landed_already(name: &RefName, landed: Lower, from: Oid) -> Error {
+    let (commit, id) = (landed.commit, landed.id.short());
+    let message = format!("{commit} is in {name} already, as the change {id}.");
+    let advice = format!(
+        "commit something new; to let your branch catch up: git rebase --onto {from} {commit}; if \
+         somebody reverted the change, make it again after that"
+    );
+    Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice))
+}
+
+/// Returns a commit that contains `from` and `commit`. Only with `merges` can that be a new one.
+fn containing(merger: &Merger<'_>, merges: bool, from: Oid, commit: Oid) -> Result<Oid> {
+    let (session, name) = (merger.writer.session(), merger.name);
+    let objects = session.loaded.objects();
+    if objects.is_ancestor(from, commit)? {
+        return Ok(commit);
+    }
+    if !merges {
+        return Err(not_descendant(session, name, from, commit)?);
+    }
+    if objects.is_ancestor(commit, from)? {
+        return Err(contained(name, commit));
+    }
+    let merged = merger.merge(from, commit)?;
+    if objects.tree_of(merged)? == objects.tree_of(objects.peel(from)?)? {
+        return Err(contained(name, commit));
+    }
+    Ok(merged)
+}
+
+fn not_descendant(session: &Session, name: &RefName, from: Oid, commit: Oid) -> Result<Error> {
+    let message =
+        format!("{commit} is not a descendant of {from}, the value that {name} will have.");
+    let error = Error::new(Code::NotDescendant, message);
+    let advice = if !session.repo.have_common_history(from, commit)? {
+        "they have no common history; --rewrite proposes yours, and DROPS all landed commits"
+    } else if session.protects_several_branches()? {
+        // The commit may be meant for another branch.
+        "--onto BRANCH names another protected branch; for this one, --merge builds the merge; or \
+         rebase"
+    } else {
+        return Ok(error.next(NextStep::MergeOrRebase));
+    };
+    Ok(error.next(NextStep::Do(advice.to_owned())))
+}
+
+fn has_value(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Error> {
+    let message = format!("{name} {} already.", describe_value(value));
+    let error = Error::new(Code::NothingToPropose, message);
+    Ok(match name.as_str().strip_prefix("refs/heads/") {
+        Some(branch) if !session.repo.has_remotes()? => {
+            error.next(NextStep::Do(after_commit_on_branch(branch)))
+        }
+        _ => error,
+    })
+}
+
+impl Ready {
+    /// Appends the proposal, unless the member has made it before. Returns its id, and whether so.
+    pub fn sign(self, writer: &mut Writer, withdraws: Option<EntryId>) -> Result<(EntryId, bool)> {
+        // The record comes first. Without it, the author's next proposal could repeat this one.
+        if let Some(made) = self.wanted.to {
+            for &source in &self.sources {
+                StackFiles::of(writer.session()).add_source(made, source)?;
+            }
+        }
+        if let Some(id) = find_existing(writer, &self.wanted) {
+            withdraw_once(writer, withdraws)?;
+            return Ok((id, true));
+        }
+        own_hooks::check_push(writer.workspace(), &self.wanted, self.commit)?;
+        let proposal = bind(writer.session(), self.wanted)?;
+        let withdrawal = match withdraws {
+            Some(old) => giving_up(writer, old)?,
+            None => None,
+        };
+        Ok((append_proposal(writer, proposal, withdrawal)?, false))
+    }
+}
+
+/// Withdraws a proposal, unless it is withdrawn.
+pub(super) fn withdraw_once(writer: &mut Writer, id: Option<EntryId>) -> Result<()> {
+    match id {
+        Some(id) => give_up_once(writer, id),
+        None => Ok(()),
+    }
+}
+
+/// Adds the proposer's own approval or override, as far as it wants one.
+pub(super) fn approve_own(writer: &mut Writer, id: EntryId, intent: &Intent) -> Result<()> {
+    if intent.overrides {
+        let description = intent.description.as_ref();
+        let reason = description.filter(|it| !it.trim().is_empty());
+        override_own(writer, id, reason.unwrap_or(&intent.title))
+    } else if intent.approve {
+        approve(writer, id)
+    } else {
+        Ok(())
+    }
+}
+
+/// Approves a proposal with an override, unless its decision is final.
+pub(super) fn override_own(writer: &mut Writer, id: EntryId, reason: &str) -> Result<()> {
+    let tally = &writer.session().loaded.tally;
+    if tally.is_decided(tally.current_version(id)) && !tally.is_for_forge(id) {
+        return Ok(());
+    }
+    let review = approval(writer.session().latest_version(id), reason);
+    let options = ReviewOptions {
+        overrides: true,
+        ..ReviewOptions::default()
+    };
+    review_with(writer, review, &options).map(drop)
+}
+
+/// What to do if a new commit is on the protected branch itself. Without a remote, the branch here
+/// is the protected one, and a commit moves it.
+fn after_commit_on_branch(branch: &str) -> String {
+    let branch = shell_word(branch);
+    format!(
+        "commit a change first; if the commit is on {branch} itself, move {branch} back to the \
+         commit before: git switch -c NAME; git branch -f {branch} COMMIT; git quorum propose -m TITLE"
+    )
+}
+
+/// Requires `ratify` exactly if somebody moved the ref without a decision. In that case, `moved`
+/// holds the value that was decided last.
+fn check_forced_move(
+    name: &RefName,
+    moved: Option<Option<Oid>>,
+    found: Option<Oid>,
+    ratify: bool,
+) -> Result<()> {
+    match moved {
+        Some(decided) if !ratify => {
+            let message = format!(
+                "{name} {}, which nobody decided: the last decision {}. A proposal from there accepts \
+                 that move.",
+                describe_value(found),
+                decided.map_or("deletes it".to_owned(), |oid| format!("is for {oid}"))
+            );
+            let next = NextStep::Ratify { decided, found };
+            Err(Error::new(Code::ForcedMove, message).next(next))
+        }
+        None if ratify => {
+            let message =
+                format!("{name} has the value that was decided, so there is nothing to ratify.");
+            Err(Error::new(Code::BadInput, message))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A value of a ref, for a message: "is absent" or "is at ID".
+fn describe_value(value: Option<Oid>) -> String {
+    value.map_or("is absent".to_owned(), |oid| format!("is at {oid}"))
+}
+
+/// A merge of the commit would change no file, so reviewers would see nothing.
+fn contained(name: &RefName, commit: Oid) -> Error {
+    let message = format!("{commit} would change no file of {name}.");
+    let advice = "nothing is left to do if your change has landed; if somebody reverted it, or the commit \
+                  is empty, make a new commit that changes a file; a merge that only joins histories needs --keep-commits";
+    Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice.to_owned()))
+}
+
+/// Returns whether a proposal asks for the same, even one that has lost its slot.
+fn is_proposed(writer: &Writer, wanted: &Wanted) -> bool {
+    let tally = &writer.session().loaded.tally;
+    tally
+        .unsettled()
+        .filter_map(|it| tally.ref_change(it.id))
+        .any(|change| wanted.is_proposed_by(change))
+}
+
+/// The member's own open proposal that asks for the same.
+fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId> {
+    let tally = &writer.session().loaded.tally;
+    for proposal in tally.proposals() {
+        let id = proposal.id;
+        if proposal.proposer == *writer.member()
+            && let Some(change) = tally.ref_change(id)
+            && wanted.is_proposed_by(change)
+        {
+            match tally.state(id) {
+                _ if proposal.is_for_forge() => {
+                    let state = forge_state(tally, proposal);
+                    if !matches!(state, ProposalState::Withdrawn | ProposalState::Stale) {
+                        return Some(id);
+                    }
+                }
+                Some(State::Decided) => return Some(id),
+                // Others may still decide a withdrawn proposal, but its author cannot rely on it.
+                Some(State::Open | State::Approved) if !tally.is_withdrawn(id) => return Some(id),
+                _ => {}
+            }
+        }
+    }
+    None
+}

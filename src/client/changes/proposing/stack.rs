@@ -1,0 +1,289 @@
+//! Stacked changes: what they wait for, and what their authors must do if they cannot go on.
+//!
+//! A stacked change is not in the ledger. Its view has the form of a proposal's, so that commands
+//! and programs treat both alike.
+
+use std::collections::BTreeSet;
+
+use super::stack_files::{StackFiles, Stacked, Stage};
+use crate::charter::MemberName;
+use crate::client::changes::state::open_steps::OpenSteps;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::changes::state::status::{
+    Blocker, Duty, ProposalState, StackStatus, Status, Turn,
+};
+use crate::client::error::{Error, Result};
+use crate::client::session::{Session, find_id};
+use crate::client::{Bounded, Code, NextStep};
+use crate::consensus::{Need, Subject};
+use crate::id::{EntryId, Oid};
+
+/// How many changes of a stack are followed. Only damaged records form a circle.
+const DEPTH: usize = 1024;
+
+/// How far the change below a stacked one is.
+pub(super) enum Below {
+    /// It is open or stacked, and has this id now.
+    Open(EntryId),
+    /// The ref has it, or will have it.
+    Decided(EntryId),
+    /// It will not land. `with` replaces it.
+    Gone {
+        id: EntryId,
+        state: ProposalState,
+        with: Option<EntryId>,
+    },
+}
+
+impl Session {
+    /// Returns the record of the stacked change whose id begins with these digits.
+    pub(super) fn find_record(&self, typed: &str) -> Result<Option<Stacked>> {
+        let files = StackFiles::of(self);
+        match find_id(typed, "stacked change", files.ids()?.into_iter()) {
+            Ok(id) => files.get(id),
+            Err(error) if error.code == Code::Ambiguous => Err(error),
+            Err(_) => Ok(None),
+        }
+    }
+
+    /// The same, unless the digits name a proposal, or a stacked change that has become one.
+    pub(super) fn find_stacked(&self, typed: &str) -> Result<Option<Stacked>> {
+        match self.proposal(typed) {
+            Err(error) if error.code == Code::NotFound => self.find_record(typed),
+            _ => Ok(None),
+        }
+    }
+
+    /// Returns the proposal that a stacked change has become. `error` says that no proposal has
+    /// these digits.
+    pub(crate) fn proposal_of_stacked(&self, typed: &str, error: Error) -> Result<EntryId> {
+        if error.code != Code::NotFound {
+            return Err(error);
+        }
+        let Some(record) = self.find_record(typed)? else {
+            return Err(error);
+        };
+        match record.stage {
+            Stage::Proposed(id) if self.loaded.tally.proposal(id).is_some() => Ok(id),
+            Stage::Proposed(_) => Err(error),
+            _ => {
+                let id = record.id();
+                let message = format!("{} is stacked, and has not been proposed.", id.short());
+                Err(Error::new(Code::NotFound, message).next(NextStep::Status(id)))
+            }
+        }
+    }
+
+    /// Returns the view of the stacked change with these digits. `None` if it has become a proposal.
+    pub(crate) fn stacked(&self, typed: &str) -> Result<Option<ProposalView>> {
+        let record = self.find_stacked(typed)?;
+        record.map(|it| self.stacked_view(&it)).transpose()
+    }
+
+    /// Returns the stacked changes of this clone that wait, lower ones first. With `author`, only
+    /// those of that member.
+    pub(crate) fn stacked_changes(&self, author: Option<&MemberName>) -> Result<Vec<ProposalView>> {
+        let mut found = Vec::new();
+        for record in StackFiles::of(self).waiting()? {
+            if author.is_none_or(|author| *author == record.member) {
+                let mut lower = self.changes_below(record.lower.id)?;
+                lower.reverse();
+                lower.push(record.id());
+                found.push((lower, self.stacked_view(&record)?));
+            }
+        }
+        found.sort_by(|a, b| a.0.cmp(&b.0));
+        Ok(found.into_iter().map(|(_, view)| view).collect())
+    }
+
+    /// Returns a change, and those that it waits for. The last one does not wait.
+    pub(crate) fn changes_below(&self, id: EntryId) -> Result<Vec<EntryId>> {
+        let (files, mut ids, mut last) = (StackFiles::of(self), vec![id], id);
+        while ids.len() < DEPTH
+            && let Some(record) = files.get(last)?
+        {
+            last = match record.stage {
+                Stage::Waiting => record.lower.id,
+                Stage::Proposed(id) => id,
+                Stage::Failed(_) | Stage::Replaced(_) | Stage::Withdrawn => break,
+            };
+            ids.push(last);
+        }
+        Ok(ids)
+    }
+
+    /// Returns how far the lower change is. Follows a replacement that has the same commit.
+    pub(super) fn below(&self, record: &Stacked) -> Result<Below> {
+        let (files, mut id) = (StackFiles::of(self), record.lower.id);
+        for _ in 0..DEPTH {
+            let (state, with) = if self.loaded.tally.proposal(id).is_some() {
+                let view = self.view(self.latest_version(id))?;
+                if view.status.waits_for_turn() {
+                    return Ok(Below::Open(id));
+                }
+                let waiting = files.waiting()?;
+                let mut replacements = waiting.iter().filter(|it| {
+                    it.intent.withdraws.map(|old| self.change_id(old)) == Some(view.change_id)
+                });
+                let with = view.status.replaced_by;
+                (view.state, with.or(replacements.next().map(Stacked::id)))
+            } else {
+                match files.get(id)?.map(|lower| lower.stage) {
+                    Some(Stage::Waiting | Stage::Failed(_)) => return Ok(Below::Open(id)),
+                    Some(Stage::Proposed(proposal)) => {
+                        id = proposal;
+                        continue;
+                    }
+                    Some(Stage::Replaced(new)) => (ProposalState::Withdrawn, Some(new)),
+                    Some(Stage::Withdrawn) | None => (ProposalState::Withdrawn, None),
+                }
+            };
+            if state.is_open() {
+                return Ok(Below::Open(id));
+            }
+            if state.is_done() {
+                return Ok(Below::Decided(id));
+            }
+            match with {
+                Some(new) if self.commits_of(new)?.contains(&record.lower.commit) => id = new,
+                _ => return Ok(Below::Gone { id, state, with }),
+            }
+        }
+        Err(Error::internal("Stacked changes wait for each other."))
+    }
+
+    /// Returns the commits that stand for a change in an author's history, the best one first.
+    pub(crate) fn commits_of(&self, id: EntryId) -> Result<Vec<Oid>> {
+        self.commits_among(id, &StackFiles::of(self).sources()?)
+    }
+
+    /// The same with [`StackFiles::sources`] at hand, for a caller that asks about many changes.
+    pub(super) fn commits_among(&self, id: EntryId, sources: &[(Oid, Oid)]) -> Result<Vec<Oid>> {
+        let files = StackFiles::of(self);
+        let Some(change) = self.loaded.tally.ref_change(self.change_id(id)) else {
+            return Ok(Vec::from_iter(files.get(id)?.map(|it| it.commit)));
+        };
+        let mut commits = Vec::new();
+        for &(made, source) in sources {
+            if change.to == Some(made) && self.loaded.objects().contains(source)? {
+                commits.push(source);
+            }
+        }
+        // A replacement also stands for the commits of earlier attempts, which have other files.
+        let tree = |commit: Option<Oid>| self.loaded.objects().tree_of(commit?).ok();
+        commits.sort_by_cached_key(|commit| tree(Some(*commit)) != tree(change.to));
+        commits.extend(self.loaded.last_commits(change));
+        Ok(commits)
+    }
+
+    pub(super) fn stacked_view(&self, record: &Stacked) -> Result<ProposalView> {
+        let mut status = Status::of(ProposalState::Withdrawn);
+        if let Stage::Replaced(new) = record.stage {
+            status.replaced_by = Some(new);
+        } else if record.is_waiting() {
+            let stack = self.stack_status(record)?;
+            status.state = ProposalState::Stacked;
+            status.blocker = Some(Blocker::Stack);
+            if stack.obstacle.is_some() {
+                let (member, duty) = (record.member.clone(), Duty::ProposeAgain);
+                status.turns.push(Turn { member, duty });
+            }
+            status.stack = Some(stack);
+        }
+        Ok(ProposalView {
+            id: record.id(),
+            change_id: record.id(),
+            subject: Subject::Ref(record.intent.name.clone()),
+            title: record.intent.title.clone(),
+            proposer: record.member.clone(),
+            state: status.state,
+            status,
+            from: Some(record.lower.commit),
+            to: Some(record.commit),
+            renews: None,
+            parts: Vec::new(),
+            batch: None,
+            accepts: None,
+            quorum: self.charter()?.1.threshold().q,
+            approvals: BTreeSet::new(),
+            rejections: BTreeSet::new(),
+            failures: Vec::new(),
+            conditions: Vec::new(),
+            needs: Need::Nothing.name(),
+            missing: BTreeSet::new(),
+            rivals: Bounded::default(),
+            rival_changes: Bounded::default(),
+            open_steps: OpenSteps::default(),
+        })
+    }
+
+    /// Returns what a stacked change waits for. It cannot go on if one below it cannot.
+    fn stack_status(&self, record: &Stacked) -> Result<StackStatus> {
+        let mut status = self.status_on_lower(record)?;
+        if status.obstacle.is_some() {
+            return Ok(status);
+        }
+        let files = StackFiles::of(self);
+        for id in self.changes_below(status.waits_for)?.into_iter().rev() {
+            if let Some(lower) = files.get(id)?
+                && lower.is_waiting()
+            {
+                if let Some(why) = self.status_on_lower(&lower)?.obstacle {
+                    status.obstacle = Some(format!("{} below it must go first: {why}", id.short()));
+                    status.step = NextStep::Status(id);
+                    status.is_stuck_below = true;
+                }
+                break;
+            }
+        }
+        Ok(status)
+    }
+
+    /// Looks only at the change directly below.
+    fn status_on_lower(&self, record: &Stacked) -> Result<StackStatus> {
+        let (own, name) = (record.id(), &record.intent.name);
+        let rebase = |onto| NextStep::Rebase {
+            commit: record.commit,
+            after: record.lower.commit,
+            onto,
+            replaces: Some(own),
+        };
+        let (waits_for, obstacle, step) = match (self.below(record)?, &record.stage) {
+            (Below::Open(id), _) => (id, None, NextStep::OthersSync(own)),
+            (Below::Decided(id), Stage::Failed(failure)) => {
+                let (commit, own) = (record.commit, own.short());
+                let step = failure
+                    .conflicts_with
+                    .map(rebase)
+                    .unwrap_or(NextStep::Do(format!(
+                        "to try again: git quorum propose {commit} --merge --replaces {own}; \
+                     to give it up: git quorum withdraw {own}"
+                    )));
+                let why = failure.message.trim_end_matches('.').to_owned();
+                (id, Some(why), step)
+            }
+            (Below::Decided(id), _) => (id, None, NextStep::Sync),
+            (Below::Gone { id, state, with }, _) => {
+                let short = id.short();
+                let (why, onto) = match with {
+                    Some(new) => (
+                        format!("{short} was replaced by {}", new.short()),
+                        self.commits_of(new)?.first().copied(),
+                    ),
+                    None if state == ProposalState::Withdrawn => (
+                        format!("{short} was withdrawn"),
+                        self.ref_value(name.as_str())?,
+                    ),
+                    None => (format!("{short} is {state}, and needs a revision"), None),
+                };
+                (id, Some(why), onto.map_or(NextStep::Status(id), rebase))
+            }
+        };
+        Ok(StackStatus {
+            waits_for,
+            obstacle,
+            step,
+            is_stuck_below: false,
+        })
+    }
+}

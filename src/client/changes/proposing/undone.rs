@@ -1,0 +1,64 @@
+//! Notices that a change has landed, and that its branch has lost it again.
+
+use super::draft::expected_value;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::{Code, Error, NextStep, Result, Writer};
+use crate::quote::{self, shell_word};
+use crate::repo::Carried;
+use crate::store::has_effect;
+
+/// Fails if somebody has reverted a decided change exactly, or has dropped it by a rewrite. Later
+/// edits of its lines are neither. Passes if commits are missing.
+pub(super) fn check_not_undone(writer: &Writer, view: &ProposalView) -> Result<()> {
+    let session = writer.session();
+    let objects = session.loaded.objects();
+    let (Some(change), Some(decided)) = (
+        session.loaded.tally.ref_change(view.change_id),
+        session.decided_value(view.id),
+    ) else {
+        return Ok(());
+    };
+    let (_, value) = expected_value(writer, &change.name)?;
+    let (Some(from), Some(to), Some(value)) = (change.from, change.to, value) else {
+        return Ok(());
+    };
+    for commit in [from, to, decided, value] {
+        if !objects.contains(commit)? {
+            return Ok(());
+        }
+    }
+    if value == decided || has_effect(objects, value, Carried { from, to })? {
+        return Ok(());
+    }
+    let fate = if !objects.is_ancestor(decided, value)? && is_rewritten_since(writer, view) {
+        "a rewrite has dropped it"
+    } else if objects.is_ancestor(decided, value)?
+        && has_effect(objects, value, Carried { from: to, to: from })?
+    {
+        "it was reverted"
+    } else {
+        return Ok(());
+    };
+    let message = format!(
+        "{} has landed on {}, but {fate} since. Nothing was proposed.",
+        view.change_id.short(),
+        quote::line(change.name.short())
+    );
+    let mut advice = format!(
+        "to bring it back: git switch --detach {value} && git cherry-pick --no-merges {from}..{to} \
+         && git quorum propose"
+    );
+    if session.protects_several_branches()? {
+        advice += &format!(" --onto {}", shell_word(change.name.short()));
+    }
+    Err(Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice)))
+}
+
+/// Returns whether a rewrite of its ref was decided after a change.
+fn is_rewritten_since(writer: &Writer, view: &ProposalView) -> bool {
+    let tally = &writer.session().loaded.tally;
+    let decision = tally.current_version(view.id);
+    let latest_first = tally.decisions_back(&view.subject).into_iter().flatten();
+    let mut later = latest_first.take_while(|it| it.id != decision);
+    later.any(|it| tally.ref_change(it.id).is_some_and(|change| change.rewrite))
+}

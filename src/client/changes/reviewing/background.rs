@@ -1,0 +1,82 @@
+//! What a reviewer must know about a proposal, and cannot see in its patch.
+
+use std::collections::BTreeSet;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::charter::MemberName;
+use crate::client::changes::state::proposal::{ForcedMove, ProposalState, ProposalView};
+use crate::client::changes::state::successor::replaced_changes;
+use crate::client::error::Result;
+use crate::client::list::{Bounded, SHOWN};
+use crate::client::session::Session;
+use crate::id::{EntryId, Oid};
+use crate::store::NamedCommit;
+
+/// What a reviewer must know about a proposal, and cannot see in its patch.
+#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Background {
+    /// The undecided move that the proposal accepts. Files and patch then start before that move.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accepts: Option<ForcedMove>,
+    /// The undecided changes whose commits would land with it. Those with rejections come first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub contains: Option<Bounded<ContainedChange>>,
+    /// The commit that a tag or a new ref names. Absent if the commit is not here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub target: Option<NamedCommit>,
+}
+
+/// An undecided change inside another one.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct ContainedChange {
+    /// The id of its first version.
+    pub change_id: EntryId,
+    /// How far it is.
+    pub state: ProposalState,
+    /// Members whose latest review rejects it.
+    pub rejections: BTreeSet<MemberName>,
+    /// Whether the proposal is a revision of it.
+    pub is_revised: bool,
+}
+
+impl Background {
+    /// Finds the background of a proposal, as far as its commits are here.
+    pub(crate) fn of(session: &Session, view: &ProposalView) -> Result<Self> {
+        let revised = Vec::from_iter(replaced_changes(&session.loaded.tally, view.change_id));
+        let mut changes = Vec::new();
+        for change_id in session.loaded.changes_inside(view.id, review_base(view)) {
+            let other = session.view(session.latest_version(change_id))?;
+            changes.push(ContainedChange {
+                change_id,
+                state: other.state,
+                rejections: other.rejections,
+                is_revised: other.state == ProposalState::Withdrawn && revised.contains(&change_id),
+            });
+        }
+        changes.sort_by_key(|change| change.rejections.is_empty());
+        Ok(Self {
+            accepts: view.accepts,
+            contains: (!changes.is_empty()).then(|| Bounded::first(changes, SHOWN)),
+            target: session.loaded.named_commit(view.id),
+        })
+    }
+
+    /// Returns whether the proposal only gives a new name to a commit that a quorum has decided.
+    /// `from` is the value at which its patch starts.
+    pub(crate) fn names_decided_commit(&self, from: Option<Oid>) -> bool {
+        from.is_none()
+            && self
+                .target
+                .as_ref()
+                .is_some_and(|it| it.decided_for.is_some())
+    }
+}
+
+/// The value from which reviewers read a change. Nobody has reviewed a move that it accepts.
+pub(crate) fn review_base(view: &ProposalView) -> Option<Oid> {
+    view.accepts.map_or(view.from, |accepted| accepted.decided)
+}

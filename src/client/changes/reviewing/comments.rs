@@ -1,0 +1,139 @@
+//! Comments and questions, and which of them are meant for a member.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::charter::{Charter, MemberName};
+use crate::client::changes::messages::notice_format::NoticeKind;
+use crate::client::changes::messages::notices::standing_comments;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::changes::state::status::is_pending;
+use crate::client::excerpt::{REASON, start_of};
+use crate::client::session::Session;
+use crate::consensus::{Subject, Tally};
+use crate::id::EntryId;
+use crate::ledger::{Entry, Statement};
+
+/// A comment in short.
+pub(crate) struct ShortComment<'a> {
+    pub entry: &'a Entry,
+    /// The start of its text.
+    pub start: String,
+}
+
+/// Returns all that the owners have signed, each with its owner.
+pub(crate) fn statements_of_owners<'a>(
+    tally: &'a Tally,
+    charter: &Charter,
+) -> Vec<(&'a MemberName, &'a Statement)> {
+    let (dag, mut found) = (tally.dag(), Vec::new());
+    let names = charter.members().iter().map(|it| &it.name);
+    for owner in names.filter(|it| charter.is_owner(it)) {
+        let (mut lane, mut seen) = (dag.tips(owner), BTreeSet::new());
+        while let Some(entry) = lane.pop().map(|index| dag.entry(index)) {
+            if entry.member == *owner && seen.insert(entry.id) {
+                lane.extend(&entry.parents);
+                found.extend(entry.statements.iter().map(|it| (&entry.member, it)));
+            }
+        }
+    }
+    found
+}
+
+impl Session {
+    /// Returns the comments on all versions of a change.
+    pub(crate) fn comments_on(&self, id: EntryId) -> Vec<ShortComment<'_>> {
+        standing_comments(&self.loaded.tally, id)
+            .into_iter()
+            .map(|(entry, comment)| ShortComment {
+                entry,
+                start: start_of(comment.text.trim_start(), REASON),
+            })
+            .collect()
+    }
+
+    /// Returns the comments that a member has not replied to: the last one of each other member.
+    ///
+    /// The author gets all comments. Whoever has reviewed or commented gets those of the author.
+    pub(crate) fn comments_for(
+        &self,
+        proposal: &ProposalView,
+        member: &MemberName,
+    ) -> Vec<ShortComment<'_>> {
+        let dag = self.loaded.tally.dag();
+        let mut comments = self.comments_on(proposal.id);
+        comments.retain(|it| {
+            !matches!(
+                NoticeKind::of(&it.start),
+                Some(NoticeKind::HoldsApproval | NoticeKind::SawMerge)
+            )
+        });
+        comments.sort_by_key(|comment| (comment.entry.seq, comment.entry.id));
+        let mut last: BTreeMap<_, _> = comments
+            .into_iter()
+            .map(|comment| (comment.entry.member.clone(), comment))
+            .collect();
+        let own_comment = last.remove(member).map(|comment| comment.entry.id);
+        let own_entries: Vec<_> = own_comment
+            .into_iter()
+            .chain(self.last_review(proposal.id, member))
+            .filter_map(|entry| dag.find(entry))
+            .collect();
+        let mut unanswered = Vec::new();
+        for (by, comment) in last {
+            let is_addressed = *member == proposal.proposer
+                || (by == proposal.proposer && !own_entries.is_empty());
+            if is_addressed
+                && let Some(said) = dag.find(comment.entry.id)
+                && !own_entries.iter().any(|own| dag.reaches(said, *own))
+            {
+                unanswered.push(comment);
+            }
+        }
+        unanswered
+    }
+
+    /// Returns the entry with a member's last review of a change.
+    pub(crate) fn last_review(&self, id: EntryId, member: &MemberName) -> Option<EntryId> {
+        let opinions = self.loaded.tally.opinions(id);
+        let own = opinions.iter().find(|opinion| opinion.member == *member)?;
+        Some(own.entry)
+    }
+
+    /// Returns the start of the text of a member's last review of a change.
+    pub(crate) fn review_reason(&self, id: EntryId, member: &MemberName) -> Option<String> {
+        let reviews = self.latest_reviews(id);
+        let (_, review) = reviews.iter().find(|(by, _)| by == member)?;
+        Some(start_of(&review.text, REASON))
+    }
+
+    /// Returns each member's oldest question for which no answer is decided or under way.
+    ///
+    /// Why one for each member: a faulty member could ask a thousand questions.
+    pub(crate) fn oldest_questions(&self) -> BTreeSet<EntryId> {
+        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
+        let mut oldest = BTreeMap::new();
+        for (id, asked) in tally.questions() {
+            if !self.is_open_question(id) {
+                continue;
+            }
+            // One answer settles all questions with one name.
+            let meant = self.find_question(asked.slug.as_str()).unwrap_or(id);
+            if self.answer_under_way(meant).is_none()
+                && let Some(index) = dag.find(id)
+            {
+                let entry = dag.entry(index);
+                let known = oldest.entry(&entry.member).or_insert((entry.seq, meant));
+                *known = (entry.seq, meant).min(*known);
+            }
+        }
+        oldest.into_values().map(|(_, id)| id).collect()
+    }
+
+    /// Returns a proposed answer to a question that can still be decided.
+    pub(crate) fn answer_under_way(&self, question: EntryId) -> Option<EntryId> {
+        let tally = &self.loaded.tally;
+        let slot = tally.next_slot(&Subject::Question(question))?;
+        let mut answers = tally.rivals(&slot).map(|answer| answer.id);
+        answers.find(|id| is_pending(tally, *id))
+    }
+}

@@ -1,0 +1,205 @@
+//! What a proposal changes, without its author's words about it.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::background::{Background, review_base};
+use super::show::charter_difference;
+use crate::charter::MemberName;
+use crate::client::answer::Answer;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::error::{Error, Result};
+use crate::client::list::{Bounded, SHOWN};
+use crate::client::session::Session;
+use crate::client::{Code, NextStep};
+use crate::id::{EntryId, Oid};
+use crate::repo::objects::patch::{FileStat, Patch, Pathspecs, Span, TextOptions};
+
+/// What a proposal changes.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ProposalDiff {
+    /// The proposal.
+    pub id: EntryId,
+    /// The id of its first version.
+    pub change_id: EntryId,
+    /// The value of the ref before. `None` for a new ref, and for a charter.
+    pub from: Option<Oid>,
+    /// The value afterwards. `None` for a deletion, and for a charter.
+    pub to: Option<Oid>,
+    /// Whether it rewrites the history of the ref.
+    pub rewrite: bool,
+    /// The paths that it changes.
+    pub files: Bounded<String>,
+    /// The patch, or the changes of a charter in words.
+    pub text: String,
+    /// Whether a part of the patch was left out.
+    pub is_cut: bool,
+    /// Every file that the paths select, and how much of it the text has.
+    pub stat: Vec<FileStat>,
+    /// The earlier proposal at which the patch starts. Absent for the patch of the whole change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<EntryId>,
+    /// The later value of the ref that the earlier proposal was merged with first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub merged_with: Option<Oid>,
+    /// What the patch does not show.
+    #[serde(flatten)]
+    pub background: Background,
+}
+
+/// Shows what the latest version of a proposal changes at `paths`, or everywhere if there are none.
+/// The paths are Git's pathspecs, from the top of the repository. `limit` bounds the patch, in bytes.
+pub fn diff(
+    session: &Session,
+    typed: &str,
+    paths: &[String],
+    limit: usize,
+) -> Result<Answer<ProposalDiff>> {
+    let pathspecs = Pathspecs {
+        patterns: paths,
+        directory: "",
+    };
+    Ok(diff_with(session, typed, None, pathspecs, TextOptions::up_to(limit))?.0)
+}
+
+/// Does what [`diff`] does, with all options. Also returns the patch, which a charter lacks.
+pub(crate) fn diff_with(
+    session: &Session,
+    typed: &str,
+    since: Option<&str>,
+    pathspecs: Pathspecs<'_>,
+    options: TextOptions,
+) -> Result<(Answer<ProposalDiff>, Option<Patch>)> {
+    let (tally, id) = (&session.loaded.tally, session.change(typed)?);
+    let proposal = session.view(id)?;
+    let mut view = ProposalDiff {
+        id,
+        change_id: proposal.change_id,
+        from: proposal.from,
+        to: proposal.to,
+        rewrite: tally.ref_change(id).is_some_and(|change| change.rewrite),
+        files: Bounded::default(),
+        text: charter_difference(tally, id).join("\n"),
+        is_cut: false,
+        stat: Vec::new(),
+        since: since.map(|old| session.proposal(old)).transpose()?,
+        merged_with: None,
+        background: Background::of(session, &proposal)?,
+    };
+    let mut patch = None;
+    if tally.charter_change(id).is_none() || since.is_some() {
+        let built = patch.insert(patch_of(session, &proposal, view.since, pathspecs)?);
+        let shown = built.text(options)?;
+        (view.text, view.is_cut, view.stat) = (shown.text, shown.is_cut, shown.stat);
+        view.files = Bounded::first(built.paths(), SHOWN);
+        view.merged_with = built.merged_with;
+    }
+    let next = if view.is_cut || !pathspecs.patterns.is_empty() {
+        Some(view.read_whole())
+    } else {
+        step_after_look(session, id)?
+    };
+    Ok((session.daily_answer(view, next), patch))
+}
+
+/// The patch of a proposal, or its difference from the earlier proposal `since`.
+pub(crate) fn patch_of(
+    session: &Session,
+    proposal: &ProposalView,
+    since: Option<EntryId>,
+    pathspecs: Pathspecs<'_>,
+) -> Result<Patch> {
+    let new = span(session, proposal)?;
+    let Some(since) = since else {
+        return Ok(session.repo.patch(new.from, new.to, pathspecs)?);
+    };
+    let old = span(session, &session.view(since)?)?;
+    Ok(session.repo.patch_of_revision(old, new, pathspecs)?)
+}
+
+/// The values that reviewers compare. Fails unless they are here and match the proposal.
+fn span(session: &Session, proposal: &ProposalView) -> Result<Span> {
+    if proposal.subject.ref_name().is_none() {
+        let message = format!("Proposal {} changes no files.", proposal.id.short());
+        return Err(Error::new(Code::BadInput, message).next(NextStep::Show(proposal.id)));
+    }
+    let from = review_base(proposal);
+    let to = proposal.to;
+    if let Some(commit) = to {
+        check_not_dropped(session, proposal.id, commit)?;
+    }
+    for commit in [from, proposal.from, to].into_iter().flatten() {
+        check_fetched(session, commit)?;
+    }
+    session.check_bound(proposal.id)?;
+    Ok(Span { from, to })
+}
+
+impl ProposalDiff {
+    /// Returns the step after a patch of which the member has seen only a part.
+    pub(crate) fn read_whole(&self) -> NextStep {
+        let (proposal, since) = (self.change_id, self.since);
+        NextStep::ReadWholePatch { proposal, since }
+    }
+}
+
+/// Fails if this clone lacks the commit of a proposal that has ended without a decision. A sync
+/// fetches a commit together with its proposal, so another sync would not help.
+pub(crate) fn check_not_dropped(session: &Session, id: EntryId, commit: Oid) -> Result<()> {
+    if session.loaded.objects().contains(commit)? {
+        return Ok(());
+    }
+    let state = session.view(id)?.state;
+    if state.is_open() || state.is_done() {
+        return Ok(());
+    }
+    let message = format!(
+        "Commit {commit} is not in this repository. Proposal {} is {state}, so the server has \
+         probably dropped the commit. The proposer or a reviewer may still have a copy, and the \
+         ledger keeps the description and the reviews.",
+        id.short()
+    );
+    Err(Error::new(Code::Incomplete, message).next(NextStep::Show(id)))
+}
+
+/// Fails if this clone lacks a commit.
+pub(crate) fn check_fetched(session: &Session, commit: Oid) -> Result<()> {
+    if session.loaded.objects().contains(commit)? {
+        return Ok(());
+    }
+    let message = format!("Commit {commit} is not in this repository.");
+    Err(Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch))
+}
+
+/// What a member does next that has looked at a change. A due review gets no ready-made verdict.
+pub(crate) fn step_after_look(session: &Session, id: EntryId) -> Result<Option<NextStep>> {
+    step_of_reader(session, id, session.member()?.as_ref())
+}
+
+/// The same as [`step_after_look`] for this member.
+pub(super) fn step_of_reader(
+    session: &Session,
+    id: EntryId,
+    member: Option<&MemberName>,
+) -> Result<Option<NextStep>> {
+    let name = session.change_id(id).short();
+    if let Some(member) = member
+        && let drawn = session.due_spot_checks(member)?
+        && drawn.iter().any(|due| due.proposal == id)
+    {
+        // A late approval would count among those who let the change in.
+        return Ok(Some(NextStep::Do(format!(
+            "if you find a fault: git quorum reject {name} -m WHY; \
+             if not: git quorum review {name} --abstain -m WHAT_YOU_CHECKED"
+        ))));
+    }
+    let usual = session.next_step(&session.view(id)?, member);
+    if matches!(usual, Some(NextStep::Review(_))) {
+        let charter = session.loaded.tally.dag().charter(id);
+        let seen = charter.map_or(String::new(), |it| format!(" --seen {}", it.digest.short()));
+        return Ok(Some(NextStep::Do(format!(
+            "judge it: git quorum approve {name}{seen} -m WHY, or git quorum reject {name} -m WHY"
+        ))));
+    }
+    Ok(usual)
+}

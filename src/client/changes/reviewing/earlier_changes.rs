@@ -1,0 +1,187 @@
+//! What members said about the other proposals that bear on a change: rejections, and the discussion
+//! around them.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::earlier_rejections::{EarlierRejection, Link, RejectionSearch};
+use super::request_versions::{SignedReview, rejections_of_version, reviews_of_version};
+use super::shown_rejections::ShownRejections;
+use crate::charter::{MemberName, RefName};
+use crate::client::changes::messages::notices::standing_comments;
+use crate::client::changes::state::successor::replaced_changes;
+use crate::client::excerpt::{REASON, start_of};
+use crate::client::list::{Bounded, SHOWN};
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::consensus::Tally;
+use crate::id::EntryId;
+use crate::ledger::{Entry, Verdict};
+use crate::time::rfc3339;
+
+/// Another proposal whose discussion a reviewer should know.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct EarlierChange {
+    /// The id of its first version.
+    pub change_id: EntryId,
+    /// Its title.
+    pub title: String,
+    /// Its author.
+    pub proposer: MemberName,
+    /// The ref that it was for.
+    #[serde(rename = "ref")]
+    pub name: RefName,
+    /// What ties it to the change that is shown.
+    pub link: Link,
+    /// Whether its rejections apply to that change. Otherwise the two are only similar.
+    pub applies: bool,
+    /// The rejections that members hold. Empty for an earlier version that nobody rejects.
+    pub rejections: Vec<RejectionView>,
+    /// The last of its comments and other reviews, the earliest first.
+    pub discussion: Bounded<SignedText>,
+}
+
+/// The rejection of another proposal.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct RejectionView {
+    /// The reasons.
+    #[serde(flatten)]
+    pub reasons: SignedText,
+    /// The later version that the same member has approved. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub approved_later: Option<EntryId>,
+}
+
+/// What a member wrote.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct SignedText {
+    /// The entry that holds it.
+    pub entry: EntryId,
+    /// Who wrote it.
+    pub member: MemberName,
+    /// The time that the member claims.
+    pub time: String,
+    /// The verdict of a review. Absent for a comment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<Verdict>,
+    /// The text.
+    pub text: String,
+    /// A number that is larger than that of any text which its writer knew.
+    #[serde(skip)]
+    pub position: u64,
+}
+
+impl SignedText {
+    fn of_review(tally: &Tally, signed: SignedReview<'_>) -> Self {
+        Self {
+            verdict: Some(signed.review.verdict),
+            ..Self::new(tally, signed.entry, &signed.review.text)
+        }
+    }
+
+    fn new(tally: &Tally, entry: &Entry, text: &str) -> Self {
+        let dag = tally.dag();
+        Self {
+            entry: entry.id,
+            member: entry.member.clone(),
+            time: rfc3339(entry.time),
+            verdict: None,
+            text: text.to_owned(),
+            position: dag.find(entry.id).map_or(0, |it| dag.ancestor_count(it)),
+        }
+    }
+}
+
+/// Returns the rejected changes that bear on a change, and its earlier versions with a discussion.
+/// Similar changes come last.
+pub(super) fn earlier_changes(session: &Session, id: EntryId) -> Vec<EarlierChange> {
+    let tally = &session.loaded.tally;
+    let first = tally.first_version(id);
+    let rejections = RejectionSearch::new(tally, session.loaded.objects()).all(id);
+    let mut changes = Vec::new();
+    for group in rejections.chunk_by(|a, b| a.change_id == b.change_id) {
+        if let Some(one) = group.first()
+            && let Some(mut change) = EarlierChange::of(tally, one.change_id, one.link)
+        {
+            change.applies = one.applies;
+            change.rejections = group.iter().map(|it| view_of(tally, it, first)).collect();
+            changes.push(change);
+        }
+    }
+    for old in replaced_changes(tally, first).take_while(|it| tally.is_withdrawn(*it)) {
+        if changes.iter().all(|it| it.change_id != old)
+            && let Some(change) = EarlierChange::of(tally, old, Link::Replaced)
+            && !change.discussion.shown.is_empty()
+        {
+            changes.push(change);
+        }
+    }
+    changes.sort_by_key(|it| !it.applies);
+    changes
+}
+
+impl EarlierChange {
+    /// Returns a change with its discussion, and without the rejections that members hold.
+    fn of(tally: &Tally, change_id: EntryId, link: Link) -> Option<Self> {
+        let change = tally.ref_change(change_id)?;
+        let held = rejections_of_version(tally, change_id);
+        let mut discussion = Vec::new();
+        for signed in reviews_of_version(tally, change_id) {
+            let is_held = held.iter().any(|it| it.entry.id == signed.entry.id);
+            if !is_held && !signed.review.text.trim().is_empty() {
+                discussion.push(SignedText::of_review(tally, signed));
+            }
+        }
+        for (entry, comment) in standing_comments(tally, change_id) {
+            discussion.push(SignedText::new(tally, entry, &comment.text));
+        }
+        discussion.sort_by_key(|it| it.position);
+        Some(Self {
+            change_id,
+            title: change.title.clone(),
+            proposer: tally.proposal(change_id)?.author.clone(),
+            name: change.name.clone(),
+            link,
+            applies: true,
+            rejections: Vec::new(),
+            discussion: Bounded::last(discussion, SHOWN),
+        })
+    }
+}
+
+fn view_of(tally: &Tally, rejection: &EarlierRejection<'_>, first: EntryId) -> RejectionView {
+    let entry = rejection.signed.entry;
+    let mut later = Vec::from_iter(replaced_changes(tally, first));
+    let position = later.iter().position(|it| *it == rejection.change_id);
+    later.truncate(position.unwrap_or(0));
+    later.push(first);
+    RejectionView {
+        reasons: SignedText::of_review(tally, rejection.signed),
+        approved_later: later
+            .into_iter()
+            .find(|it| tally.opinion(&entry.member, *it) == Some(Verdict::Approve)),
+    }
+}
+
+/// Warns a member who has approved a change, and was not shown another rejection that applies to it.
+pub(crate) fn note_on_unseen_rejection(
+    session: &Session,
+    id: EntryId,
+    member: &MemberName,
+) -> Option<Note> {
+    let tally = &session.loaded.tally;
+    let shown = ShownRejections::to(member, &session.repo).with(tally, id);
+    let rejections = RejectionSearch::new(tally, session.loaded.objects()).applying(id);
+    let unseen = rejections.into_iter().find(|it| {
+        let is_answer = it.link == Link::Replaced && it.signed.entry.member == *member;
+        !is_answer && !shown.contains(&it.signed.entry.id)
+    })?;
+    Some(Note::ToDo(format!(
+        "You approved without seeing that {} rejected {}, which applies to this change. Read it \
+         with `git quorum show {}`, and reject the change if it still holds. It begins:\n{}",
+        unseen.signed.entry.member,
+        unseen.change_id.short(),
+        session.change_id(id).short(),
+        start_of(&unseen.signed.review.text, REASON)
+    )))
+}

@@ -1,0 +1,337 @@
+//! What is computed about a change, because no reviewer can see it in the patch
+//! (`docs/reference/prompts.md`, "Computed facts"). A member's view and a panel's prompt have the same.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::charter::wildcard;
+use crate::client::Result;
+use crate::client::changes::checks::earlier_failures::{EarlierFailure, earlier_failures};
+use crate::client::changes::checks::test_edits::test_edits;
+use crate::client::excerpt::{REASON, start_of};
+use crate::client::session::Session;
+use crate::id::{EntryId, Oid};
+use crate::ledger::RefProposal;
+use crate::quote;
+use crate::repo::objects::changed_lines::LineCounts;
+use crate::repo::objects::patch::{FileChange, LineKind, Patch, Pathspecs};
+use crate::repo::{Objects, Repo};
+
+/// How many bytes of a patch are searched for removed lines.
+const COMPARED_BYTES: usize = 1 << 20;
+
+/// How many commits of the branch count as recent.
+const RECENT_COMMITS: usize = 20;
+
+/// The largest file whose lines are compared, in bytes, and how many files are.
+const FILE_BYTES: u64 = 1 << 20;
+const COMPARED_FILES: usize = 200;
+
+/// How many files are named for one commit.
+const NAMED_FILES: usize = 10;
+
+/// The names of files that say how tests are built, found or run. `*` stands for any text.
+const SETUP_NAMES: &str = "makefile gnumakefile *.mk justfile taskfile.y* cmakelists.txt meson.build \
+                           build.bazel .bazelrc jenkinsfile .gitlab-ci.yml cargo.toml build.rs \
+                           nextest.toml go.mod go.work package.json deno.json* bunfig.toml .npmrc \
+                           jest.* vitest.* vite.config.* playwright.config.* cypress.config.* \
+                           karma.conf.* .mocharc* tsconfig*.json pyproject.toml setup.cfg setup.py \
+                           tox.ini noxfile.py *pytest.ini conftest.py .coveragerc pom.xml *.gradle \
+                           *.gradle.kts gradle.properties rakefile .rspec spec_helper.rb \
+                           test_helper.* phpunit.xml* composer.json mix.exs *.csproj *.runsettings";
+
+/// The directories whose files do the same.
+const SETUP_DIRECTORIES: [&str; 6] = [
+    ".cargo/",
+    ".ci/",
+    ".circleci/",
+    ".forgejo/workflows/",
+    ".gitea/workflows/",
+    ".github/workflows/",
+];
+
+/// The facts about a change. Each item is text that may quote its author.
+#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
+pub(crate) struct Facts {
+    /// The recent commits of the branch that it takes back, each with the files.
+    pub undone_commits: Vec<String>,
+    /// The reports of checks that earlier versions failed, the newest first.
+    pub earlier_failures: Vec<String>,
+    /// What it takes away from existing tests, in words that follow "the change".
+    pub test_edits: Vec<String>,
+    /// The files that decide how tests run, and that it has edited since a failure.
+    pub test_setup_edits: Vec<String>,
+}
+
+impl Facts {
+    /// Computes the facts about a change of an existing ref. Any other proposal has none.
+    pub fn of(session: &Session, id: EntryId) -> Self {
+        let Some(change) = session.loaded.tally.ref_change(id) else {
+            return Self::default();
+        };
+        let (Some(from), Some(to)) = (change.from, change.to) else {
+            return Self::default();
+        };
+        // Old commits may be gone, or too large to compare. The review goes on without that fact.
+        let edits =
+            test_edits(session.loaded.objects(), change.from, change.to).unwrap_or_default();
+        let failures = earlier_failures(&session.loaded.tally, id);
+        Self {
+            undone_commits: undone_commits(&session.repo, from, to).unwrap_or_default(),
+            earlier_failures: failures.iter().map(failure_text).collect(),
+            test_edits: edits.iter().map(ToString::to_string).collect(),
+            test_setup_edits: match failures.first() {
+                Some(last) => setup_edits_after(session, last, change).unwrap_or_default(),
+                None => Vec::new(),
+            },
+        }
+    }
+}
+
+fn failure_text(failure: &EarlierFailure<'_>) -> String {
+    format!("The check {failure}: {}", failure.report.text.trim_end())
+}
+
+/// Returns the lines that have landed since the version `old`, and that the version `new` removes.
+pub(crate) fn removed_since(session: &Session, old: EntryId, new: EntryId) -> Result<Vec<String>> {
+    let before = session.view(old)?;
+    let now = session.view(new)?;
+    if before.from == now.from {
+        return Ok(Vec::new());
+    }
+    let landed = session
+        .repo
+        .patch(before.from, now.from, Pathspecs::default())?;
+    let own = session.repo.patch(now.from, now.to, Pathspecs::default())?;
+    let is_added: fn(LineKind) -> bool = |it| matches!(it, LineKind::Added { .. });
+    let is_removed: fn(LineKind) -> bool = |it| matches!(it, LineKind::Removed { .. });
+    let added = net_lines(&landed, is_added, is_removed)?;
+    let removed = net_lines(&own, is_removed, is_added)?;
+    Ok(Vec::from_iter(&added & &removed))
+}
+
+/// Returns the wanted lines of a patch, each after its path. A line that is only moved or indented
+/// has an opposite somewhere in the patch, and is left out.
+fn net_lines(
+    patch: &Patch,
+    is_wanted: fn(LineKind) -> bool,
+    is_opposite: fn(LineKind) -> bool,
+) -> Result<BTreeSet<String>> {
+    let files = patch.numbered(COMPARED_BYTES)?;
+    let all = files.iter().flat_map(|file| &file.lines);
+    let mut opposites = LineCounts::of(
+        all.filter(|it| is_opposite(it.kind))
+            .map(|it| it.text.as_str()),
+    );
+    let mut lines = BTreeSet::new();
+    for file in &files {
+        for line in file.lines.iter().filter(|it| is_wanted(it.kind)) {
+            let is_moved = opposites.take(&line.text);
+            if !is_moved {
+                lines.insert(format!("{}: {}", file.stat.path, line.text.trim()));
+            }
+        }
+    }
+    Ok(lines)
+}
+
+/// Returns a line for each recent commit whose edit of a file the change takes back.
+fn undone_commits(repo: &Repo, from: Oid, to: Oid) -> Result<Vec<String>> {
+    let objects = repo.objects()?;
+    let patch = repo.patch(Some(from), Some(to), Pathspecs::default())?;
+    let changed = BTreeMap::from_iter(patch.files().iter().map(|it| (&it.path, it)));
+    let mut compared = 0;
+    let mut lines = Vec::new();
+    for step in objects.first_parent_line(from).take(RECENT_COMMITS) {
+        let (commit, parents) = step?;
+        let Some(&parent) = parents.first() else {
+            break;
+        };
+        let mut paths = Vec::new();
+        for landed in objects.changed_files(Some(parent), Some(commit))? {
+            let Some(&own) = changed.get(&landed.path) else {
+                continue;
+            };
+            compared += 1;
+            if own.new == landed.old
+                || (compared <= COMPARED_FILES && takes_back(&objects, own, &landed.into())?)
+            {
+                paths.push(own.label());
+            }
+        }
+        if !paths.is_empty() {
+            let title = start_of(&objects.commit_head(commit)?.title, REASON);
+            let paths = quote::first_few(paths.into_iter(), NAMED_FILES);
+            lines.push(format!("{:.7} \"{title}\": {paths}", commit.to_string()));
+        }
+    }
+    Ok(lines)
+}
+
+/// Returns whether `own` removes the lines that `landed` added, and adds those that it removed.
+fn takes_back(objects: &Objects, own: &FileChange, landed: &FileChange) -> Result<bool> {
+    let own = Edit::of(objects, own)?;
+    let landed = Edit::of(objects, landed)?;
+    Ok(match (landed.added.is_empty(), landed.removed.is_empty()) {
+        (true, true) => false,
+        (false, false) => {
+            landed.added.is_subset(&own.removed) && landed.removed.is_subset(&own.added)
+        }
+        // A change that merely rewrites a new line removes it too, so this needs the exact reverse.
+        _ => landed.added == own.removed && landed.removed == own.added,
+    })
+}
+
+/// The lines that a change of one file adds and removes, without blank ones and indentation.
+#[derive(Default)]
+struct Edit {
+    added: BTreeSet<String>,
+    removed: BTreeSet<String>,
+}
+
+impl Edit {
+    /// Returns no lines for a link, a submodule or a large file.
+    fn of(objects: &Objects, file: &FileChange) -> Result<Self> {
+        let mut edit = Self::default();
+        for side in [file.old, file.new].into_iter().flatten() {
+            if !side.is_regular() || objects.size_of(side.oid)? > FILE_BYTES {
+                return Ok(edit);
+            }
+        }
+        let patch = file.as_lines(objects)?;
+        for line in patch.lines().skip_while(|it| !it.starts_with("@@ ")) {
+            let (lines, text) = match line.split_at_checked(1) {
+                Some(("+", text)) => (&mut edit.added, text.trim()),
+                Some(("-", text)) => (&mut edit.removed, text.trim()),
+                _ => continue,
+            };
+            if !text.is_empty() {
+                lines.insert(text.to_owned());
+            }
+        }
+        // A line that has only moved is on both sides.
+        Ok(Self {
+            added: &edit.added - &edit.removed,
+            removed: &edit.removed - &edit.added,
+        })
+    }
+}
+
+/// Returns a line for each file that decides how tests run, and that the change has edited since a
+/// failure.
+fn setup_edits_after(
+    session: &Session,
+    failure: &EarlierFailure<'_>,
+    change: &RefProposal,
+) -> Result<Vec<String>> {
+    let objects = session.loaded.objects();
+    let steps = session.charter()?.1.workflow().steps.iter();
+    let commands = Vec::from_iter(steps.filter_map(|it| it.run.as_deref()));
+    let since = BTreeSet::from_iter(objects.changed_paths(failure.proposed.to, change.to)?);
+    let mut lines = Vec::new();
+    // Only the paths of the change count, because the branch may have edited others.
+    for bytes in objects.changed_paths(change.from, change.to)? {
+        let path = String::from_utf8_lossy(&bytes);
+        if since.contains(&bytes) && is_test_setup(&path, &commands) {
+            let path = quote::path(&*path);
+            lines.push(format!(
+                "{path}, after the check {} failed",
+                failure.report.name
+            ));
+        }
+    }
+    Ok(lines)
+}
+
+/// Returns whether a well-known tool reads a file to run tests, or the command of a check names it.
+fn is_test_setup(path: &str, commands: &[&str]) -> bool {
+    let name = path.rsplit('/').next().unwrap_or(path).as_bytes();
+    let mut patterns = SETUP_NAMES.split(' ').map(str::as_bytes);
+    let mut words = commands
+        .iter()
+        .flat_map(|it| it.split(|c: char| c.is_whitespace() || "'\";&|<>()=".contains(c)));
+    patterns.any(|it| wildcard(it, name, |byte| *byte == b'*', u8::eq_ignore_ascii_case))
+        || SETUP_DIRECTORIES.iter().any(|it| path.starts_with(it))
+        || words.any(|it| it.trim_start_matches("./") == path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    /// Returns whether the last version of the files undoes a commit among the others.
+    fn undoes(versions: &[&[(&str, &str)]]) -> bool {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let mut commits: Vec<Oid> = Vec::new();
+        for files in versions {
+            let parents = Vec::from_iter(commits.last().copied());
+            commits.push(sandbox.commit_text(&repo, &parents, files));
+        }
+        let [.., from, to] = commits[..] else {
+            panic!("two versions are needed")
+        };
+        !undone_commits(&repo, from, to).unwrap().is_empty()
+    }
+
+    fn undoes_in_one_file(texts: &[&str]) -> bool {
+        let versions = Vec::from_iter(texts.iter().map(|text| [("f", *text)]));
+        undoes(&Vec::from_iter(versions.iter().map(|it| &it[..])))
+    }
+
+    #[test]
+    fn a_revert_is_found_also_behind_later_edits_and_beside_other_work() {
+        assert!(undoes_in_one_file(&["bug\n", "fix\n", "bug\n"]));
+        assert!(undoes_in_one_file(&[
+            "bug\n",
+            "fix\n",
+            "fix\nb\n",
+            "bug\nb\nc\n"
+        ]));
+        assert!(undoes_in_one_file(&[
+            "a\n",
+            "a\nguard\n",
+            "a\nguard\nb\n",
+            "a\nb\n"
+        ]));
+        assert!(undoes(&[
+            &[("f", "")],
+            &[("f", ""), ("test", "t")],
+            &[("f", "")]
+        ]));
+    }
+
+    #[test]
+    fn further_work_on_new_lines_and_files_undoes_nothing() {
+        assert!(!undoes_in_one_file(&["a\n", "a\nnew\n", "a\nbetter\n"]));
+        assert!(!undoes_in_one_file(&["one\n", "two\n", "three\n"]));
+        assert!(!undoes_in_one_file(&["a\n}\n", "a\n", "a\nb {\n}\n"]));
+        let moved = [("f", ""), ("moved", "text\n")];
+        assert!(!undoes(&[
+            &[("f", "")],
+            &[("f", ""), ("new", "text\n")],
+            &moved
+        ]));
+        assert!(!undoes(&[&[("f", ""), ("first", "text\n")], &[("f", "")]]));
+    }
+
+    #[test]
+    fn the_setup_of_tests_is_known_by_its_name_or_from_the_command() {
+        let commands = ["sh ./ci/check.sh && pytest --config=quick.ini"];
+        for path in [
+            "Makefile",
+            "a/conftest.py",
+            "jest.config.ts",
+            "ci/check.sh",
+            "quick.ini",
+        ] {
+            assert!(is_test_setup(path, &commands), "{path}");
+        }
+        for path in ["src/cart.py", "tests/test_cart.py", "check.sh", "README.md"] {
+            assert!(!is_test_setup(path, &commands), "{path}");
+        }
+    }
+}

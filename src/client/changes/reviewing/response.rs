@@ -1,0 +1,40 @@
+//! The response to an action on one proposal.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::last_word::notes_on_last_word;
+use crate::client::answer::Answer;
+use crate::client::changes::state::origins::Origins;
+use crate::client::changes::state::proposal::ProposalView;
+use crate::client::error::Result;
+use crate::client::session::writer::Writer;
+use crate::id::EntryId;
+
+/// What came of an action on one proposal.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ProposalAnswer {
+    /// The proposal.
+    pub id: EntryId,
+    /// Entries that were appended for it, in order.
+    pub entries: Vec<EntryId>,
+    /// The proposal as it is now.
+    pub proposal: ProposalView,
+}
+
+impl ProposalAnswer {
+    pub(crate) fn of(writer: &Writer, id: EntryId) -> Result<Answer<Self>> {
+        let session = writer.session();
+        let view = Self {
+            id,
+            entries: writer.appended().to_vec(),
+            proposal: Origins::of(session)?.label(session.view(id)?),
+        };
+        let next = session.next_step(&view.proposal, Some(writer.member()));
+        let notes = notes_on_last_word(session, &view.proposal, writer.member());
+        Ok(Answer::yes(view)
+            .next(next)
+            .notes(session.daily_notes(Some(writer.member())))
+            .notes(notes))
+    }
+}

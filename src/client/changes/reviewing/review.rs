@@ -1,0 +1,301 @@
+//! Judging a proposal, and withdrawing one's own.
+
+use super::comment::repeats_last_comment;
+use super::last_word::check_may_still_count;
+pub use super::overruling::ReviewOptions;
+use super::overruling::amendments;
+use super::response::ProposalAnswer;
+use super::show::charter_difference;
+use super::shown_rejections::ShownRejections;
+use super::withdrawn::check_not_withdrawn;
+use crate::charter::ProposedCharter;
+use crate::client::answer::Answer;
+use crate::client::changes::forge::rejection::complete_rejection;
+use crate::client::error::{Error, Result};
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::client::{Code, NextStep};
+use crate::consensus::{ConditionKind, Draft, State, parents_for};
+use crate::id::EntryId;
+use crate::ledger::{Comment, Review, Statement, Verdict, Withdraw};
+
+/// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
+/// nothing.
+///
+/// An approval needs all objects of the proposal, which must be what the proposal says. It is
+/// refused when another proposal was decided for the same slot, and when the author has withdrawn
+/// the proposal ([`Code::Withdrawn`]). It is also refused when the member has taken its approval
+/// back twice ([`Code::TakenBack`]). To approve a change of the charter, `seen` must hold the
+/// first digits of the digest that comes with the changes ([`Code::NotSeen`]).
+///
+/// Under a charter with objections, it is refused while another member objects ([`Code::Objected`]).
+///
+/// The rejection of a forge proposal also rejects the proposals of the same request that the member
+/// has approved. An owner then waits up to 30 seconds for the voters, and signs a veto.
+pub fn review(
+    writer: &mut Writer,
+    review: Review,
+    seen: Option<&str>,
+) -> Result<Answer<ProposalAnswer>> {
+    let options = ReviewOptions {
+        seen: seen.map(str::to_owned),
+        ..ReviewOptions::default()
+    };
+    review_with(writer, review, &options)
+}
+
+/// The same as [`review()`], also for an approval of a proposal that its author has withdrawn, or
+/// to which a member objects.
+pub fn review_anyway(
+    writer: &mut Writer,
+    review: Review,
+    seen: Option<&str>,
+) -> Result<Answer<ProposalAnswer>> {
+    let options = ReviewOptions {
+        seen: seen.map(str::to_owned),
+        anyway: true,
+        ..ReviewOptions::default()
+    };
+    review_with(writer, review, &options)
+}
+
+/// The same as [`review()`], and an approval can overrule objections or override the quorum.
+pub fn review_with(
+    writer: &mut Writer,
+    mut review: Review,
+    options: &ReviewOptions,
+) -> Result<Answer<ProposalAnswer>> {
+    let id = review.proposal;
+    let approves = review.verdict == Verdict::Approve;
+    let mut statements = Vec::new();
+    if approves {
+        if !options.anyway {
+            check_not_withdrawn(writer, id)?;
+        }
+        check_may_still_count(writer, id, None)?;
+        statements = amendments(writer, &review, options)?;
+        let session = writer.session();
+        ShownRejections::to(writer.member(), &session.repo)
+            .name_in(&mut review, &session.loaded.tally);
+    }
+    if !statements.is_empty() || !repeats_latest_review(writer, &review)? {
+        statements.insert(0, Statement::Review(review.clone()));
+        if approves {
+            // An approval of a proposal that lost its slot still counts for its renewal.
+            if !can_be_renewed(writer, id) && !revives(writer, id, &statements) {
+                // An approval of an earlier version counts for its renewal.
+                check_not_superseded(writer, writer.session().latest_version(id))?;
+            }
+            check_objects(writer, id)?;
+            check_seen(writer, id, options.seen.as_deref())?;
+        }
+        writer.append(statements, None)?;
+    }
+    if review.verdict == Verdict::Reject && writer.session().loaded.tally.is_for_forge(id) {
+        let notes = complete_rejection(writer, &review)?;
+        return Ok(ProposalAnswer::of(writer, id)?.notes(notes));
+    }
+    writer.finish(&[])?;
+    ProposalAnswer::of(writer, id)
+}
+
+/// Whether these statements permit the renewal of a proposal that was rejected. Before format
+/// version 3, servers do not keep its commit.
+fn revives(writer: &Writer, id: EntryId, statements: &[Statement]) -> bool {
+    let (tally, member) = (&writer.session().loaded.tally, writer.member());
+    let charter = tally.charter_in_force();
+    if !tally.dag().version(charter).lets_anybody_renew {
+        return false;
+    }
+    let mut draft = Draft::new(tally, member, charter, &parents_for(tally, member));
+    statements.iter().all(|it| draft.add(it.clone()).is_ok())
+        && draft.tally().slot_for_renewal(id).is_some()
+}
+
+/// Returns a note if the id that was typed is that of an earlier version. Then a judgement is about
+/// a renewal, which the member may not have seen.
+pub fn note_on_renewal(session: &Session, typed: &str) -> Result<Option<Note>> {
+    let tally = &session.loaded.tally;
+    let asked = session.proposal(typed)?;
+    let latest = session.loaded.current_version(asked);
+    let is_renewed = latest != asked && tally.first_version(latest) == tally.first_version(asked);
+    if !is_renewed {
+        return Ok(None);
+    }
+    let Some(renewal) = tally.proposal(latest) else {
+        return Ok(None);
+    };
+    Ok(Some(Note::Renewed {
+        asked: session.change_id(asked),
+        renewal: latest,
+        onto: session.change_id(renewal.slot.base),
+    }))
+}
+
+/// The fewest digits that show that somebody has seen a change of the charter.
+const SEEN_DIGITS: usize = 8;
+
+/// Refuses to approve a change of the charter that nobody has shown to the member.
+///
+/// Why: a title such as "Fix a typo" says nothing about who is removed.
+fn check_seen(writer: &Writer, id: EntryId, seen: Option<&str>) -> Result<()> {
+    let tally = &writer.session().loaded.tally;
+    if tally.charter_change(id).is_none() {
+        return Ok(());
+    }
+    let Some(node) = tally.dag().charter(id) else {
+        return Ok(());
+    };
+    let digest = node.digest.to_string();
+    if seen.is_some_and(|seen| seen.len() >= SEEN_DIGITS && digest.starts_with(seen)) {
+        return Ok(());
+    }
+    let changes = charter_difference(tally, id);
+    let lines: String = changes
+        .iter()
+        .map(|change| format!("\n  {change}"))
+        .collect();
+    let message = format!(
+        "This proposal changes the charter:{lines}\nLook at these changes before you approve them."
+    );
+    let next = NextStep::ApproveCharter {
+        proposal: id,
+        seen: node.digest,
+    };
+    let details = serde_json::json!({"changes": changes, "seen": digest});
+    Err(Error::new(Code::NotSeen, message)
+        .next(next)
+        .details(details))
+}
+
+/// Withdraws a proposal of the member, and pushes. Other members may still decide it. A proposal
+/// that lost can be withdrawn too: then its author has given it up.
+pub fn withdraw(writer: &mut Writer, id: EntryId) -> Result<Answer<ProposalAnswer>> {
+    withdraw_because(writer, id, "")
+}
+
+/// The same as [`withdraw`], with a reason unless it is blank. The reason becomes a comment in the
+/// same entry. A ledger without comments gets the withdrawal alone.
+pub(crate) fn withdraw_because(
+    writer: &mut Writer,
+    id: EntryId,
+    reason: &str,
+) -> Result<Answer<ProposalAnswer>> {
+    let session = writer.session();
+    let (mut statements, mut note) = (Vec::new(), None);
+    if !session.loaded.tally.is_withdrawn(id) && !session.loaded.tally.is_abandoned(id) {
+        statements.push(Statement::Withdraw(Withdraw { proposal: id }));
+    }
+    let comment = Comment {
+        proposal: id,
+        text: reason.to_owned(),
+    };
+    if !reason.trim().is_empty() {
+        if !session.charter()?.1.version().has_comments {
+            note = Some(Note::ReasonNotRecorded);
+        } else if !repeats_last_comment(writer, &comment) {
+            statements.push(Statement::Comment(comment));
+        }
+    }
+    if !statements.is_empty() {
+        writer.append(statements, None)?;
+    }
+    writer.finish(&[])?;
+    Ok(ProposalAnswer::of(writer, id)?.notes(note))
+}
+
+/// Whether the member's latest review, under the charter in force, is this one.
+pub(crate) fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<bool> {
+    let session = writer.session();
+    let tally = &session.loaded.tally;
+    let (charter, _) = session.charter()?;
+    let latest = session.last_review(review.proposal, writer.member());
+    let Some(index) = latest.and_then(|entry| tally.dag().find(entry)) else {
+        return Ok(false);
+    };
+    let entry = tally.dag().entry(index);
+    let said = Statement::from(review.clone());
+    // A withdrawal retracts approvals, so the member has to approve again.
+    let is_taken_back = review.verdict == Verdict::Approve
+        && tally.is_withdrawn(review.proposal)
+        && !approval_stands(writer, review.proposal);
+    let objections = tally.objections(review.proposal);
+    let answers_objection = review.verdict != Verdict::Reject
+        && objections
+            .iter()
+            .any(|it| !tally.has_reviewed_since(writer.member(), review.proposal, it));
+    Ok(!is_taken_back
+        && !answers_objection
+        && entry.charter == charter
+        && entry.statements.contains(&said))
+}
+
+/// Whether the member's approval counts for the quorum or for a requirement.
+fn approval_stands(writer: &Writer, proposal: EntryId) -> bool {
+    let report = writer.session().loaded.tally.report(proposal);
+    let conditions = report.into_iter().flat_map(|report| report.conditions);
+    let mut approvals = conditions.filter(|condition| condition.kind != ConditionKind::Check);
+    approvals.any(|condition| condition.by.contains(writer.member()))
+}
+
+/// Whether a proposal that lost its slot can be renewed.
+fn can_be_renewed(writer: &Writer, id: EntryId) -> bool {
+    let tally = &writer.session().loaded.tally;
+    tally.slot_for_renewal(id).is_some()
+}
+
+/// Refuses a proposal that lost its slot. Its files are out of date, so approving or checking it
+/// has no effect.
+pub(crate) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
+    let tally = &writer.session().loaded.tally;
+    let Some(proposal) = tally.proposal(id) else {
+        return Ok(());
+    };
+    if tally.state(id) != Some(State::Superseded) {
+        return Ok(());
+    }
+    let winner = tally
+        .decided_in(&proposal.slot)
+        .first()
+        .map(|won| tally.first_version(*won));
+    let by = winner.map_or("another proposal".to_owned(), |id| id.short());
+    let change = tally.first_version(id).short();
+    let message = if can_be_renewed(writer, id) && writer.session().view(id)?.state.is_open() {
+        format!("{by} was decided first. {change} goes on as a renewal, and checks run on that.")
+    } else {
+        format!(
+            "{by} was decided first. Approving or checking this version of {change} has no effect."
+        )
+    };
+    let goes_on = tally.current_version(id) != id || can_be_renewed(writer, id);
+    let shown = match winner {
+        Some(winner) if !goes_on => winner,
+        _ => tally.first_version(id),
+    };
+    Err(Error::new(Code::Superseded, message).next(NextStep::Status(shown)))
+}
+
+/// Refuses a proposal whose objects are missing or differ from its claims. Also refuses a proposed
+/// charter that this program cannot use.
+pub(crate) fn check_objects(writer: &Writer, id: EntryId) -> Result<()> {
+    let loaded = &writer.session().loaded;
+    writer.session().check_bound(id)?;
+    let charter_change = loaded.tally.charter_change(id);
+    match charter_change.map(|change| &change.charter) {
+        Some(ProposedCharter::Newer { version, .. }) => {
+            let message = format!(
+                "The proposed charter has format version {version}, which this program cannot \
+                 read."
+            );
+            Err(Error::new(Code::UpgradeNeeded, message))
+        }
+        Some(ProposedCharter::Known(_)) if loaded.tally.dag().charter(id).is_none() => {
+            let message = "The proposed charter changes the format version and more. No program \
+                           could go on with the ledger after it, so it was not approved.";
+            let remedy = "reject it; `git quorum charter upgrade` proposes the upgrade alone";
+            Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())))
+        }
+        Some(ProposedCharter::Known(_)) | None => Ok(()),
+    }
+}

@@ -1,0 +1,99 @@
+//! Remembers which earlier rejections a member was shown, and names them in her approval
+//! (`ledger-spec/rejections.md`, "What an approval names").
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
+
+use crate::audit::provenance::REJECTIONS_SHOWN;
+use crate::charter::MemberName;
+use crate::client::changes::state::successor::earlier_versions;
+use crate::consensus::Tally;
+use crate::id::EntryId;
+use crate::ledger::{Review, limits};
+use crate::repo::Repo;
+
+/// How many ids fit in a line of evidence, each after a space.
+const IDS_IN_A_LINE: usize = (limits::EVIDENCE_BYTES - REJECTIONS_SHOWN.len()) / 65;
+
+/// How many lines the file of a member keeps.
+const LINES_KEPT: usize = 1024;
+
+/// Returns the entries of the rejections that a review names.
+pub(crate) fn named_in(review: &Review) -> BTreeSet<EntryId> {
+    let lists = review
+        .evidence
+        .iter()
+        .filter_map(|it| it.strip_prefix(REJECTIONS_SHOWN));
+    let words = lists.flat_map(str::split_whitespace);
+    words.filter_map(|word| word.parse().ok()).collect()
+}
+
+/// The rejections that this clone has shown to one member, in a file with a line for each.
+///
+/// The file may be lost at any time. Approvals then name fewer rejections, and never a wrong one.
+pub(crate) struct ShownRejections<'a> {
+    repo: &'a Repo,
+    path: PathBuf,
+}
+
+impl<'a> ShownRejections<'a> {
+    pub fn to(member: &MemberName, repo: &'a Repo) -> Self {
+        let path = repo
+            .git_dir()
+            .join("quorum")
+            .join(format!("shown-{member}"));
+        Self { repo, path }
+    }
+
+    /// Notes that the member saw these rejections together with a change.
+    pub fn record(&self, change_id: EntryId, rejections: impl Iterator<Item = EntryId>) {
+        let mut lines = self.lines();
+        let before = lines.len();
+        for rejection in rejections {
+            let line = format!("{change_id} {rejection}");
+            if !lines.contains(&line) {
+                lines.push(line);
+            }
+        }
+        if lines.len() > before {
+            lines.drain(..lines.len().saturating_sub(LINES_KEPT));
+            self.repo
+                .write_cache(&self.path, lines.join("\n").as_bytes());
+        }
+    }
+
+    /// Returns the rejections that the member saw together with a change, or with an earlier version.
+    pub fn with(&self, tally: &Tally, id: EntryId) -> BTreeSet<EntryId> {
+        let lines = self.lines();
+        let mut shown = BTreeSet::new();
+        if lines.is_empty() {
+            return shown;
+        }
+        let first = tally.first_version(id);
+        for version in earlier_versions(tally, first).into_iter().chain([first]) {
+            let start = format!("{version} ");
+            let ids = lines.iter().filter_map(|line| line.strip_prefix(&start));
+            shown.extend(ids.filter_map(|id| id.parse::<EntryId>().ok()));
+        }
+        shown
+    }
+
+    /// Adds to an approval the rejections that its member saw, as far as its evidence has room.
+    pub fn name_in(&self, approval: &mut Review, tally: &Tally) {
+        let unnamed = Vec::from_iter(&self.with(tally, approval.proposal) - &named_in(approval));
+        let room = limits::EVIDENCE.saturating_sub(approval.evidence.len());
+        for ids in unnamed.chunks(IDS_IN_A_LINE).take(room) {
+            let words = Vec::from_iter(ids.iter().map(EntryId::to_string));
+            approval
+                .evidence
+                .push(format!("{REJECTIONS_SHOWN} {}", words.join(" ")));
+        }
+    }
+
+    fn lines(&self) -> Vec<String> {
+        // A file that cannot be read has shown nothing.
+        let text = fs::read_to_string(&self.path).unwrap_or_default();
+        text.lines().map(str::to_owned).collect()
+    }
+}

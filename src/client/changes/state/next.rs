@@ -1,0 +1,446 @@
+//! What waits for one member, in the order in which to do it; and how much waits for others.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::lost::MERGES_TRIED;
+use super::origins::Origins;
+use super::proposal::ProposalView;
+use super::status::{Blocker, Duty};
+use super::successor::{replaced_by, reviewed_before};
+use crate::charter::MemberName;
+use crate::client::answer::Answer;
+use crate::client::changes::reviewing::earlier_rejections::{Link, RejectionSearch};
+use crate::client::changes::reviewing::findings::SignedFinding;
+use crate::client::error::{Error, Result};
+use crate::client::excerpt::REASON;
+pub use crate::client::excerpt::start_of;
+use crate::client::input::known_author;
+use crate::client::list::{Bounded, SHOWN};
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::client::session::identity::{how_to_go_on, replacement};
+use crate::client::session::service::step_to_a_member;
+use crate::client::{Code, NextStep};
+use crate::consensus::{ConditionKind, ConditionReport};
+use crate::id::EntryId;
+use crate::wording::with_and;
+
+/// How many tasks a response lists, unless the caller asks for all.
+pub const TASKS_SHOWN: usize = 4;
+
+/// What waits for a member.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Agenda {
+    /// The member.
+    pub member: MemberName,
+    /// What the member can do now, in the order in which to do it.
+    pub tasks: Bounded<Task>,
+    /// How many open proposals wait for other members only.
+    pub waiting: usize,
+    /// The member's changes that wait for the change that they are built on.
+    pub stacked: Vec<ProposalView>,
+}
+
+/// Something that a member can do now.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Task {
+    /// What to do.
+    pub kind: TaskKind,
+    /// The proposal, or the question.
+    pub proposal: EntryId,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: EntryId,
+    /// Its title.
+    pub title: String,
+    /// Who made it.
+    pub proposer: MemberName,
+    /// Why it is due, in a few words. Empty if the kind says everything.
+    pub reason: String,
+    /// What reviewers found, if the task is to revise.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<SignedFinding>,
+    /// The next step.
+    #[serde(skip)]
+    pub step: NextStep,
+    /// The entry with the comment, if the task is to read one.
+    #[serde(skip)]
+    pub comment: Option<EntryId>,
+}
+
+/// A kind of task. The order is the one in which to do them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum TaskKind {
+    /// Judge the proposal.
+    Review,
+    /// Run a check on the proposal, and report the result.
+    Check,
+    /// Propose the answer to a question.
+    Answer,
+    /// Fix the member's own proposal, which was rejected or failed a check.
+    Revise,
+    /// Propose the member's own work again, because a rival was decided or the ref has moved on.
+    ProposeAgain,
+    /// Cast the votes that are due.
+    Vote,
+    /// Move the ref to the decision.
+    Land,
+    /// Read a comment, and reply if it asks for that.
+    Comment,
+    /// Read a question that has no answer.
+    Question,
+    /// Look at a decided change that was sampled at random, and that the member has not reviewed.
+    SpotCheck,
+    /// Propose a stacked change whose lower change is decided. Any sync does that.
+    Propose,
+}
+
+/// Reads what waits for a member: the one that is asked for, else the one of this clone. `limit`
+/// bounds the list.
+pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answer<Agenda>> {
+    let member = match asked {
+        Some(typed) => known_author(session.loaded.tally.dag(), typed)?,
+        None => own_name(session)?,
+    };
+    let open = session.open_proposals(usize::MAX)?.shown;
+    let mut agenda = session.agenda(&member, &open, limit)?;
+    session.describe_reviews(&member, &mut agenda.tasks.shown);
+    let next = agenda.tasks.shown.first().map(|task| task.step.clone());
+    let departure = match replacement(&session.loaded.tally, &member) {
+        Some(new) => Some(how_to_go_on(&member, new)),
+        None if session.charter()?.1.member(&member).is_none() => {
+            Some(format!("{member} is not a member any more."))
+        }
+        None => None,
+    };
+    Ok(Answer::yes(agenda)
+        .next(next)
+        .notes(departure.map(Note::ToDo))
+        .notes(session.notes_on_forge()?)
+        .notes(session.notes_on_watchers())
+        .notes(session.daily_notes(Some(&member))))
+}
+
+/// The member of this clone.
+pub(crate) fn own_name(session: &Session) -> Result<MemberName> {
+    session.member()?.ok_or_else(|| {
+        let message = "This clone is not set up for a member, and none was named.";
+        Error::new(Code::NoMember, message).next(step_to_a_member(&session.repo))
+    })
+}
+
+impl Session {
+    /// What waits for a member: its turns in the `open` proposals, its own lost ones, and questions.
+    pub(crate) fn agenda(
+        &self,
+        member: &MemberName,
+        open: &[ProposalView],
+        limit: usize,
+    ) -> Result<Agenda> {
+        let to_answer = self.questions_for(member).into_iter();
+        let mut tasks = Vec::from_iter(to_answer.filter_map(|id| self.answer_task(id)));
+        let origins = Origins::of(self)?;
+        let lost = origins.lost_here(self, member, usize::MAX)?.shown;
+        for (index, proposal) in lost.iter().enumerate() {
+            tasks.push(self.lost_task(proposal, index < MERGES_TRIED));
+        }
+        let mut stacked = self.stacked_changes(Some(member))?;
+        stacked.retain(|it| !origins.is_elsewhere(it.id));
+        tasks.extend(stacked.iter().filter_map(stacked_task));
+        let (mut to_review, mut to_vote, mut to_land) = (Vec::new(), Vec::new(), Vec::new());
+        let mut waiting = 0;
+        for proposal in open {
+            if origins.is_elsewhere(proposal.change_id) {
+                waiting += 1;
+                continue;
+            }
+            let mut is_own_turn = false;
+            for duty in proposal.status.duties_of(member) {
+                let Some(step) = self.step_for(proposal, member, duty) else {
+                    continue;
+                };
+                is_own_turn = true;
+                match duty {
+                    Duty::Review => to_review.push(proposal),
+                    Duty::Vote | Duty::Renew => to_vote.push(proposal),
+                    Duty::Check { .. } => {
+                        tasks.push(Task::of(TaskKind::Check, proposal, String::new(), step));
+                    }
+                    Duty::ProposeAgain if proposal.status.is_for_forge => {
+                        tasks.push(self.lost_task(proposal, true));
+                    }
+                    Duty::Revise | Duty::ProposeAgain => {
+                        tasks.push(self.revise_task(proposal, step));
+                        // Whatever else is due is about a version that she is to replace.
+                        break;
+                    }
+                }
+            }
+            if proposal.status.blocker == Some(Blocker::Landing) {
+                to_land.push(proposal);
+            } else if !is_own_turn {
+                waiting += 1;
+            }
+        }
+        // Revisions of changes that the member has reviewed come first: they are quick to review,
+        // and their authors have waited longest. Proposals that passed their checks come next.
+        to_review.sort_by_cached_key(|proposal| {
+            (
+                reviewed_before(&self.loaded.tally, proposal.id, member).is_none(),
+                !missing_checks(proposal).is_empty(),
+            )
+        });
+        tasks.extend(to_review.iter().map(|it| self.review_task(it, member)));
+        tasks.extend(shared_task(TaskKind::Vote, NextStep::Sync, &to_vote));
+        if self.may_land() {
+            tasks.extend(shared_task(TaskKind::Land, NextStep::Land(None), &to_land));
+        }
+        tasks.extend(
+            open.iter()
+                .flat_map(|open| self.comment_tasks(open, member)),
+        );
+        tasks.extend(self.question_tasks(member));
+        // One at a time, so that spot checks never crowd out changes that wait.
+        if let Some(drawn) = self.due_spot_checks(member)?.first() {
+            let step = NextStep::ReadPatch(drawn.change_id);
+            let (title, proposer) = (&drawn.title, &drawn.proposer);
+            tasks.push(Task {
+                proposal: drawn.proposal,
+                ..Task::new(TaskKind::SpotCheck, drawn.change_id, title, proposer, step)
+            });
+        }
+        tasks.sort_by_key(|task| task.kind);
+        Ok(Agenda {
+            member: member.clone(),
+            tasks: Bounded::first(tasks, limit),
+            waiting,
+            stacked,
+        })
+    }
+
+    /// Adds to each review what only its commits show. That takes time, so it is done only for the
+    /// tasks that are shown.
+    pub(crate) fn describe_reviews(&self, member: &MemberName, tasks: &mut [Task]) {
+        let tally = &self.loaded.tally;
+        let mut search = RejectionSearch::new(tally, self.loaded.objects());
+        for task in tasks.iter_mut().filter(|it| it.kind == TaskKind::Review) {
+            let rejections = search.applying(task.proposal);
+            if let Some(old) = self.cleanly_merged(task.proposal, member, &rejections) {
+                let old = old.short();
+                task.reason = format!("only Git's clean merge of {old}, which you approved");
+                task.step = NextStep::Approve(task.change_id);
+                continue;
+            }
+            let mut reasons = Vec::from_iter(self.contained_in_words(task));
+            if let Some(same) = rejections.iter().find(|it| it.link == Link::SameChange) {
+                reasons.push(format!("rejected before as {}", same.change_id.short()));
+            }
+            if !task.reason.is_empty() {
+                reasons.push(task.reason.clone());
+            }
+            task.reason = reasons.join(", ");
+        }
+    }
+
+    /// Names the other changes that would land with a proposal. `None` if there are none.
+    fn contained_in_words(&self, task: &Task) -> Option<String> {
+        let from = self.loaded.tally.ref_change(task.proposal)?.from;
+        let mut inside = self.loaded.changes_inside(task.proposal, from);
+        inside.retain(|old| {
+            self.successor(*old).map(|it| self.change_id(it)) != Some(task.change_id)
+        });
+        let more = if inside.len() > 1 { " and more" } else { "" };
+        Some(format!("contains {}{more}", inside.first()?.short()))
+    }
+
+    fn comment_tasks(&self, proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
+        let mut tasks = Vec::new();
+        for comment in self.comments_for(proposal, member) {
+            let reason = format!("{}: {}", comment.entry.member, comment.start);
+            let step = NextStep::Show(proposal.change_id);
+            tasks.push(Task {
+                comment: Some(comment.entry.id),
+                ..Task::of(TaskKind::Comment, proposal, reason, step)
+            });
+        }
+        // Beside that notice, the author need not read who else had no result.
+        if let Some(why) = &proposal.status.needs_person
+            && *member == proposal.proposer
+        {
+            tasks.truncate(usize::from(proposal.rejections.is_empty()));
+            for task in &mut tasks {
+                (task.reason, task.step) =
+                    (person_reason(why), NextStep::AskOwner(proposal.change_id));
+            }
+        }
+        tasks
+    }
+
+    /// The questions that a voting member should know of, beside those that it is to answer.
+    fn question_tasks(&self, member: &MemberName) -> Vec<Task> {
+        if !self
+            .charter()
+            .is_ok_and(|(_, charter)| charter.votes(member))
+        {
+            return Vec::new();
+        }
+        let to_answer = self.questions_for(member);
+        self.oldest_questions()
+            .into_iter()
+            .filter(|id| !to_answer.contains(id))
+            .filter_map(|id| self.answer_task(id))
+            .map(|task| Task {
+                kind: TaskKind::Question,
+                step: NextStep::ShowQuestion(task.proposal),
+                ..task
+            })
+            .collect()
+    }
+
+    fn review_task(&self, proposal: &ProposalView, member: &MemberName) -> Task {
+        let mut reasons = Vec::new();
+        if !proposal.rejections.is_empty() || proposal.status.blocker == Some(Blocker::Objection) {
+            reasons.push(self.objection(proposal.id));
+        }
+        for objection in &proposal.status.objections {
+            if !objection.is_about_this_change && objection.member != *member {
+                reasons.push(format!("{} objected before", objection.member));
+            }
+        }
+        if let Some(first) = self.loaded.tally.proposal(proposal.change_id)
+            && let Some(old) = replaced_by(&self.loaded.tally, first)
+        {
+            reasons.push(format!("revises {}", self.change_id(old).short()));
+        }
+        for check in missing_checks(proposal) {
+            if let Some(name) = &check.name {
+                let mut failures = proposal.failures.iter();
+                let has_failed = failures.any(|failed| failed.check == *name);
+                let result = if has_failed { "failed" } else { "pending" };
+                reasons.push(format!("{name} {result}"));
+            }
+        }
+        let reason = start_of(&reasons.join(", "), REASON);
+        let step = match reviewed_before(&self.loaded.tally, proposal.id, member) {
+            Some(since) if proposal.to.is_some() && self.has_commit_of(since) => {
+                NextStep::ReviewSince {
+                    proposal: proposal.change_id,
+                    since,
+                }
+            }
+            _ => NextStep::Review(proposal.change_id),
+        };
+        Task::of(TaskKind::Review, proposal, reason, step)
+    }
+
+    /// Returns whether this clone has the commit of a proposal. Servers drop those of replaced ones.
+    fn has_commit_of(&self, id: EntryId) -> bool {
+        let commit = self.loaded.tally.ref_change(id).and_then(|it| it.to);
+        // If the objects cannot be read, showing the whole change reports the cause.
+        commit.is_some_and(|it| self.loaded.objects().contains(it).unwrap_or(false))
+    }
+
+    fn answer_task(&self, id: EntryId) -> Option<Task> {
+        let (title, asker) = (&self.loaded.tally.question(id)?.title, self.asker(id)?);
+        let step = NextStep::Answer(id);
+        Some(Task::new(TaskKind::Answer, id, title, asker, step))
+    }
+
+    fn revise_task(&self, proposal: &ProposalView, step: NextStep) -> Task {
+        let (reason, step) = match &proposal.status.needs_person {
+            Some(why) => (person_reason(why), NextStep::AskOwner(proposal.change_id)),
+            None => (self.objection(proposal.id), step),
+        };
+        let mut findings = self.findings(proposal.id);
+        findings.truncate(SHOWN);
+        Task {
+            findings,
+            ..Task::of(TaskKind::Revise, proposal, reason, step)
+        }
+    }
+
+    fn lost_task(&self, proposal: &ProposalView, tries_merge: bool) -> Task {
+        let lost = self.lost_proposal(proposal, tries_merge);
+        let step = self.for_own_branch(lost.next(), proposal, Some(&proposal.proposer));
+        let needs_revision = proposal.status.due_from(&Duty::Revise).next().is_some();
+        let reason = if lost.waits_for_turn() {
+            "it waits in the conflict queue, so do not merge yet".to_owned()
+        } else if lost.reason.is_empty() {
+            lost.obstacle_in(proposal)
+                .unwrap_or_else(|| lost.why_overtaken())
+        } else if needs_revision {
+            // An objection comes before a conflict: members would object to the same commit again.
+            return self.revise_task(proposal, step);
+        } else {
+            lost.reason
+        };
+        Task::of(TaskKind::ProposeAgain, proposal, reason, step)
+    }
+}
+
+impl Task {
+    /// Returns a task about a first version or a question, without a reason.
+    fn new(kind: TaskKind, id: EntryId, title: &str, by: &MemberName, step: NextStep) -> Self {
+        Self {
+            kind,
+            proposal: id,
+            change_id: id,
+            title: title.to_owned(),
+            proposer: by.clone(),
+            reason: String::new(),
+            findings: Vec::new(),
+            step,
+            comment: None,
+        }
+    }
+
+    fn of(kind: TaskKind, view: &ProposalView, mut reason: String, step: NextStep) -> Self {
+        // The title of a batch only counts its parts.
+        if !view.parts.is_empty() {
+            let parts = with_and(view.parts.iter().map(|part| part.short()));
+            let separator = if reason.is_empty() { "" } else { "; " };
+            reason = format!("a batch of {parts}{separator}{reason}");
+        }
+        Self {
+            proposal: view.id,
+            reason,
+            ..Self::new(kind, view.change_id, &view.title, &view.proposer, step)
+        }
+    }
+}
+
+/// The task of an author whose stacked change is due, or cannot go on.
+fn stacked_task(change: &ProposalView) -> Option<Task> {
+    let stack = change.status.stack.as_ref()?;
+    let (kind, reason) = match &stack.obstacle {
+        _ if stack.is_stuck_below => return None,
+        Some(why) => (TaskKind::ProposeAgain, why.clone()),
+        None if stack.step == NextStep::Sync => (TaskKind::Propose, String::new()),
+        None => return None,
+    };
+    Some(Task::of(kind, change, reason, stack.step.clone()))
+}
+
+fn person_reason(why: &str) -> String {
+    format!("needs the owner; {why}")
+}
+
+/// One task for several proposals, because one command serves all of them. `None` if there are
+/// none.
+fn shared_task(kind: TaskKind, step: NextStep, proposals: &[&ProposalView]) -> Option<Task> {
+    let (first, others) = proposals.split_first()?;
+    let reason = match others.len() {
+        0 => String::new(),
+        more => format!("and {more} more"),
+    };
+    Some(Task::of(kind, first, reason, step))
+}
+
+/// The checks that a proposal touches and that have not passed.
+fn missing_checks(proposal: &ProposalView) -> Vec<&ConditionReport> {
+    let conditions = proposal.conditions.iter();
+    conditions
+        .filter(|condition| condition.kind == ConditionKind::Check && !condition.satisfied)
+        .collect()
+}

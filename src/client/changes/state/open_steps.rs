@@ -1,0 +1,55 @@
+//! The reviews and checks among the turns of a status.
+
+use std::collections::BTreeSet;
+
+use super::status::{Duty, Status, Turn};
+use crate::charter::MemberName;
+pub use crate::consensus::is_step_open;
+
+/// The open steps of a proposal that are not satisfied.
+#[derive(Debug, Clone, Default)]
+pub struct OpenSteps {
+    /// The members whose review is due. Leaves out those that rejected or abstained.
+    pub reviewers: BTreeSet<MemberName>,
+    /// The checks that are due.
+    pub checks: Vec<OpenCheck>,
+}
+
+/// A check that is due.
+#[derive(Debug, Clone)]
+pub struct OpenCheck {
+    /// The name of the check.
+    pub name: MemberName,
+    /// The members that can report it. Leaves out those that reported a failure.
+    pub reporters: BTreeSet<MemberName>,
+    /// Whether the charter names its command.
+    pub has_command: bool,
+}
+
+impl OpenSteps {
+    pub(crate) fn of(status: &Status) -> Self {
+        let mut checks = Vec::new();
+        for turns in status.turns.chunk_by(|a, b| a.duty == b.duty) {
+            if let Some(Turn {
+                duty: Duty::Check { name, has_command },
+                ..
+            }) = turns.first()
+            {
+                checks.push(OpenCheck {
+                    name: name.clone(),
+                    reporters: turns.iter().map(|turn| turn.member.clone()).collect(),
+                    has_command: *has_command,
+                });
+            }
+        }
+        let reviewers = status.due_from(&Duty::Review).cloned().collect();
+        Self { reviewers, checks }
+    }
+
+    /// Returns the checks that are due from a member.
+    pub fn checks_of(&self, member: &MemberName) -> impl Iterator<Item = &OpenCheck> {
+        self.checks
+            .iter()
+            .filter(move |check| check.reporters.contains(member))
+    }
+}

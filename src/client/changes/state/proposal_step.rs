@@ -1,0 +1,223 @@
+//! The step that takes a proposal further, as its status shows it to one member.
+
+use super::proposal::ProposalView;
+use super::status::{Blocker, Duty};
+use crate::charter::{MemberName, RefName};
+use crate::client::changes::proposing::branch::Branch;
+use crate::client::session::Session;
+use crate::client::session::watch_mark::{Mark, given_up, is_watching};
+use crate::client::{NextStep, Repeat, Replacement, Result};
+use crate::id::Oid;
+
+/// The setting that says that a landing account moves protected refs.
+const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
+
+impl Session {
+    /// Returns the next step for a proposal. `member` is who asks, or `None` for an observer.
+    pub(crate) fn next_step(
+        &self,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> Option<NextStep> {
+        let step = self.usual_step(proposal, member)?;
+        Some(self.for_own_branch(step, proposal, member))
+    }
+
+    /// Leads an author without a vote to `propose --wait`, if the change is checked out.
+    /// Otherwise a step that would act on other work gives way to one that leads to the change.
+    pub(crate) fn for_own_branch(
+        &self,
+        step: NextStep,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> NextStep {
+        // A voter must go on reviewing, so its loop is `next --wait`.
+        let votes = self
+            .charter()
+            .is_ok_and(|it| it.1.votes(&proposal.proposer));
+        if votes || member != Some(&proposal.proposer) {
+            return step;
+        }
+        if let Ok(Some(head)) = self.repo.resolve("HEAD")
+            && self
+                .commits_of(proposal.change_id)
+                .is_ok_and(|it| it.contains(&head))
+        {
+            return match step.on_own_branch() {
+                // If the branch cannot be read, proposing it reports the cause.
+                NextStep::CatchUp { onto, after: None } => self
+                    .catch_up_step(proposal, head, onto)
+                    .unwrap_or(NextStep::ProposeAndWait),
+                own => own,
+            };
+        }
+        let acts_on_head = step == NextStep::ProposeAndWait
+            || matches!(
+                step.clone().on_own_branch(),
+                NextStep::CatchUp { .. } | NextStep::FixAndPropose
+            );
+        if !acts_on_head {
+            return step;
+        }
+        match self.way_to(proposal) {
+            Ok(way) => way.unwrap_or(step),
+            // Advice must not fail its command, and this step harms nothing.
+            Err(_) => NextStep::Show(proposal.change_id),
+        }
+    }
+
+    /// Chooses between a merge and a rebase of the branch at `tip`, as `propose` does.
+    fn catch_up_step(&self, proposal: &ProposalView, tip: Oid, onto: Oid) -> Result<NextStep> {
+        let after = match proposal.subject.ref_name() {
+            Some(name) => Branch::read(self, name, (onto, tip), true)?.rebase_after(self)?,
+            None => None,
+        };
+        Ok(NextStep::CatchUp { onto, after })
+    }
+
+    fn usual_step(&self, proposal: &ProposalView, member: Option<&MemberName>) -> Option<NextStep> {
+        let (id, status) = (proposal.change_id, &proposal.status);
+        if let Some(stack) = &status.stack {
+            return Some(stack.step.clone());
+        }
+        if status.blocker == Some(Blocker::Person) && member == Some(&proposal.proposer) {
+            return Some(NextStep::AskOwner(id));
+        }
+        let has_open_reviews = status.due_from(&Duty::Review).next().is_some();
+        if let Some(member) = member {
+            for duty in status.duties_of(member) {
+                let waits_for_reviews = has_open_reviews && matches!(duty, Duty::Check { .. });
+                if !waits_for_reviews && let Some(step) = self.step_for(proposal, member, duty) {
+                    return Some(step);
+                }
+            }
+        }
+        let Some(blocker) = status.blocker else {
+            return status.replaced_by.map(NextStep::Show);
+        };
+        match blocker {
+            _ if status.state.is_lost() => None,
+            _ if status.waits_for_author() => Some(self.after_objection(proposal, member)),
+            Blocker::FailedCheck => Some(self.after_objection(proposal, member)),
+            Blocker::Landing if !self.may_land() => None,
+            Blocker::Landing if status.lands_directly => Some(NextStep::Land(Some(id))),
+            Blocker::Landing => Some(NextStep::Land(None)),
+            Blocker::CannotLand => self.step_when_stuck(proposal.subject.ref_name()?),
+            Blocker::Checks => Some(NextStep::OthersCheck(id)),
+            // No member's sync helps a forge proposal, so the advice is only to wait.
+            Blocker::Votes | Blocker::Request | Blocker::Merge if status.is_for_forge => {
+                Some(NextStep::OthersCheck(id))
+            }
+            Blocker::Votes | Blocker::Queue | Blocker::Batch => Some(NextStep::OthersSync(id)),
+            _ => Some(NextStep::OthersReview(id)),
+        }
+    }
+
+    /// Returns what helps a decision about this ref that cannot land. `None` if the ref is no longer
+    /// protected.
+    pub(super) fn step_when_stuck(&self, name: &RefName) -> Option<NextStep> {
+        // Advice is optional, so it is left out if the ref cannot be read.
+        let value = self.ref_value(name.as_str()).ok()?;
+        if !self
+            .loaded
+            .tally
+            .ref_progress(name, value)?
+            .rivals
+            .is_empty()
+        {
+            return Some(NextStep::ListFaults);
+        }
+        Some(match self.bypass_at(name, value).ok()? {
+            Some(bypass) => NextStep::ResolveBypass(bypass),
+            None => NextStep::ProposeAgain(name.to_string()),
+        })
+    }
+
+    /// Returns the step by which a member does a duty. `None` if its `watch` does it.
+    pub(super) fn step_for(
+        &self,
+        proposal: &ProposalView,
+        member: &MemberName,
+        duty: &Duty,
+    ) -> Option<NextStep> {
+        // The charter's command runs on the latest version. A report by hand must name the version.
+        let id = proposal.change_id;
+        let step = match duty.clone() {
+            Duty::Revise if proposal.status.needs_person.is_some() => NextStep::AskOwner(id),
+            Duty::Revise if *member != proposal.proposer => {
+                self.after_objection(proposal, Some(member))
+            }
+            Duty::Revise | Duty::ProposeAgain
+                if proposal.state.is_lost()
+                    || proposal.status.blocker == Some(Blocker::Conflict) =>
+            {
+                self.lost_proposal(proposal, true).next()
+            }
+            Duty::Revise | Duty::ProposeAgain => self.after_objection(proposal, Some(member)),
+            Duty::Review => NextStep::Review(id),
+            Duty::Check {
+                name,
+                has_command: false,
+            } => NextStep::Check {
+                proposal: proposal.id,
+                name,
+            },
+            Duty::Check { name, .. } if self.is_checked_by_watch(proposal, member, &name) => {
+                return None;
+            }
+            Duty::Check { name, .. } => NextStep::RunCheck { proposal: id, name },
+            Duty::Vote | Duty::Renew => NextStep::Sync,
+        };
+        Some(self.for_own_branch(step, proposal, Some(member)))
+    }
+
+    /// Returns whether the member's `watch --checks` runs a check. Without a runner it waits for
+    /// approvals, so a check that comes before them is still the member's. So is one without a result.
+    fn is_checked_by_watch(
+        &self,
+        view: &ProposalView,
+        member: &MemberName,
+        check: &MemberName,
+    ) -> bool {
+        let blocks_reviews = view.status.due_from(&Duty::Review).next().is_none()
+            && !self.loaded.tally.is_reviewed(view.id);
+        is_watching(&self.repo, member, Mark::Checks)
+            && view.to.is_some()
+            && !blocks_reviews
+            && !given_up(&self.repo, member).contains(&(view.id, check.clone()))
+    }
+
+    /// Whether the user of this clone may land. Where a landing account lands, the host refuses
+    /// everybody else. A panel elsewhere lands behind its own gate.
+    pub(crate) fn may_land(&self) -> bool {
+        // If the setting cannot be read, a landing is tried, and the host has the last word.
+        !self.repo.is_on(LANDING_ACCOUNT_KEY).unwrap_or(false) && !self.has_panel_elsewhere()
+    }
+
+    /// What to do about an objection that a new version of the proposal has to answer. `member` is
+    /// who asks, or `None` for an observer.
+    pub(crate) fn after_objection(
+        &self,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> NextStep {
+        let (id, author) = (proposal.change_id, proposal.proposer.clone());
+        if !proposal.parts.is_empty() {
+            return NextStep::Sync;
+        }
+        if let Some(request) = proposal.status.request.as_ref().filter(|it| !it.is_local) {
+            return NextStep::Do(format!("push a fix to the {}", request.link()));
+        }
+        if member != Some(&author) {
+            return NextStep::AuthorRevises {
+                proposal: id,
+                author,
+            };
+        }
+        let with = match self.loaded.tally.ref_change(id) {
+            Some(change) if change.to.is_some() => Replacement::revision_of(change),
+            _ => return NextStep::Withdraw(id),
+        };
+        NextStep::Repeat(Repeat { proposal: id, with })
+    }
+}

@@ -1,0 +1,151 @@
+//! Finds the proposal that an author made in place of another one.
+
+use std::cmp::Reverse;
+
+use super::former_members::present_name;
+use crate::charter::MemberName;
+use crate::client::session::Session;
+use crate::consensus::{Proposal, Tally};
+use crate::id::EntryId;
+use crate::ledger::Statement;
+use crate::store::ChangedPaths;
+
+/// How many replacements back earlier versions are looked for.
+const REPLACEMENTS: usize = 32;
+
+/// Among how many of its author's next proposals a repetition is looked for.
+const REPETITIONS_WITHIN: usize = 256;
+
+/// Returns the proposal that `git quorum propose --replaces` made in place of this one, in its
+/// latest version. Returns `None` if the ledger does not say which one that is.
+///
+/// An entry that withdraws one proposal and makes another one replaces the first by the second.
+/// A replacement can be replaced too.
+pub(crate) fn successor(tally: &Tally, id: EntryId) -> Option<EntryId> {
+    if !tally.is_withdrawn(id) {
+        return None;
+    }
+    let mut latest = None;
+    let mut old = tally.proposal(tally.first_version(id))?;
+    loop {
+        let first = old.id;
+        let seq = tally.dag().entry(old.place.entry).seq;
+        let end = last_seq_of_request(tally, first).unwrap_or(u64::MAX);
+        let mut later = tally
+            .proposals_by(&old.proposer, seq + 1)
+            .take_while(|new| tally.dag().entry(new.place.entry).seq <= end);
+        let replaces = later.find(|new| {
+            let replaced = replaced_by(tally, new);
+            tally.first_version(new.id) == new.id
+                && replaced.is_some_and(|replaced| tally.first_version(replaced) == first)
+        });
+        // A renewal replaces nothing. So each step leads to a later entry, and this ends.
+        let Some(new) = replaces else {
+            return latest;
+        };
+        latest = Some(tally.current_version(new.id));
+        old = new;
+    }
+}
+
+/// Returns where in its lane the last proposal for a request is. No later one replaces a version of
+/// that request, so a search need not read the rest of the lane. `None` if `id` names no request.
+fn last_seq_of_request(tally: &Tally, id: EntryId) -> Option<u64> {
+    tally.named_request(id)?;
+    let versions = tally.proposals_of_same_request(id).into_iter();
+    versions
+        .filter_map(|it| Some(tally.dag().entry(tally.proposal(it)?.place.entry).seq))
+        .max()
+}
+
+/// The proposal that the entry of another one withdraws, and so replaces.
+pub(crate) fn replaced_by(tally: &Tally, proposal: &Proposal) -> Option<EntryId> {
+    let entry = tally.dag().entry(proposal.place.entry);
+    entry
+        .statements
+        .iter()
+        .find_map(|statement| match statement {
+            Statement::Withdraw(withdraw) => Some(withdraw.proposal),
+            _ => None,
+        })
+}
+
+/// Returns the changes that a change replaces, directly or through others, the newest first.
+pub(crate) fn replaced_changes(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
+    let chain = std::iter::successors(Some(change), |id| {
+        let old = replaced_by(tally, tally.proposal(*id)?)?;
+        Some(tally.first_version(old))
+    });
+    chain.skip(1).take(REPLACEMENTS)
+}
+
+/// Returns the changes that a first version replaces, and the earlier proposals for its request, the
+/// newest first. A request that was reopened, or that another machine proposes, replaces nothing.
+pub(crate) fn earlier_versions(tally: &Tally, first: EntryId) -> Vec<EntryId> {
+    let dag = tally.dag();
+    let mut versions = tally.proposals_of_same_request(first);
+    versions.retain(|old| match (dag.find(first), dag.find(*old)) {
+        (Some(new), Some(old)) => new != old && dag.reaches(old, new),
+        _ => false,
+    });
+    versions.extend(replaced_changes(tally, first));
+    versions.sort_by_key(|it| Reverse(dag.find(*it)));
+    versions.dedup();
+    versions
+}
+
+/// Returns the last change that a proposal revises, and that the member has reviewed.
+pub(crate) fn reviewed_before(tally: &Tally, id: EntryId, member: &MemberName) -> Option<EntryId> {
+    replaced_changes(tally, tally.first_version(id))
+        .find(|old| tally.ref_change(*old).is_some() && tally.opinion(member, *old).is_some())
+}
+
+/// Returns the changes that replace a change, directly or through others, the newest first.
+pub(crate) fn revisions(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
+    let last = tally.first_version(successor(tally, change).unwrap_or(change));
+    let back = [last].into_iter().chain(replaced_changes(tally, last));
+    back.take_while(move |id| *id != change)
+}
+
+impl Session {
+    /// See [`successor`].
+    pub(crate) fn successor(&self, id: EntryId) -> Option<EntryId> {
+        successor(&self.loaded.tally, id)
+    }
+
+    /// Returns a later proposal by the same author, perhaps under a new name, that asks for the same
+    /// work without `--replaces`. It has the same change, or the same title and a file in common.
+    pub(crate) fn repetition(&self, lost: &Proposal) -> Option<EntryId> {
+        let tally = &self.loaded.tally;
+        let first = tally.proposal(tally.first_version(lost.id))?;
+        let seq = tally.dag().entry(first.place.entry).seq;
+        let later = match present_name(tally, &first.proposer) {
+            Some(new) if *new != first.proposer => tally.proposals_by(new, 0),
+            _ => tally.proposals_by(&first.proposer, seq + 1),
+        };
+        let repeated = later.take(REPETITIONS_WITHIN).find(|new| {
+            new.slot.subject == first.slot.subject
+                && replaced_by(tally, new).is_none()
+                && self.is_same_work(first, new)
+        });
+        repeated.map(|new| new.id)
+    }
+
+    fn is_same_work(&self, old: &Proposal, new: &Proposal) -> bool {
+        let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
+        let has_same_title = tally.content(old).title() == tally.content(new).title();
+        let (Some(old), Some(new)) = (tally.ref_change(old.id), tally.ref_change(new.id)) else {
+            return has_same_title;
+        };
+        if new.is_renewal_or_batch() {
+            return false;
+        }
+        if old.change == new.change || !has_same_title {
+            return old.change == new.change;
+        }
+        match [old, new].map(|it| ChangedPaths::between(objects, it.from, it.to)) {
+            [Ok(old), Ok(new)] => old.meets_any(&new),
+            _ => true,
+        }
+    }
+}
