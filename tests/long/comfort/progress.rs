@@ -113,7 +113,10 @@ fn a_waiting_command_names_the_members_it_waits_for() {
     let id = team.seats[0].propose("a change");
     let shown = at_terminal_failing(&team.seats[0], &format!("wait {id} --timeout 1 2>&1"));
     assert!(
-        shown.contains(&format!("Waiting for {}: approvals from bob", &id[..12])),
+        shown.contains(&format!(
+            "Waiting for {}: it needs 1 more approval, from bob",
+            &id[..12]
+        )),
         "{shown:?}"
     );
     assert!(shown.contains("TIMEOUT"), "{shown:?}");

@@ -90,6 +90,14 @@ impl Day {
         batch
     }
 
+    /// Accepts the files that alice pushed before the first change, so that `verify` can pass.
+    fn accept_first_files(&self) {
+        for seat in &self.team.seats[..2] {
+            seat.ok(&["acknowledge", "--all", "-m", "The first files."]);
+        }
+        self.team.seats[2].sync();
+    }
+
     fn on_main(&self) -> String {
         self.team
             .world
@@ -143,6 +151,7 @@ fn a_merged_change_keeps_its_approvals_and_lands_once_the_result_is_tested() {
         "approvals": ["alice", "bob"],
         "checks": {"tests": ["carol"]},
     }]);
+    day.accept_first_files();
     assert_eq!(carol.verify()["decisions"]["shown"][1]["merges"], merges);
     for command in [
         &["verify", "--all"][..],
@@ -176,6 +185,7 @@ fn lands_as_one_batch(count: usize) {
     day.pass(&batch);
     assert_eq!(day.on_main(), text(&EDITS[..=count]));
     let carol = &day.team.seats[2];
+    day.accept_first_files();
     let merges = &carol.verify()["decisions"]["shown"][1]["merges"];
     assert_eq!(merges.as_array().unwrap().len(), count);
     let part = &carol.ok(&["why", &day.waiting[0]])["decisions"]["shown"][0];

@@ -15,7 +15,11 @@ fn team(options: &[&str]) -> [Seat; 3] {
 }
 
 fn approved_change(author: &Seat, reviewer: &Seat, file: &str) -> String {
-    let proposal = author.propose(file);
+    // A plain `git fetch` can still lose a race with the watcher for a ref.
+    author.sync();
+    author.git(&["switch", "-q", "--detach", "origin/main"]);
+    author.commit(file, file);
+    let proposal = id(&author.ok(&["propose"]));
     reviewer.approve(&proposal);
     proposal
 }
