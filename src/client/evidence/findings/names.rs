@@ -74,7 +74,10 @@ fn of_default_branch(session: &Session, remote: Option<&str>) -> Result<Option<A
         {
             branch = Some(head);
         }
-    } else if let Some(remote) = remote {
+    } else if let Some(remote) = remote
+        // An address has no remote-tracking branches.
+        && repo.remote_exists(remote)?
+    {
         let directory = format!("refs/remotes/{remote}/");
         let head = repo.read_value(&format!("{directory}HEAD"))?;
         if let Some(target) = head.and_then(|it| it.symbolic) {
