@@ -250,24 +250,7 @@ impl Order<'_> {
         let mut squash = None;
         if squashes {
             let whole = squash.insert(Squash::of(session, &branch, parent)?);
-            // The commit may land as it is, and its cherry-pick gets the title. Both must agree.
-            if session.proposes_strictly()
-                && let Some(subject) = whole.only_subject()
-            {
-                ready.wanted.title = subject;
-            }
-            ready.wanted.text = whole.text(&ready.wanted.title, intent.description.as_deref());
-            if let (Some(end), None) = (ready.wanted.title.find('\n'), &intent.description) {
-                ready.wanted.title.truncate(end);
-            }
-            if let Some(borrowed) = &borrowed
-                && !whole.is_needless()?
-            {
-                // Reviewers could not tell that from the one commit.
-                let text = format!("{borrowed}\n\n{}", ready.wanted.text);
-                ready.wanted.text = clipped(text.trim_end().to_owned(), limits::TEXT_BYTES);
-                ready.notes.push(Note::ToDo(borrowed.to_string()));
-            }
+            self.describe_squash(session, whole, borrowed.as_ref(), ready)?;
         }
         if let Some(id) = self.open_already(writer, &branch, &ready.wanted, squashes)? {
             return Ok(Some(Prepared::Open(id)));
@@ -320,6 +303,37 @@ impl Order<'_> {
             ready.notes.push(Note::MergedForFirstParent(to));
         }
         Ok(None)
+    }
+
+    /// Puts the title and the text of a squash into `ready`.
+    fn describe_squash(
+        &self,
+        session: &Session,
+        squash: &Squash<'_>,
+        borrowed: Option<&Borrowed>,
+        ready: &mut Ready,
+    ) -> Result<()> {
+        let wanted = &mut ready.wanted;
+        let description = self.intent.description.as_deref();
+        // The commit may land as it is, and its cherry-pick gets the title. Both must agree.
+        if session.proposes_strictly()
+            && let Some(subject) = squash.only_subject()
+        {
+            wanted.title = subject;
+        }
+        wanted.text = squash.text(&wanted.title, description);
+        if let (Some(end), None) = (wanted.title.find('\n'), description) {
+            wanted.title.truncate(end);
+        }
+        if let Some(borrowed) = borrowed
+            && !squash.is_needless()?
+        {
+            // Reviewers could not tell that from the one commit.
+            let text = format!("{borrowed}\n\n{}", wanted.text);
+            wanted.text = clipped(text.trim_end().to_owned(), limits::TEXT_BYTES);
+            ready.notes.push(Note::ToDo(borrowed.to_string()));
+        }
+        Ok(())
     }
 
     /// Links the new commit to the author's branch too, if it was made of a commit that a tool made

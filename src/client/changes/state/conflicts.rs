@@ -15,8 +15,12 @@ use crate::wording::how_to_merge_lines;
 /// How many open changes, and how many places of one conflict, are named.
 const NAMED: usize = 4;
 
+/// How many decisions back a conflict is explained. Each costs a comparison of trees.
+const DECISIONS_SEARCHED: usize = 256;
+
 impl Session {
-    /// Returns a sentence for each open change that could not land together with this one.
+    /// Returns a sentence for each open change that could not land together with this one. Commits
+    /// that are not here show no conflict.
     pub(crate) fn conflicts_with_open_changes(&self, new: &ProposalView) -> Result<Vec<String>> {
         let tally = &self.loaded.tally;
         let objects = self.loaded.objects();
@@ -33,7 +37,9 @@ impl Session {
         if new.status.is_for_forge || !new.state.is_open() {
             return Ok(Vec::new());
         }
-        let ours = ChangedPaths::between(objects, change.from, change.to)?;
+        let Some(ours) = self.paths_of(new.id) else {
+            return Ok(Vec::new());
+        };
         let mut sentences = Vec::new();
         for id in self.open_ids()? {
             if sentences.len() == NAMED {
@@ -44,10 +50,13 @@ impl Session {
                 && let Some(other) = tally.ref_change(id)
                 && other.name == change.name
                 && !other.is_batch()
-                // Commits that are not here show no conflict.
-                && let Ok(theirs) = ChangedPaths::between(objects, other.from, other.to)
-                && let Some(at) = overlap(objects, |it| charter.merging_of(it), onto, &ours, &theirs)
-                && !self.loaded.stacks([new.id, id].into_iter()).are_stacked(&new.id, &id)
+                && let Some(theirs) = self.paths_of(id)
+                && let Some(at) =
+                    overlap(objects, |it| charter.merging_of(it), onto, &ours, &theirs)
+                && !self
+                    .loaded
+                    .stacks([new.id, id].into_iter())
+                    .are_stacked(&new.id, &id)
             {
                 sentences.push(format!(
                     "It conflicts with the open change {}, in {}. The one that comes second goes \
@@ -60,19 +69,31 @@ impl Session {
         Ok(sentences)
     }
 
-    /// Explains the conflict that keeps a change from being renewed. `None` if it has none, or if
-    /// commits are not here.
+    /// Explains the conflict that keeps a change from being renewed. `None` if it has none, if the
+    /// change is very old, or if commits are not here.
     pub(super) fn lost_to(&self, view: &ProposalView) -> Option<LostTo> {
         if view.status.blocker != Some(Blocker::Conflict) || view.status.is_for_forge {
             return None;
         }
+        if self.builds_on_last_decision(view) {
+            return None;
+        }
         let tally = &self.loaded.tally;
         let change = tally.ref_change(view.change_id)?;
+        let latest_first = tally.decisions_back(&view.subject)?.map(|it| it.id);
+        let since = Vec::from_iter(
+            latest_first
+                .take_while(|id| *id != change.base)
+                .take(DECISIONS_SEARCHED),
+        );
+        if since.len() == DECISIONS_SEARCHED {
+            return None;
+        }
         let files = self.conflicts_since(view.id)?;
-        let decision = self.first_conflicting_decision(view, change, &files)?;
+        let decision = self.first_conflicting_decision(since, change, &files)?;
         let mut parts = tally.parts_or_itself(decision);
         parts.retain(|id| self.touches(*id, &files));
-        let overlaps = |id: &&EntryId| self.overlaps(change, **id);
+        let overlaps = |id: &&EntryId| self.overlaps(view.change_id, **id);
         let overlapping = parts.iter().find(overlaps);
         let other = *overlapping.or(parts.first())?;
         let standing = self.ref_standing([decision]).ok()?;
@@ -87,18 +108,31 @@ impl Session {
         })
     }
 
-    /// Returns the first decision since a change began on which it no longer fits.
+    /// Whether the author built on a change that was decided later. Then the proposal has the lines
+    /// of that change too, but there is nothing to resolve.
+    pub(super) fn builds_on_last_decision(&self, view: &ProposalView) -> bool {
+        let tally = &self.loaded.tally;
+        if let Some(slot) = tally.next_slot(&view.subject)
+            && let Some(proposed) = view.to
+        {
+            // A cherry-pick has landed in place of the commit that the author built on.
+            let versions = [slot.base, tally.first_version(slot.base)];
+            let mut commits = versions.iter().filter_map(|id| tally.ref_change(*id)?.to);
+            let objects = self.loaded.objects();
+            // This only chooses the advice, which must not fail for missing commits.
+            return commits.any(|it| objects.is_ancestor(it, proposed).unwrap_or(false));
+        }
+        false
+    }
+
+    /// Returns the first decision on which a change no longer fits. The latest candidate comes first.
     fn first_conflicting_decision(
         &self,
-        view: &ProposalView,
+        mut candidates: Vec<EntryId>,
         change: &RefProposal,
         files: &[FileConflict],
     ) -> Option<EntryId> {
-        let latest_first = self.loaded.tally.decisions_back(&view.subject)?;
-        let since = latest_first
-            .map(|it| it.id)
-            .take_while(|id| *id != change.base);
-        let candidates = Vec::from_iter(since.filter(|id| self.touches(*id, files)));
+        candidates.retain(|id| self.touches(*id, files));
         let (last, earlier) = candidates.split_first()?;
         let conflicts = |id: &&EntryId| {
             let found = self.carrier(**id).map(|it| it.conflicts(change));
@@ -113,11 +147,11 @@ impl Session {
     }
 
     /// Returns whether two changes would conflict even if all lines were merged.
-    fn overlaps(&self, change: &RefProposal, other: EntryId) -> bool {
+    fn overlaps(&self, own: EntryId, other: EntryId) -> bool {
         let objects = self.loaded.objects();
-        let ours = ChangedPaths::between(objects, change.from, change.to);
-        match (change.from, ours, self.paths_of(other)) {
-            (Some(from), Ok(ours), Some(theirs)) => {
+        let start = self.loaded.tally.ref_change(own).and_then(|it| it.from);
+        match (start, self.paths_of(own), self.paths_of(other)) {
+            (Some(from), Some(ours), Some(theirs)) => {
                 overlap(objects, |_| Some(Merging::EqualEdits), from, &ours, &theirs).is_some()
             }
             _ => true,

@@ -244,7 +244,7 @@ impl Session {
         if view.status.waits_for_turn() {
             lost.repeat = None;
         }
-        if !self.builds_on_last_decision(&lost) {
+        if !self.builds_on_last_decision(view) {
             lost.conflicting_lines = self.conflicting_lines(view.id);
         }
         if tries_merge {
@@ -270,23 +270,6 @@ impl Session {
             ));
         }
         Ok(notes.into_iter().map(Note::ToDo).collect())
-    }
-
-    /// Whether the author built on a change that was decided later. Then the proposal has the lines
-    /// of that change too, but there is nothing to resolve.
-    fn builds_on_last_decision(&self, lost: &LostProposal) -> bool {
-        let tally = &self.loaded.tally;
-        if let Some(slot) = tally.next_slot(&lost.subject)
-            && let Some(proposed) = tally.ref_change(lost.id).and_then(|change| change.to)
-        {
-            // A cherry-pick has landed in place of the commit that the author built on.
-            let versions = [slot.base, tally.first_version(slot.base)];
-            let mut commits = versions.iter().filter_map(|id| tally.ref_change(*id)?.to);
-            let objects = self.loaded.objects();
-            // This only chooses the advice, which must not fail for missing commits.
-            return commits.any(|it| objects.is_ancestor(it, proposed).unwrap_or(false));
-        }
-        false
     }
 
     fn conflicting_lines(&self, id: EntryId) -> Option<Bounded<ConflictingLines>> {
