@@ -378,7 +378,7 @@ fn a_change_that_is_about_to_conflict_costs_no_review() {
     put(&solo, "a", "go", "");
     assert_has(
         &solo.sh("git quorum propose --wait 2>&1").out,
-        ", in readme",
+        "conflicts in readme with",
     );
     assert_eq!(solo.runs("b"), before + 1);
 
