@@ -83,7 +83,28 @@ pub fn schema(parameters: &[Parameter]) -> JsonObject {
     }))
 }
 
-/// Returns the words that follow the name of the command. A null counts as absent.
+/// Returns the arguments without the optional ones that are empty. Some models fill in every
+/// argument, and send `""` or `[""]` for those that they do not need.
+pub fn without_empty(parameters: &[Parameter], arguments: &JsonObject) -> JsonObject {
+    let mut given = arguments.clone();
+    for parameter in parameters {
+        if !parameter.is_required && given.get(parameter.name).is_some_and(is_empty) {
+            given.remove(parameter.name);
+        }
+    }
+    given
+}
+
+fn is_empty(value: &Value) -> bool {
+    match value {
+        Value::Null => true,
+        Value::String(text) => text.is_empty(),
+        Value::Array(items) => items.iter().all(is_empty),
+        Value::Bool(_) | Value::Number(_) | Value::Object(_) => false,
+    }
+}
+
+/// Returns the words that follow the name of the command.
 pub fn words(
     parameters: &'static [Parameter],
     arguments: &JsonObject,
@@ -99,11 +120,19 @@ pub fn words(
         });
     }
     let mut words = Vec::new();
+    let mut absent_operand = None;
     for parameter in parameters {
-        match arguments.get(parameter.name).unwrap_or(&Value::Null) {
-            Value::Null if parameter.is_required => return Err(BadArgument::Missing(parameter)),
-            Value::Null => {}
-            value => words.extend(
+        let is_operand = matches!(parameter.kind, Kind::Operand);
+        let value = arguments.get(parameter.name).unwrap_or(&Value::Null);
+        match (value, absent_operand) {
+            (Value::Null, _) if parameter.is_required => {
+                return Err(BadArgument::Missing(parameter));
+            }
+            (Value::Null, None) if is_operand => absent_operand = Some(parameter),
+            (Value::Null, _) => {}
+            // The command would take this operand for the absent one.
+            (_, Some(absent)) if is_operand => return Err(BadArgument::Missing(absent)),
+            _ => words.extend(
                 parameter
                     .words(value)
                     .ok_or(BadArgument::Invalid(parameter))?,

@@ -26,10 +26,11 @@ pub struct Call {
 
 impl Call {
     /// Checks the arguments. `has_tasks` says whether the client can poll a task.
-    pub fn new(tool: &Tool, given: &JsonObject, has_tasks: bool) -> Result<Self, BadArgument> {
+    pub fn new(tool: &Tool, sent: &JsonObject, has_tasks: bool) -> Result<Self, BadArgument> {
+        let given = arguments::without_empty(tool.parameters, sent);
         let is_set = |name| given.get(name) == Some(&Value::Bool(true));
-        let is_absent = |name| given.get(name).is_none_or(Value::is_null);
-        let mut words = arguments::words(tool.parameters, given)?;
+        let is_absent = |name| !given.contains_key(name);
+        let mut words = arguments::words(tool.parameters, &given)?;
         let waits = is_set("wait");
         if waits && is_absent("timeout") {
             let seconds = if has_tasks {

@@ -77,6 +77,7 @@ fn a_member_reviews_through_tools_and_no_value_becomes_an_option() {
     for (tool, arguments, reason) in [
         ("why", json!({"target": id}), "is not decided"),
         ("verify", json!({"genesis": id}), "no argument"),
+        ("decide", json!({"topic": "", "choice": "a"}), "is missing"),
         ("show", json!({"id": "--help"}), "hyphen"),
         ("show", json!({"id": "0123456789"}), "exit status: 3"),
         ("review", json!({"id": id, "verdict": "help"}), "one of"),
@@ -86,6 +87,21 @@ fn a_member_reviews_through_tools_and_no_value_becomes_an_option() {
         assert!(refusal.contains(reason), "{refusal}");
     }
     // Waiting closes the input, which ends the server.
+    assert!(server.wait().unwrap().success());
+}
+
+#[test]
+fn an_empty_optional_argument_counts_as_absent() {
+    let team = Team::new(&["alice", "bob"]);
+    let id = team.seats[0].propose("one");
+    team.seats[1].sync();
+    let mut server = start(&team.seats[1]);
+
+    let patch = call(&mut server, "diff", json!({"id": id})).unwrap();
+    for empty in [json!(""), json!(null), json!([]), json!([""])] {
+        let filled = json!({"id": id, "path": empty, "since": empty, "stat": empty, "page": empty});
+        assert_eq!(call(&mut server, "diff", filled).unwrap(), patch);
+    }
     assert!(server.wait().unwrap().success());
 }
 
