@@ -28,6 +28,20 @@ fn a_missing_permission_is_named_and_stops_only_that_call() {
 }
 
 #[test]
+fn a_refusal_for_an_unknown_reason_is_quoted_and_blames_no_permission() {
+    let mock = Mock::start();
+    mock.state().open("topic");
+    let reply = Reply::failure(403, "Use another endpoint.")
+        .header("x-accepted-github-permissions", "contents=write");
+    mock.reply_once("pulls/merge", reply);
+    let result = mock.forge.merge(1, &commit(1), MergeMethod::Squash);
+    assert_eq!(
+        result.unwrap_err().to_string(),
+        "the forge forbids the call: Use another endpoint."
+    );
+}
+
+#[test]
 fn a_token_that_only_reads_statuses_is_found_without_a_post() {
     let mock = Mock::start();
     let denied = Reply::failure(403, "Resource not accessible by personal access token");

@@ -59,7 +59,7 @@ fn a_blocked_merge_names_the_rules_but_no_status_that_has_passed() {
     let mock = with_request("blocked");
     let reviews = json!({ "required_approving_review_count": 2 });
     mock.state().rules = vec![json!({ "type": "pull_request", "parameters": reviews })];
-    assert!(refusal(&mock).ends_with("is not met: 2 writers must approve."));
+    assert!(refusal(&mock).ends_with("Candidates: 2 writers must approve."));
 
     mock.state().protection = Some(json!({
         "required_status_checks": { "contexts": ["git-quorum", "licence"] },
@@ -98,8 +98,36 @@ fn a_blocked_merge_names_no_job_that_has_passed_or_was_skipped() {
     mock.forge.post_status(&commit(1), &namesake).unwrap();
     assert_eq!(
         refusal(&mock),
-        "A rule of the branch is not met: the check failure must pass."
+        "A rule of the branch is not met. The request's merge box names it. \
+         Candidates: the check failure must pass."
     );
+}
+
+#[test]
+fn every_rule_is_a_candidate_unless_it_is_known_to_block_no_merge() {
+    let mock = with_request("blocked");
+    let team = json!({
+        "file_patterns": ["*"],
+        "minimum_approvals": 1,
+        "reviewer": { "id": 1, "type": "Team" },
+    });
+    mock.state().rules = vec![
+        json!({ "type": "deletion" }),
+        json!({ "type": "license_compliance_scanning" }),
+        json!({ "type": "pull_request", "parameters": { "required_reviewers": [team] } }),
+    ];
+    let message = refusal(&mock);
+    let candidates = "Candidates: the required teams must approve; \
+                      the rule license_compliance_scanning must be met.";
+    assert!(message.ends_with(candidates), "{message}");
+}
+
+/// As in Kodiak 923.
+#[test]
+fn a_request_in_a_stack_is_left_to_a_person() {
+    let mock = with_request("clean");
+    mock.state().edit(1)["stack"] = json!({ "base": { "ref": "main", "sha": commit(0) } });
+    assert!(refusal(&mock).contains("a person has to merge it"));
 }
 
 #[test]

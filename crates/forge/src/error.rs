@@ -23,10 +23,11 @@ pub enum Error {
         /// The page on which a person authorizes the token. It can differ in each response.
         link: Option<String>,
     },
-    /// The token or its account lacks a permission.
-    #[error("the token lacks a permission: {permission}")]
+    /// The forge forbids the call. Often the token or its account lacks a permission, but the status
+    /// 403 alone does not prove that.
+    #[error("the forge forbids the call: {permission}")]
     Forbidden {
-        /// What is missing, in the forge's own words.
+        /// The forge's reason, with the missing permission if it names one.
         permission: String,
     },
     /// The forge wants a pause. Calls fail without reaching it until then.

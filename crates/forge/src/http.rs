@@ -329,9 +329,13 @@ impl Client {
                 }
             }
             403 => {
+                // The header lists what the call needs, and not what the token lacks.
+                let blames_token = message.to_lowercase().contains("not accessible");
                 let permission = match response::accepted_permissions(open.headers()) {
-                    Some(names) => format!("{message} (needs {})", self.quote(names)),
-                    None => message,
+                    Some(names) if blames_token => {
+                        format!("{message} (needs {})", self.quote(names))
+                    }
+                    _ => message,
                 };
                 Error::Forbidden { permission }
             }

@@ -1,6 +1,7 @@
 //! The fields that we read of GitHub's responses, and their conversion to the shared types.
 
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use crate::{
     Account, Answer, CheckState, Error, Labelling, Post, PostKind, Request, RequestState, Result,
@@ -152,6 +153,7 @@ pub(super) struct Parameters {
     pub(super) require_code_owner_review: bool,
     pub(super) require_last_push_approval: bool,
     pub(super) required_review_thread_resolution: bool,
+    pub(super) required_reviewers: Vec<IgnoredAny>,
 }
 
 #[derive(Deserialize)]
@@ -184,6 +186,8 @@ pub(super) struct Pull {
     mergeable: Option<bool>,
     #[serde(default)]
     pub(super) mergeable_state: String,
+    /// Present if the request is part of one of GitHub's own stacks.
+    pub(super) stack: Option<IgnoredAny>,
 }
 
 #[derive(Deserialize)]

@@ -7,16 +7,19 @@ use super::rules::{self, Classic};
 use super::{GitHub, api};
 use crate::{CheckState, Forge as _, Request, Result, Status};
 
+const BLOCKED: &str = "A rule of the branch is not met. The request's merge box names it.";
 const RESOLVED: &str = "all threads must be resolved";
 const SIGNED: &str = "all commits must be signed";
 const LOCKED: &str = "updates of the branch are restricted";
 
 /// Returns a sentence with the rules of a request's target, without those that it is known to meet.
+///
+/// Even a single rule is only a candidate, because GitHub keeps adding settings that block a merge.
 pub(super) fn explain(github: &GitHub, request: &Request) -> Result<String> {
     let mut demands = BTreeSet::new();
     let mut statuses = BTreeSet::new();
     for rule in rules::rulesets(github, &request.target)? {
-        demands.extend(of_kind(&rule.kind).map(str::to_owned));
+        demands.extend(of_kind(&rule.kind));
         demands.extend(of_reviews(&rule.parameters));
         let required = rule.parameters.required_status_checks;
         statuses.extend(required.into_iter().map(|it| it.context));
@@ -35,11 +38,11 @@ pub(super) fn explain(github: &GitHub, request: &Request) -> Result<String> {
             .iter()
             .map(|it| format!("the check {it} must pass")),
     );
-    Ok(match Vec::from_iter(demands).as_slice() {
-        [] => "A rule of the branch is not met. The request's merge box names it.".to_owned(),
-        [only] => format!("A rule of the branch is not met: {only}."),
-        all => format!("One of these rules is not met: {}.", all.join("; ")),
-    })
+    if demands.is_empty() {
+        return Ok(BLOCKED.to_owned());
+    }
+    let candidates = Vec::from_iter(demands).join("; ");
+    Ok(format!("{BLOCKED} Candidates: {candidates}."))
 }
 
 /// GitHub accepts a skipped check. If a status and a check run share a name, both must pass.
@@ -51,15 +54,20 @@ fn has_passed(name: &str, results: &[Status]) -> bool {
             .all(|it| matches!(it.state, CheckState::Success | CheckState::Skipped))
 }
 
-fn of_kind(kind: &str) -> Option<&'static str> {
-    match kind {
-        "code_scanning" => Some("code scanning must pass"),
-        "required_deployments" => Some("the required deployments must succeed"),
-        "required_signatures" => Some(SIGNED),
-        "update" => Some(LOCKED),
-        "workflows" => Some("the required workflows must pass"),
-        _ => None,
-    }
+fn of_kind(kind: &str) -> Option<String> {
+    let demand = match kind {
+        // Their parameters say what they demand.
+        "pull_request" | "required_status_checks" => return None,
+        // These restrict pushes or the method of a merge, and block no request.
+        "creation" | "deletion" | "non_fast_forward" | "required_linear_history" => return None,
+        "code_scanning" => "code scanning must pass",
+        "required_deployments" => "the required deployments must succeed",
+        "required_signatures" => SIGNED,
+        "update" => LOCKED,
+        "workflows" => "the required workflows must pass",
+        unknown => return Some(format!("the rule {unknown} must be met")),
+    };
+    Some(demand.to_owned())
 }
 
 fn of_reviews(rule: &api::Parameters) -> Vec<String> {
@@ -76,6 +84,10 @@ fn of_reviews(rule: &api::Parameters) -> Vec<String> {
         (
             rule.require_last_push_approval,
             "somebody else must approve the last push",
+        ),
+        (
+            !rule.required_reviewers.is_empty(),
+            "the required teams must approve",
         ),
         (rule.required_review_thread_resolution, RESOLVED),
     ] {

@@ -21,9 +21,15 @@ pub(super) fn merge(
     let body = json!({ "sha": head, "merge_method": method_name(method)? });
     let pull = github.pull(number)?;
     let readiness = pull.mergeable_state.clone();
+    let is_in_stack = pull.stack.is_some();
     let request = pull.into_request()?;
     if let Some(outcome) = outcome_of(&request, head) {
         return Ok(outcome);
+    }
+    if is_in_stack {
+        return Ok(refused(
+            "The request is part of a stack on GitHub, so a person has to merge it.",
+        ));
     }
     if readiness == "blocked" {
         return Ok(refused(&blocked::explain(github, &request)?));
