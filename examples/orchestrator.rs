@@ -23,8 +23,8 @@ use git_quorum::setup::{
     join, keygen, new_nonce, parse_name, parse_pattern, public_key,
 };
 use git_quorum::{
-    Answer, Context, EntryId, Environment, Participant, Propose, Repo, Review, Session, Target,
-    Verdict, WriteOptions, Writer, land, propose, review, sync,
+    Answer, Context, EntryId, Environment, Participant, Propose, Repo, Review, Session, Verdict,
+    WriteOptions, Writer, land, propose, review, sync,
 };
 use serde::Serialize;
 
@@ -217,16 +217,7 @@ pub fn run(folder: &Path) -> Result<Finished> {
     std::fs::write(alice.clone.join("readme"), "A program that greets.\n")?;
     stage.git(&alice.clone, &["commit", "-q", "-a", "-m", "Greet"])?;
     let commit = stage.git(&alice.clone, &["rev-parse", "HEAD"])?;
-    let request = Propose {
-        onto: None,
-        target: Target::Commit("HEAD".to_owned()),
-        replaces: None,
-        title: Some("Greet".to_owned()),
-        text: None,
-        because: Vec::new(),
-        ratify: false,
-        approve: true,
-    };
+    let request = Propose::new("HEAD", "Greet");
     let proposed = {
         let mut writer = stage.writer(alice)?;
         print(propose(&mut writer, &alice.context, &request)?)?

@@ -13,7 +13,7 @@
 //! use std::path::Path;
 //! use std::time::Duration;
 //!
-//! use git_quorum::{Context, Outcome, Participant, Propose, Repo, Session, Target, Wait};
+//! use git_quorum::{Context, Outcome, Participant, Propose, Repo, Session, Wait};
 //! use git_quorum::{WriteOptions, Writer, land, propose, wait};
 //!
 //! # fn main() -> git_quorum::Result<()> {
@@ -23,16 +23,7 @@
 //! let options = WriteOptions::default();
 //! let open = || Session::open(repo.clone(), &context);
 //!
-//! let request = Propose {
-//!     target: Target::Commit("HEAD".to_owned()),
-//!     title: Some("Greet the user".to_owned()),
-//!     approve: true,
-//!     onto: None,
-//!     replaces: None,
-//!     text: None,
-//!     because: Vec::new(),
-//!     ratify: false,
-//! };
+//! let request = Propose::new("HEAD", "Greet the user");
 //! let mut writer = Writer::open(open()?, &context, &options)?;
 //! let id = propose(&mut writer, &context, &request)?.view.id;
 //! // A writer holds the lock of its key, and `wait` needs the key to vote.
@@ -70,6 +61,7 @@
 //! | sync in a loop, and receive events | [`watch`] | a [`Repo`] |
 //! | move refs to their decisions | [`land`] | a [`Participant`] |
 //! | check all signatures and decisions | [`verify`] | a [`Repo`] |
+//! | find out who approved a line, a file or a commit | [`why`] | a [`Session`] |
 //!
 //! Each action returns an [`Answer`], or an [`Error`] with a stable [`Code`]. A negative result,
 //! such as a timeout or a violation, is an answer with [`Outcome::No`]. So check the outcome too.
@@ -159,7 +151,7 @@ pub use crate::{
     client::evidence::verify::{
         Verified, VerifiedWithRecords, Verify, verify, verify_with_records,
     },
-    client::evidence::why::{Why, WhyView, WhyWithRecords, why_with_records},
+    client::evidence::why::{Why, WhyView, WhyWithRecords, why, why_with_records},
     client::runtime::sync::{Synced, sync},
     client::runtime::wait::{Wait, Waited, wait},
     client::runtime::watch::{Event, EventKind, News, Watch, Watched, watch},

@@ -12,7 +12,7 @@ use super::names::REMOTE;
 use super::owner::Owner;
 use super::request::{Site, Start};
 use crate::charter::RefName;
-use crate::client::changes::proposing::propose::{Propose, ProposeOptions, Target, propose_with};
+use crate::client::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
 use crate::client::changes::state::status::Blocker;
 use crate::client::session::Session;
 use crate::client::session::project::{LEDGER_FILE, Naming, WAYS_IN};
@@ -184,13 +184,7 @@ fn land_commit(
     site.repo.copy_into(&session.repo, &[commit.to_string()])?;
     let request = Propose {
         onto: Some(guidance.branch.to_owned()),
-        target: Target::Commit(commit.to_string()),
-        replaces: None,
-        title: Some(instructed.subject),
-        text: None,
-        because: Vec::new(),
-        ratify: false,
-        approve: true,
+        ..Propose::new(commit.to_string(), instructed.subject)
     };
     let options = ProposeOptions {
         keep_commits: true,

@@ -25,6 +25,33 @@ pub struct Propose {
     pub approve: bool,
 }
 
+impl Propose {
+    /// Returns a request that proposes a commit for its protected branch, and approves it. `commit`
+    /// is any revision that Git understands.
+    ///
+    /// ```
+    /// use git_quorum::Propose;
+    ///
+    /// let backport = Propose {
+    ///     onto: Some("release".to_owned()),
+    ///     ..Propose::new("HEAD", "Fix the rounding")
+    /// };
+    /// assert!(backport.approve);
+    /// ```
+    pub fn new(commit: impl Into<String>, title: impl Into<String>) -> Self {
+        Self {
+            onto: None,
+            target: Target::Commit(commit.into()),
+            replaces: None,
+            title: Some(title.into()),
+            text: None,
+            because: Vec::new(),
+            ratify: false,
+            approve: true,
+        }
+    }
+}
+
 /// What becomes of a ref.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Target {

@@ -7,7 +7,7 @@ use super::landed::{LandedBranch, rewritten_values};
 use crate::audit::account::MIRROR_MERGE;
 use crate::charter::MemberName;
 use crate::client::changes::proposing::draft::expected_value;
-use crate::client::changes::proposing::propose::{Propose, ProposeOptions, Target, propose_with};
+use crate::client::changes::proposing::propose::{Propose, ProposeOptions, propose_with};
 use crate::client::changes::reviewing::review::withdraw_because;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::{Blocker, Duty, ProposalState};
@@ -141,13 +141,10 @@ impl<'a> ForgeMerger<'a> {
         };
         let request = Propose {
             onto: Some(landed.branch.to_string()),
-            target: Target::Commit(merge.to_string()),
             replaces: replaces.map(|id| id.to_string()),
-            title: Some(title),
             text: Some(describe(session, &commits)?),
-            because: Vec::new(),
-            ratify: false,
             approve: false,
+            ..Propose::new(merge.to_string(), title)
         };
         let options = ProposeOptions {
             keep_commits: true,
