@@ -6,7 +6,7 @@ use super::owners::give_role_to_owners_and_forge;
 use super::request::name_is_taken;
 use crate::charter::{Charter, Condition, Holders, PathPattern};
 use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::guarded_files::{ci_and_agents, normalize, review_rules};
+use crate::client::charter::guarded_files::{self, ci_and_agents, normalize, review_rules};
 use crate::client::{Result, parse_name};
 use crate::service::forge::requests::MAINTAINER_REQUIREMENT;
 
@@ -19,6 +19,20 @@ type FollowLinks<'a> = &'a dyn Fn(&mut Vec<PathPattern>) -> Result<()>;
 /// Returns whether a maintainer's approval can meet a requirement of the charter.
 pub(super) fn are_divided(charter: &Charter) -> bool {
     Requirements::of(charter).maintainers.is_some()
+}
+
+/// Returns the patterns that a new panel guards, and this charter does not. There are none if it has
+/// no requirement `owner`, as in a team.
+pub(crate) fn unguarded_paths(charter: &Charter) -> Result<Vec<PathPattern>> {
+    let requirements = Requirements::of(charter);
+    if requirements.owners.is_none() {
+        return Ok(Vec::new());
+    }
+    let mut missing = guarded_files::all()?;
+    for Condition { paths, .. } in requirements.owners.iter().chain(&requirements.maintainers) {
+        missing.retain(|it| !paths.is_empty() && !paths.contains(it));
+    }
+    Ok(missing)
 }
 
 /// Adds the edits that divide the paths or unite them, and that extend them along their links.

@@ -51,6 +51,7 @@ pub(crate) use forge::doctor::{ExaminedForge, examine_forge};
 pub(crate) use forge::maintainers::OWN_ACCOUNT_ADVICE;
 pub(crate) use forge::request_mode::RequestMode;
 pub(crate) use forge::status_source::StatusSource;
+pub(crate) use guarded_paths::unguarded_paths;
 pub(crate) use locate::dashboard_of;
 pub(crate) use machines::Team;
 pub(crate) use machines::local::OwnMachine;

@@ -1,6 +1,7 @@
 //! `git quorum doctor`: tests whether the gate holds.
 
 mod forge;
+mod guarded_files;
 mod health;
 mod machines;
 mod reviewers;
@@ -88,6 +89,8 @@ pub fn run(args: DoctorArgs) -> CommandResult {
         if panel.is_some() {
             let home = environment::home()?.panel(session.ledger());
             diagnosis.findings.extend(reviewers::findings(&home));
+            let (_, charter) = session.charter()?;
+            diagnosis.findings.extend(guarded_files::finding(charter)?);
             diagnosis.findings.extend(forge::examine(&session)?);
             notes.extend(session.notes_on_forge()?);
             notes.extend(panel_health::note_on_update());

@@ -47,9 +47,18 @@ pub(crate) const OBEYED: [&str; 12] = [
     "warp.md",
 ];
 
+/// Further files of agents, which the charters of earlier releases lack. A new pattern belongs here,
+/// so that the defaults of those charters are still recognised.
+const ADDED_LATER: [&str; 4] = [".opencode/", ".qwen/", "/.vscode/mcp.json", "context.md"];
+
 /// Returns the patterns of all guarded files.
 pub(crate) fn all() -> Result<Vec<PathPattern>> {
-    patterns(&[&REVIEW_RULES[..], &CI_AND_AGENTS, &OBEYED].concat())
+    patterns(&[&REVIEW_RULES[..], &CI_AND_AGENTS, &OBEYED, &ADDED_LATER].concat())
+}
+
+/// Returns whether the charter of an earlier release may lack this pattern.
+pub(super) fn was_added_later(pattern: &PathPattern) -> bool {
+    ADDED_LATER.contains(&pattern.as_str())
 }
 
 /// Returns the patterns of the files that decide what reviewers read.
@@ -59,7 +68,7 @@ pub(crate) fn review_rules() -> Result<Vec<PathPattern>> {
 
 /// Returns the patterns of the settings of CI, and of the settings and instructions of agents.
 pub(crate) fn ci_and_agents() -> Result<Vec<PathPattern>> {
-    patterns(&[&CI_AND_AGENTS[..], &OBEYED].concat())
+    patterns(&[&CI_AND_AGENTS[..], &OBEYED, &ADDED_LATER].concat())
 }
 
 pub(super) fn patterns(texts: &[&str]) -> Result<Vec<PathPattern>> {

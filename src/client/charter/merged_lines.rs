@@ -2,7 +2,7 @@
 //! stay possible although `lines` depends on a check (ADR 0040).
 
 use super::edit::CharterEdit;
-use super::guarded_files::{self, patterns};
+use super::guarded_files::{self, patterns, was_added_later};
 use crate::charter::{Charter, Condition, Member, PathPattern, Removal};
 use crate::client::error::Result;
 use crate::client::note::Note;
@@ -39,16 +39,28 @@ pub(crate) fn has_every_path(patterns: &[PathPattern]) -> bool {
     patterns.iter().any(|it| it.as_str() == EVERY_PATH)
 }
 
-/// Returns whether `lines_except` has all exceptions of a new team.
+/// Returns whether `lines_except` has all exceptions of a new team, in this release or an earlier one.
 pub(super) fn has_default_exceptions(charter: &Charter) -> bool {
     let exceptions = &charter.policy().lines_except;
     // The patterns are constants, so they always parse.
-    default_exceptions().is_ok_and(|all| all.iter().all(|it| exceptions.contains(it)))
+    default_exceptions().is_ok_and(|all| {
+        all.iter()
+            .all(|it| exceptions.contains(it) || was_added_later(it))
+    })
 }
 
 /// Returns whether the charter merges lines as a new team does.
 pub(crate) fn has_default_lines(charter: &Charter) -> bool {
     has_every_path(&charter.workflow().lines) && has_default_exceptions(charter)
+}
+
+/// Returns whether `earlier` differs from the first charter `present` only in default exceptions that
+/// its release did not know.
+pub(crate) fn lacks_only_later_exceptions(earlier: &Charter, present: &Charter) -> bool {
+    has_default_lines(earlier)
+        && default_lines(earlier)
+            .and_then(|edit| edit.apply(earlier, None, |_| Vec::new()))
+            .is_ok_and(|completed| completed == *present)
 }
 
 /// A next charter, with what was changed beyond the request.

@@ -9,6 +9,7 @@ use super::settings::{Membership, remember, remember_remote};
 use crate::charter::{Charter, MemberName, PublicKey, RefPattern};
 use crate::client::answer::Answer;
 use crate::client::charter::flow::refuse_dead_steps;
+use crate::client::charter::merged_lines::lacks_only_later_exceptions;
 use crate::client::charter::warnings::all_charter_warnings;
 use crate::client::error::{Error, Result};
 use crate::client::session::identity::{agent_signer, check_key_file, file_or_agent_signer};
@@ -250,14 +251,16 @@ fn bad_charter(reject: Reject) -> Error {
 }
 
 /// Whether the ledger here has the creator and the charter of this request. An older program may
-/// have created it in an older format version.
+/// have created it in an older format version, or with fewer exceptions from merged lines.
 pub(super) fn matches_request(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
     let loaded = load(repo, ledger, Trust::Cache)?;
     let dag = loaded.tally.dag();
     let genesis = dag.find(ledger);
     let same_creator = genesis.is_some_and(|index| dag.entry(index).member == request.founder);
     let same_charter = dag.charter(ledger).is_some_and(|node| {
-        node.charter == request.charter || node.charter.upgraded() == request.charter
+        node.charter == request.charter
+            || node.charter.upgraded() == request.charter
+            || lacks_only_later_exceptions(&node.charter, &request.charter)
     });
     Ok(same_creator && same_charter)
 }

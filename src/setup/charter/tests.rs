@@ -95,6 +95,40 @@ fn a_witness_counts_for_ci_and_agent_files_and_for_nothing_else() {
 }
 
 #[test]
+fn the_files_that_the_program_of_each_preset_obeys_need_the_owner() {
+    let panel = Panel::new(DIRECT, &[]);
+    let presets: toml::Table = toml::from_str(include_str!("../../reviewer/presets.toml")).unwrap();
+    for preset in presets.keys() {
+        let obeyed = match preset.as_str() {
+            "claude" => "CLAUDE.md CLAUDE.local.md .claude/settings.json .mcp.json",
+            "codex" => "AGENTS.override.md .codex/config.toml .agents/skills/a/SKILL.md",
+            "copilot" => ".github/copilot-instructions.md .github/hooks/a.json .vscode/mcp.json",
+            "gemini" => "GEMINI.md .gemini/settings.json",
+            "llm" => "",
+            "opencode" => "opencode.json .opencode/plugins/a.js web/CONTEXT.md",
+            _ => panic!("list the files of a project that {preset} obeys"),
+        };
+        for path in obeyed.split_whitespace() {
+            assert_eq!(panel.approvers(path), ["owner"], "{path}");
+        }
+    }
+}
+
+#[test]
+fn a_pattern_is_unguarded_if_neither_owners_nor_maintainers_must_approve_it() {
+    let unguarded = |panel: &Panel| guarded_paths::unguarded_paths(&panel.charter).unwrap();
+    let mut panel = Panel::new(REQUESTS, &[]);
+    panel.edit_owners_requirement(|it| it.paths.retain(|path| path.as_str() != ".opencode/"));
+    panel.start(WITH_BEA, &[]);
+    assert_eq!(
+        unguarded(&panel),
+        [".opencode/".parse::<PathPattern>().unwrap()]
+    );
+    panel.edit_owners_requirement(|it| it.paths.clear());
+    assert!(unguarded(&panel).is_empty());
+}
+
+#[test]
 fn owners_keep_all_paths_whenever_they_were_added() {
     for earlier in [&[][..], &["ann"]] {
         let mut panel = Panel::new(REQUESTS, earlier);

@@ -77,6 +77,24 @@ fn a_new_team_merges_all_lines_unless_it_cannot_or_chooses_its_own() {
 }
 
 #[test]
+fn a_team_that_lacks_a_later_exception_can_repeat_its_command_and_add_the_exception() {
+    let (present, _) = team("a b --check true");
+    let mut arguments = "a b --check true --lines **".to_owned();
+    for pattern in charter(&present)["policy"]["lines_except"]
+        .as_array()
+        .unwrap()
+    {
+        if pattern != ".opencode/" {
+            arguments += &format!(" --lines-except {}", pattern.as_str().unwrap());
+        }
+    }
+    let (earlier, first) = team(&arguments);
+    earlier.ok(&words("team new a b --check true"));
+    let said = first.works("git quorum charter set --merge-lines");
+    assert!(said.contains(".opencode/"), "{said}");
+}
+
+#[test]
 fn two_approved_changes_of_one_file_land_unless_it_is_an_exception() {
     let list = String::from_iter((1..=40).map(|number| format!("line {number}\n")));
     for (file, merges) in [("list", true), ("CODEOWNERS", false), ("AGENTS.md", false)] {

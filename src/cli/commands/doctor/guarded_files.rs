@@ -1,0 +1,25 @@
+//! The finding of `doctor` about files that a new panel would guard, and this one does not.
+
+use crate::charter::{Charter, PathPattern};
+use crate::client::Result;
+use crate::doctor::{Finding, Status, Weight};
+use crate::setup::unguarded_paths;
+
+/// This is only advice, because the owner may have removed a pattern on purpose.
+pub(super) fn finding(charter: &Charter) -> Result<Option<Finding>> {
+    let missing = unguarded_paths(charter)?;
+    if missing.is_empty() {
+        return Ok(None);
+    }
+    let patterns = Vec::from_iter(missing.iter().map(PathPattern::as_str)).join(", ");
+    Ok(Some(Finding {
+        check: "guarded-files",
+        status: Status::Missing,
+        weight: Weight::Advised,
+        found: format!(
+            "These files steer reviews, CI or agents, and can change without the owner: {patterns}"
+        ),
+        mend: "add them to the requirement `owner` and to `lines_except`: git quorum charter edit"
+            .to_owned(),
+    }))
+}
