@@ -11,7 +11,7 @@ use super::{read, root};
 const SHARED: [&str; 2] = ["OPTIONS OF EVERY COMMAND", "MEMBER AND REMOTE"];
 
 /// Compares the part of a page between `<!-- generated: NAME -->` and `<!-- end -->`, or rewrites it.
-fn check(page: &str, name: &str, expected: &str) {
+pub(super) fn check(page: &str, name: &str, expected: &str) {
     let text = read(Path::new(page));
     let marker = format!("<!-- generated: {name} -->\n\n");
     let (before, rest) = text.split_once(&marker).expect("the page has the marker");

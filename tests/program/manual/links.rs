@@ -96,6 +96,20 @@ fn every_link_leads_to_a_file_and_to_its_heading() {
 }
 
 #[test]
+fn no_page_for_users_sends_its_reader_to_the_source() {
+    for page in pages("docs") {
+        if page.starts_with("docs/internals") {
+            continue;
+        }
+        for target in targets(&read(&page)) {
+            let top = target.trim_start_matches("../").split('/').next();
+            let is_source = matches!(top, Some("src" | "crates" | "tests"));
+            assert!(!is_source, "{}: {target}", page.display());
+        }
+    }
+}
+
+#[test]
 fn every_page_that_a_file_names_exists() {
     let mut missing = Vec::new();
     for file in files(Path::new("")) {

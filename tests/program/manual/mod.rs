@@ -2,6 +2,7 @@
 
 mod generated;
 mod links;
+mod lists;
 mod roff;
 
 use std::fs;
