@@ -7,7 +7,7 @@ use super::cache::{Trust, VerifiedCache};
 use super::merge_cache::MergeCache;
 use super::snapshot::{self, Snapshot, Stored};
 use super::spill::Spilled;
-use crate::charter::Charter;
+use crate::charter::{Charter, Member};
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LedgerRefs, Reject};
@@ -121,6 +121,19 @@ impl Loaded {
     /// Returns the charter in force.
     pub(crate) fn charter(&self) -> Option<&Charter> {
         charter_in_force(&self.tally)
+    }
+
+    /// Returns the charter in the genesis.
+    pub(crate) fn first_charter(&self) -> Option<&Charter> {
+        let dag = self.tally.dag();
+        Some(&dag.charter(dag.ledger())?.charter)
+    }
+
+    /// Returns the member who signed the genesis, as the first charter lists it.
+    pub(crate) fn creator(&self) -> Option<&Member> {
+        let dag = self.tally.dag();
+        let genesis = dag.entry(dag.find(dag.ledger())?);
+        self.first_charter()?.member(&genesis.member)
     }
 
     /// Moves refs of the ledger in one transaction, and notes their new values.

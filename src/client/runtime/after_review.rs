@@ -7,6 +7,7 @@ use crate::client::changes::state::next::{Task, TaskKind};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, is_watching};
 use crate::client::{NextStep, Result, SeenTasks};
+use crate::ledger::EntryIndex;
 
 /// What a reviewer does next.
 pub(crate) enum AfterReview {
@@ -61,18 +62,21 @@ fn awaits_reply(session: &Session, member: &MemberName, task: &Task) -> bool {
         return false;
     }
     let dag = session.loaded.tally.dag();
-    let comments = session.comments_on(task.proposal);
-    let last_by = |writer: &MemberName| {
-        let entries = comments.iter().map(|it| it.entry);
-        let last = entries
-            .filter(|it| it.member == *writer)
-            .max_by_key(|it| it.seq)?;
-        dag.find(last.id)
-    };
-    let Some(question) = last_by(member) else {
+    let Some(question) = last_comment(session, task, member) else {
         return false;
     };
-    last_by(&task.proposer).is_none_or(|reply| !dag.reaches(question, reply))
+    last_comment(session, task, &task.proposer).is_none_or(|reply| !dag.reaches(question, reply))
+}
+
+/// Returns the entry with a member's last comment on the proposal of a task.
+fn last_comment(session: &Session, task: &Task, member: &MemberName) -> Option<EntryIndex> {
+    let comments = session.comments_on(task.proposal);
+    let last = comments
+        .iter()
+        .map(|it| it.entry)
+        .filter(|it| it.member == *member)
+        .max_by_key(|it| it.seq)?;
+    session.loaded.tally.dag().find(last.id)
 }
 
 /// Returns whether the charter never asks a member for a vote, an approval or a check.

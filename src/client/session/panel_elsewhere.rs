@@ -56,12 +56,10 @@ impl Session {
     }
 
     fn is_ledger_of_start(&self) -> bool {
-        let dag = self.loaded.tally.dag();
-        let (Some(genesis), Some(first)) = (dag.find(dag.ledger()), dag.charter(dag.ledger()))
-        else {
-            return false;
-        };
-        is_founded_by_start(&dag.entry(genesis).member, &first.charter)
+        match (self.loaded.creator(), self.loaded.first_charter()) {
+            (Some(creator), Some(first)) => is_founded_by_start(&creator.name, first),
+            _ => false,
+        }
     }
 
     fn lacks_its_panel(&self) -> bool {

@@ -187,11 +187,9 @@ impl Session {
     /// Notes where the refs stand when a voter first joins, which confirms the creator's start.
     pub(crate) fn note_joining(&self, member: &MemberName, remote: Option<&str>) -> Result<()> {
         let tally = &self.loaded.tally;
-        let dag = tally.dag();
         // A late start of the creator could make a bypass look old.
-        let genesis = dag.find(self.ledger());
-        let is_creator = genesis.is_some_and(|it| dag.entry(it).member == *member);
-        let is_new = !is_creator && dag.authors().all(|it| it != member);
+        let is_creator = self.loaded.creator().is_some_and(|it| it.name == *member);
+        let is_new = !is_creator && tally.dag().authors().all(|it| it != member);
         if is_new
             && self.charter()?.1.votes(member)
             && !self.is_fetch_incomplete()
@@ -210,9 +208,7 @@ impl Session {
     /// later start could make a bypass look old. Does nothing unless `member` is the creator.
     pub(crate) fn note_first_start(&self, member: &MemberName, remote: Option<&str>) -> Result<()> {
         let tally = &self.loaded.tally;
-        let dag = tally.dag();
-        let genesis = dag.find(self.ledger());
-        if genesis.is_some_and(|it| dag.entry(it).member == *member)
+        if self.loaded.creator().is_some_and(|it| it.name == *member)
             && !tally.proposals().any(|it| tally.is_decided(it.id))
             && self.reaches_home(remote)?
         {

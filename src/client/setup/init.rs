@@ -254,13 +254,13 @@ fn bad_charter(reject: Reject) -> Error {
 /// have created it in an older format version, or with fewer exceptions from merged lines.
 pub(super) fn matches_request(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
     let loaded = load(repo, ledger, Trust::Cache)?;
-    let dag = loaded.tally.dag();
-    let genesis = dag.find(ledger);
-    let same_creator = genesis.is_some_and(|index| dag.entry(index).member == request.founder);
-    let same_charter = dag.charter(ledger).is_some_and(|node| {
-        node.charter == request.charter
-            || node.charter.upgraded() == request.charter
-            || lacks_only_later_exceptions(&node.charter, &request.charter)
+    let same_creator = loaded
+        .creator()
+        .is_some_and(|it| it.name == request.founder);
+    let same_charter = loaded.first_charter().is_some_and(|first| {
+        *first == request.charter
+            || first.upgraded() == request.charter
+            || lacks_only_later_exceptions(first, &request.charter)
     });
     Ok(same_creator && same_charter)
 }

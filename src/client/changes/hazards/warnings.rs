@@ -1,6 +1,8 @@
 //! What the author and the reviewers of a change are warned of (`ledger-spec/duties.md`,
 //! "Warnings"). A warning blocks nothing.
 
+use std::collections::BTreeMap;
+
 use super::binaries::BinaryGuard;
 use super::guards::{Hazard, HazardKind, inspect};
 use crate::client::changes::proposing::borrowed::Borrowed;
@@ -44,8 +46,13 @@ impl Session {
         let objects = self.loaded.objects();
         let inspection = inspect(objects, Some(from), to)?;
         let mut hazards = inspection.hazards;
+        // Reading the addresses starts Git, which most changes can do without.
+        let landed = if inspection.submodules.is_empty() {
+            BTreeMap::new()
+        } else {
+            objects.submodule_addresses(Some(from))?
+        };
         for pointer in inspection.submodules {
-            let landed = objects.submodule_addresses(Some(from))?;
             let is_known = landed
                 .values()
                 .any(|it| Some(it) == pointer.address.as_ref());

@@ -30,11 +30,10 @@ pub(super) fn check_not_undone(writer: &Writer, view: &ProposalView) -> Result<(
     if value == decided || has_effect(objects, value, Carried { from, to })? {
         return Ok(());
     }
-    let fate = if !objects.is_ancestor(decided, value)? && is_rewritten_since(writer, view) {
+    let is_in_history = objects.is_ancestor(decided, value)?;
+    let fate = if !is_in_history && is_rewritten_since(writer, view) {
         "a rewrite has dropped it"
-    } else if objects.is_ancestor(decided, value)?
-        && has_effect(objects, value, Carried { from: to, to: from })?
-    {
+    } else if is_in_history && has_effect(objects, value, Carried { from: to, to: from })? {
         "it was reverted"
     } else {
         return Ok(());

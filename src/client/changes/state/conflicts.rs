@@ -93,8 +93,7 @@ impl Session {
         let decision = self.first_conflicting_decision(since, change, &files)?;
         let mut parts = tally.parts_or_itself(decision);
         parts.retain(|id| self.touches(*id, &files));
-        let overlaps = |id: &&EntryId| self.overlaps(view.change_id, **id);
-        let overlapping = parts.iter().find(overlaps);
+        let overlapping = parts.iter().find(|id| self.overlaps(view.change_id, **id));
         let other = *overlapping.or(parts.first())?;
         let standing = self.ref_standing([decision]).ok()?;
         Some(LostTo {
@@ -134,11 +133,14 @@ impl Session {
     ) -> Option<EntryId> {
         candidates.retain(|id| self.touches(*id, files));
         let (last, earlier) = candidates.split_first()?;
-        let conflicts = |id: &&EntryId| {
-            let found = self.carrier(**id).map(|it| it.conflicts(change));
-            matches!(found, Ok(Ok(files)) if !files.is_empty())
-        };
-        Some(*earlier.iter().rev().find(conflicts).unwrap_or(last))
+        for id in earlier.iter().rev() {
+            if let Ok(carrier) = self.carrier(*id)
+                && carrier.conflicts(change).is_ok_and(|it| !it.is_empty())
+            {
+                return Some(*id);
+            }
+        }
+        Some(*last)
     }
 
     fn touches(&self, id: EntryId, files: &[FileConflict]) -> bool {

@@ -265,9 +265,9 @@ fn adopt_own_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<O
     };
     join(repo, context, &observer)?;
     for name in &request.names {
-        let folder = directory_for(repo, name, request.parent.as_deref())?;
-        if is_absent_or_empty(&folder) {
-            recorded_paths::record_directory(repo, name, &folder)?;
+        let directory = directory_for(repo, name, request.parent.as_deref())?;
+        if is_absent_or_empty(&directory) {
+            recorded_paths::record_directory(repo, name, &directory)?;
         }
     }
     recorded_paths::record_keys(repo, &team.keys)?;
@@ -444,19 +444,19 @@ impl<'a> TeamPlan<'a> {
 
     /// Describes the ledger of a team that exists, under its charter in force.
     fn existing_ledger(&self, session: &Session) -> Result<Founded> {
-        let (dag, (_, charter)) = (session.loaded.tally.dag(), session.charter()?);
-        let (Some(genesis), Some(first)) = (dag.find(dag.ledger()), dag.charter(dag.ledger()))
-        else {
+        let (_, charter) = session.charter()?;
+        let Some(creator) = session.loaded.creator() else {
             return Err(Error::internal("The genesis is not here."));
-        };
-        let Some(founder) = first.charter.member(&dag.entry(genesis).member) else {
-            return Err(Error::internal(
-                "The first charter does not list the ledger's creator.",
-            ));
         };
         // A directory is recorded only after the push.
         let pushed_to = self.remote.clone();
-        Ok(founded(charter, founder.key, dag.ledger(), true, pushed_to))
+        Ok(founded(
+            charter,
+            creator.key,
+            session.ledger(),
+            true,
+            pushed_to,
+        ))
     }
 
     /// Refuses a relative address of the remote that leads elsewhere from a member's worktree.

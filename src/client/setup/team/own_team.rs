@@ -64,12 +64,5 @@ fn has_keys_of(directory: &Path, names: &[MemberName]) -> bool {
 
 fn creator_of(repo: &Repo, ledger: EntryId) -> Result<Option<PublicKey>> {
     let loaded = load(repo, ledger, Trust::Cache)?;
-    let dag = loaded.tally.dag();
-    let (Some(genesis), Some(first)) = (dag.find(ledger), dag.charter(ledger)) else {
-        return Ok(None);
-    };
-    Ok(first
-        .charter
-        .member(&dag.entry(genesis).member)
-        .map(|it| it.key))
+    Ok(loaded.creator().map(|it| it.key))
 }
