@@ -39,6 +39,14 @@ pub const EXAMPLES: Examples = &[
         "Watch a team decide, on real repositories in a temporary directory.",
     ),
     (
+        "git quorum team new alice bob carol dave --check 'make test'",
+        "Create a team of four, in which each change must pass the tests.",
+    ),
+    (
+        "git quorum team watch",
+        "Test, vote and land for the members of this clone.",
+    ),
+    (
         "git quorum propose -m 'Say hello'",
         "Propose HEAD for the protected branch.",
     ),
@@ -51,10 +59,6 @@ pub const EXAMPLES: Examples = &[
         "Approve a proposal. Votes follow automatically.",
     ),
     ("git quorum why src/main.rs:12", "See who approved a line."),
-    (
-        "git quorum join --as bob --key ../keys/bob",
-        "Join a team's ledger on the remote `origin`.",
-    ),
     (
         "git quorum verify",
         "Check, offline, that the refs hold what was decided.",
@@ -102,17 +106,20 @@ pub const ENVIRONMENT: &[Row] = &[
 
 /// Settings of Git that are read.
 pub const SETTINGS: &[Row] = &[
-    ("quorum.ledger", "The pinned ledger."),
+    (
+        "quorum.ledger",
+        "The id of the only ledger that this clone trusts.",
+    ),
     ("quorum.member", "The member of this clone."),
-    ("quorum.key", "Its key file."),
+    ("quorum.key", "The file with the member's key."),
     (
         "quorum.signState",
-        "A directory for its sign state, counted from .git. Only for a key that no other clone uses.",
+        "A directory for the member's sign state, relative to .git. Use it only for a key that no other clone uses.",
     ),
-    ("quorum.owner", "The person behind the panel of this clone."),
+    ("quorum.owner", "The owner of this clone's panel."),
     (
         "quorum.ownerKey",
-        "Her key file. Its passphrase comes only from a terminal.",
+        "The file with the owner's key. Its passphrase comes only from a terminal.",
     ),
     ("quorum.agent", "Whether the ssh-agent signs."),
     (

@@ -35,7 +35,7 @@ impl CommandRow {
 /// A section in the list of commands. The help shows the sections in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Group {
-    /// What one person needs.
+    /// What a team needs, from its setup to its first landed change.
     Start,
     Work,
     Look,
@@ -43,6 +43,7 @@ pub enum Group {
     Trust,
     Evidence,
     SetUp,
+    Panels,
     Tools,
 }
 
@@ -55,7 +56,8 @@ impl Group {
             Self::Questions => "Settle questions",
             Self::Trust => "Verify the ledger",
             Self::Evidence => "Produce evidence",
-            Self::SetUp => "Set up",
+            Self::SetUp => "Manage keys, rules and hooks",
+            Self::Panels => "Have models review for you",
             Self::Tools => "Tools",
         }
     }

@@ -77,18 +77,18 @@ pub use hook::HookArgs;
 command_table! {
     pub enum Command;
 
-    Preview(preview::PreviewArgs) "preview" in Start;
-    Start(start::StartArgs) "start" in Start;
+    Team(team::TeamArgs) "team" in Start;
+    Join(join::JoinArgs) "join" in Start;
+    Install(install::InstallArgs) "install" in Start;
     Propose(propose::ProposeArgs) "propose" in Start;
     Next(next::NextArgs) "next" in Start;
-    Dashboard(dashboard::DashboardArgs) "dashboard" in Start;
+    Show(show::ShowArgs) "show" in Start;
     Approve(approve::ApproveArgs) "approve" in Start;
+    Reject(reject::RejectArgs) "reject" in Start;
     Why(why::WhyArgs) "why" in Start;
-    Stop(stop::StopArgs) "stop" in Start;
 
     Sync(sync::SyncArgs) "sync" in Work;
     Review(review::ReviewArgs) "review" in Work;
-    Reject(reject::RejectArgs) "reject" in Work;
     Try(trial::TryArgs) "try" in Work;
     Comment(comment::CommentArgs) "comment" in Work;
     Check(check::CheckArgs) "check" in Work;
@@ -96,13 +96,10 @@ command_table! {
     Land(land::LandArgs) "land" in Work;
     Wait(wait::WaitArgs) "wait" in Work;
     Watch(watch::WatchArgs) "watch" in Work;
-    Serve(serve::ServeArgs) "serve" in Work;
-    Pause(pause::PauseArgs) "pause" in Work;
     Prime(prime::PrimeArgs) "prime" in Work;
 
     Status(status::StatusArgs) "status" in Look;
     Queue(queue::QueueArgs) "queue" in Look;
-    Show(show::ShowArgs) "show" in Look;
     Diff(diff::DiffArgs) "diff" in Look;
     Checkout(checkout::CheckoutArgs) "checkout" in Look;
     Log(log::LogArgs) "log" in Look;
@@ -129,16 +126,20 @@ command_table! {
     CheckCertificate(check_certificate::CheckCertificateArgs) "check-certificate" in Evidence;
     AllowedSigners(allowed_signers::AllowedSignersArgs) "allowed-signers" in Evidence;
 
-    Team(team::TeamArgs) "team" in SetUp;
-    Machines(machines::MachinesArgs) "machines" in SetUp;
     Keygen(keygen::KeygenArgs) "keygen" in SetUp;
     Init(init::InitArgs) "init" in SetUp;
-    Join(join::JoinArgs) "join" in SetUp;
     Charter(charter::CharterArgs) "charter" in SetUp;
-    Install(install::InstallArgs) "install" in SetUp;
     Doctor(doctor::DoctorArgs) "doctor" in SetUp;
     Uninstall(uninstall::UninstallArgs) "uninstall" in SetUp;
     SwitchLedger(switch_ledger::SwitchLedgerArgs) "switch-ledger" was "succeed" in SetUp;
+
+    Preview(preview::PreviewArgs) "preview" in Panels;
+    Start(start::StartArgs) "start" in Panels;
+    Dashboard(dashboard::DashboardArgs) "dashboard" in Panels;
+    Stop(stop::StopArgs) "stop" in Panels;
+    Pause(pause::PauseArgs) "pause" in Panels;
+    Serve(serve::ServeArgs) "serve" in Panels;
+    Machines(machines::MachinesArgs) "machines" in Panels;
 
     Demo(demo::DemoArgs) "demo" in Tools;
     Man(man::ManArgs) "man" in Tools, with(command_line(), Command::TABLE);

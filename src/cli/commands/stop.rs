@@ -15,12 +15,12 @@ use crate::service::state::home::Home;
 use crate::setup::{Stopped, export, remove, stop};
 use crate::wording::with_and;
 
-/// End the service, or undo `start` in this repository
-///
-/// The service runs the panels of all your repositories. While it is down, nothing lands.
-/// `git quorum start` in any of them starts it again.
+/// End the watcher or the service, or undo `start`
 ///
 /// In a clone with `git quorum team watch --background`, it ends only that watcher.
+///
+/// Otherwise it ends the service, which runs the panels of all your repositories. While the service
+/// is down, nothing lands there. `git quorum start` in any of them starts it again.
 #[derive(Debug, clap::Args)]
 pub struct StopArgs {
     /// Remove this repository's hooks, remote and panel, and keep its ledger. Asks the owner.
