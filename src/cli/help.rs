@@ -147,6 +147,10 @@ pub const SETTINGS: &[Row] = &[
         "How many of the last lines of its output a failed command puts into the ledger. By default 20.",
     ),
     (
+        "quorum.maxUnreviewed",
+        "How many open proposals that nobody has reviewed a voting member may have. By default 200.",
+    ),
+    (
         "quorum.patience",
         "The round timeout: how long a member waits for others before it starts another round, in seconds, or as 500ms. By default the charter's patience_seconds, which is 10 if not set. All members should use the same value.",
     ),

@@ -1,4 +1,4 @@
-//! Names and keys of members, as callers give them.
+//! Names, keys and numbers, as callers give them.
 
 use std::path::Path;
 
@@ -6,6 +6,7 @@ use super::error::{Error, Result};
 use super::{Code, NextStep};
 use crate::charter::{KeyError, MemberName, NameError, PublicKey};
 use crate::ledger::Dag;
+use crate::repo::Repo;
 use crate::signer::read_public;
 
 /// Parses the name of a member.
@@ -46,4 +47,16 @@ pub(crate) fn known_author(dag: &Dag, typed: &str) -> Result<MemberName> {
     }
     let message = format!("No member {name} is known here.");
     Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter))
+}
+
+/// Reads a number from Git's settings.
+pub(crate) fn number_in_settings(repo: &Repo, key: &'static str, default: usize) -> Result<usize> {
+    let Some(text) = repo.config(key)? else {
+        return Ok(default);
+    };
+    text.trim().parse().map_err(|_| {
+        let message = format!("{key} must be a number, and is {text:?}.");
+        let value = default.to_string();
+        Error::new(Code::BadInput, message).next(NextStep::Configure { key, value })
+    })
 }

@@ -15,6 +15,7 @@ pub mod charter;
 mod clock;
 mod code;
 mod context;
+pub(crate) mod credentials;
 pub(crate) mod design;
 pub mod entry;
 pub(crate) mod error;

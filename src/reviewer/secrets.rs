@@ -3,7 +3,8 @@
 use std::ffi::OsString;
 
 use super::network::proxy_secrets;
-use crate::client::runtime::jobs::{is_name_of_secret, mask_credentials, masked, secrets};
+use crate::client::credentials::mask_credentials;
+use crate::client::runtime::jobs::{is_name_of_secret, masked, secrets};
 use crate::reader::to_text_lossy;
 
 /// The bytes of the shortest value that counts as an API key.

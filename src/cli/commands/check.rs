@@ -19,14 +19,15 @@ use crate::cli::{CommandResult, confining, texts};
 use crate::client::changes::checks::by_hand::{is_waiver, mark_if_by_hand};
 use crate::client::changes::checks::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
-    prepare_check, run_prepared,
+    prepare_check,
 };
 use crate::client::changes::checks::no_result::announce_no_result;
+use crate::client::changes::landing::renew::renew_for_check;
 use crate::client::changes::reviewing::response::ProposalAnswer;
 use crate::client::changes::reviewing::review::note_on_renewal;
 use crate::client::changes::state::status::Blocker;
 use crate::client::file::digest_and_size;
-use crate::client::runtime::jobs::{RunLog, SecondOpinion, charter_command};
+use crate::client::runtime::jobs::{CheckCommand, RunLog, SecondOpinion, charter_command};
 use crate::client::{Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
 use crate::confine::Confinement;
 use crate::consensus::{ConditionKind, ConditionReport};
@@ -140,6 +141,8 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let options = args.write.clone().into();
     let mut writer = Writer::open(shell::open_session(&context)?, &context, &options)?;
     check_may_judge(writer.session(), writer.member())?;
+    let asked = writer.session().proposal(&args.id)?;
+    renew_for_check(&mut writer, asked)?;
     let renewal = note_on_renewal(writer.session(), &args.id)?;
     let mut report = CheckReport {
         evidence: args.evidence.clone(),
@@ -164,7 +167,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
         }
         mark_if_by_hand(charter, &mut report, &[]);
         if !is_waiver(charter, writer.member(), &report) {
-            check_is_tested(session, session.proposal(&args.id)?, &report)?;
+            check_is_tested(session, asked, &report)?;
         }
         let answer = sign(&mut writer, report)?;
         return reply(answer, |view| text_of(view, &name, args.pass), never);
@@ -249,7 +252,10 @@ fn run_command(
     let mut run_log = RunLog::create(&session.repo, &log_name, &request.environment)?;
     let mut failed = None;
     let mut quoted = QuotedOutput::default();
-    let mut outcome = run_prepared(&prepared, &request, &mut |piece: &[u8]| {
+    let second_opinion = SecondOpinion::on(session, report.proposal, &report.name)?;
+    let command = CheckCommand::new(&session.repo, request);
+    let never_stop = AtomicBool::new(false);
+    let mut outcome = command.run(prepared, &never_stop, &mut |piece: &[u8]| {
         run_log.write(piece);
         if is_of_charter {
             quoted.print(piece);
@@ -269,8 +275,7 @@ fn run_command(
     drop(quoted);
     let has_failed_once = !outcome.passed;
     if is_of_charter {
-        let second_opinion = SecondOpinion::on(session, report.proposal, &report.name)?;
-        outcome = second_opinion.settle(outcome, &request.into(), &AtomicBool::new(false))?;
+        outcome = second_opinion.settle(outcome, &command, &never_stop)?;
     }
     report.passed = outcome.passed;
     report.log = Some(outcome.log);

@@ -1,5 +1,6 @@
 //! `git quorum next`: what waits for one member. In her own clone, also what needs the owner.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use schemars::JsonSchema;
@@ -18,6 +19,7 @@ use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::changes::reviewing::show::charter_difference;
 use crate::client::changes::state::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
+use crate::client::changes::state::outvotable::Outvotable;
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, News, Outage, await_news};
 use crate::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
 use crate::consensus::Tally;
@@ -132,6 +134,9 @@ pub struct ListedTask {
     /// What the command deletes or drops. Absent if it does neither.
     #[serde(skip_serializing_if = "Option::is_none")]
     warning: Option<String>,
+    /// Present if the task is to revise, but you may also wait, because others can outvote the rejection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outvotable: Option<Outvotable>,
     /// What a proposed charter changes. Absent for other tasks, for long changes, and with --wait.
     #[serde(skip_serializing_if = "Option::is_none")]
     charter: Option<CharterToReview>,
@@ -147,14 +152,14 @@ struct CharterToReview {
 }
 
 impl Listed {
-    pub fn of(agenda: Agenda) -> Self {
+    pub fn of(agenda: Agenda, outvotable: &BTreeMap<EntryId, Outvotable>) -> Self {
         let stacked = agenda.stacked.iter().filter_map(|change| {
             let (id, waits_for) = (change.id, change.status.stack.as_ref()?.waits_for);
             Some(ListedStack { id, waits_for })
         });
         Self {
             member: agenda.member,
-            tasks: agenda.tasks.map(with_command),
+            tasks: agenda.tasks.map(|task| with_command(task, outvotable)),
             waiting: agenda.waiting,
             stacked: stacked.collect(),
             for_owner: None,
@@ -219,18 +224,23 @@ impl Listed {
     }
 }
 
-pub fn with_command(task: Task) -> ListedTask {
+pub fn with_command(task: Task, outvotable: &BTreeMap<EntryId, Outvotable>) -> ListedTask {
     let hint = hints::step(&task.step);
     let command = match task.step {
         // Only a clean merge is a task to approve, so the reason needs no filling in.
         NextStep::Approve(id) => format!("git quorum approve {} -m 'A clean merge.'", id.short()),
         _ => hint.command.unwrap_or(hint.text),
     };
+    let outvotable = match task.kind {
+        TaskKind::Revise => outvotable.get(&task.proposal).cloned(),
+        _ => None,
+    };
     ListedTask {
         task,
         request: None,
         command,
-        warning: hint.warning,
+        warning: hint.warning.or(outvotable.as_ref().map(Outvotable::choice)),
+        outvotable,
         charter: None,
     }
 }
@@ -277,7 +287,8 @@ pub fn run(args: NextArgs) -> CommandResult {
     };
     let found = next(&session, member.as_deref(), limit)?;
     let requests = session.requests_of(&found.view)?;
-    let mut answer = found.map(Listed::of);
+    let outvotable = session.outvotable_among(&found.view.tasks.shown)?;
+    let mut answer = found.map(|agenda| Listed::of(agenda, &outvotable));
     answer.view.add_requests(&requests);
     answer.view.add_charters(&session.loaded.tally);
     answer.view.forge_branches = session.forge_branches()?;
@@ -356,7 +367,7 @@ fn wait(args: NextArgs) -> CommandResult {
     let mut listed = Listed {
         state: Some(found.view.state),
         news: Some(waited.news),
-        ..Listed::of(found.view.agenda)
+        ..Listed::of(found.view.agenda, &waited.outvotable)
     };
     listed.add_requests(&waited.requests);
     let mut text = inbox_text(&listed);
@@ -518,6 +529,7 @@ pub fn summary(listed: &ListedTask, longest_reason: usize) -> String {
         TaskKind::Review => format!("review {title} by {author}"),
         TaskKind::Check => format!("check {title}"),
         TaskKind::Answer => format!("answer {title}"),
+        TaskKind::Revise if listed.outvotable.is_some() => format!("{title} has a rejection"),
         TaskKind::Revise => format!("fix {title}"),
         TaskKind::ProposeAgain => format!("propose {title} again"),
         TaskKind::Propose => format!("propose the stacked {title}"),
@@ -545,6 +557,9 @@ pub fn summary(listed: &ListedTask, longest_reason: usize) -> String {
 /// The command of a task, with what the member does before or after it.
 pub fn advice(listed: &ListedTask) -> String {
     let ListedTask { task, command, .. } = listed;
+    if let Some(outvotable) = &listed.outvotable {
+        return outvotable.choice();
+    }
     match &task.step {
         NextStep::Repeat(repeat) => hints::repeat_advice(*repeat),
         NextStep::CatchUp { .. } => hints::step(&task.step).text,
@@ -585,12 +600,15 @@ mod tests {
             step: NextStep::Review(EntryId::new([number; 32])),
         };
         let tasks = (0..count).map(|number| task(u8::try_from(number).unwrap()));
-        Listed::of(Agenda {
-            member: "bob".parse().unwrap(),
-            tasks: Bounded::first(tasks.collect(), TASKS_SHOWN),
-            waiting,
-            stacked: Vec::new(),
-        })
+        Listed::of(
+            Agenda {
+                member: "bob".parse().unwrap(),
+                tasks: Bounded::first(tasks.collect(), TASKS_SHOWN),
+                waiting,
+                stacked: Vec::new(),
+            },
+            &BTreeMap::new(),
+        )
     }
 
     #[test]

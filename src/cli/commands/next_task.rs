@@ -20,7 +20,8 @@ pub fn lead_into_loop(
         }
         AfterReview::Task(task) => {
             let own_step = task.step.clone();
-            let listed = next::with_command(*task);
+            let outvotable = session.outvotable_among(std::slice::from_ref(&task)).ok()?;
+            let listed = next::with_command(*task, &outvotable);
             *step = Some(if shell::is_json() {
                 own_step
             } else {

@@ -102,7 +102,9 @@ pub fn run(args: PrimeArgs) -> CommandResult {
     let mut due = None;
     if let Some(agenda) = agenda {
         let requests = session.requests_of(&agenda)?;
-        due.insert(Listed::of(agenda)).add_requests(&requests);
+        let outvotable = session.outvotable_among(&agenda.tasks.shown)?;
+        due.insert(Listed::of(agenda, &outvotable))
+            .add_requests(&requests);
     }
     let protected = charter.protected().iter().map(ToString::to_string);
     let primer = Primer {

@@ -257,6 +257,7 @@ fn run_and_wait(
     // A stopped panel ends the wait, but nothing shows whether the members of a team are running.
     let mut must_explain = !depends_on_panel && !shell::is_json();
     let mut must_explain_landing = must_explain;
+    let mut must_tell_rejection = !shell::is_json();
     let started = Instant::now();
     let warn = |warning: &str| note_if_possible(warning.to_owned());
     let mut answer = propose_and_wait(repo, writing, order, owner, warn, |so_far, not_landed| {
@@ -275,6 +276,11 @@ fn run_and_wait(
             return ControlFlow::Break(());
         }
         let summary = texts::progress::summary(so_far, panel.as_ref());
+        if must_tell_rejection && so_far.outvotable.is_some() {
+            must_tell_rejection = false;
+            must_explain = false;
+            note_if_possible(summary.clone());
+        }
         if must_explain && so_far.stage == Stage::Pending && started.elapsed() >= EXPLAIN_AFTER {
             must_explain = false;
             note_if_possible(format!(

@@ -13,6 +13,7 @@ use crate::cli::{CommandResult, shell, texts};
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::roster::MachineRoster;
 use crate::client::changes::state::pending::{Owed, OwedKind, record_owed};
+use crate::client::changes::state::standing_out::{StandsOut, standing_out};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, Result, SHOWN, Session, has_service};
 use crate::service::health::PanelHealth;
@@ -72,6 +73,9 @@ struct WithPending<V> {
     /// The machines that share the votes. Absent unless there are several.
     #[serde(skip_serializing_if = "Option::is_none")]
     machines: Option<MachineRoster>,
+    /// The members of a team that behave unlike the others. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    stands_out: Vec<StandsOut>,
     /// What `start --again` has replaced. Absent a week later.
     #[serde(skip_serializing_if = "Option::is_none")]
     takeover: Option<ListedNeed>,
@@ -158,6 +162,13 @@ fn reply_with_panel<V: Serialize>(
     let mut lines = Vec::from_iter(takeover.as_ref().map(needs::need_lines));
     lines.extend(text);
     let machines = panel_health::roster(session)?;
+    // The members of a panel have different jobs, so comparing them says nothing.
+    let stands_out = if panel.is_some() || session.has_panel_elsewhere() {
+        Vec::new()
+    } else {
+        standing_out(&session.loaded.tally)
+    };
+    lines.extend(stands_out.iter().map(texts::standing_out::line));
     if let Some(roster) = &machines {
         lines.push(texts::machines::lines(roster, panel_health::now()));
     }
@@ -174,6 +185,7 @@ fn reply_with_panel<V: Serialize>(
         owed,
         forge_branches,
         machines,
+        stands_out,
         takeover,
     });
     reply(

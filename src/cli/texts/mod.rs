@@ -24,3 +24,4 @@ pub mod question;
 pub mod records;
 pub mod request;
 pub mod shown;
+pub mod standing_out;

@@ -131,7 +131,10 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
             let work = panel
                 .filter(|it| has_turn || it.state != PanelState::Running)
                 .and_then(|health| work_on(health, view, now()));
-            let why = work.unwrap_or_else(|| pending(view));
+            let why = match &progress.outvotable {
+                Some(it) => format!("it has a rejection ({})\n{}", it.reason, it.choice()),
+                None => work.unwrap_or_else(|| pending(view)),
+            };
             lines.push(format!("{id} is pending: {why}"));
         }
         Stage::NeedsPerson => {

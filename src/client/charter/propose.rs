@@ -19,6 +19,7 @@ use crate::client::changes::forge::ending_approvals::ended_by_charter;
 use crate::client::changes::proposing::draft::approve;
 use crate::client::changes::proposing::propose::{Proposed, check_title};
 use crate::client::changes::state::status::is_pending;
+use crate::client::changes::state::unreviewed::check_may_add_proposal;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::missing_refs::missing_refs;
@@ -212,12 +213,13 @@ pub(crate) fn propose_charter_with(
     let Adjusted { charter, note } = next_charter(session, &request.next, forge)?;
     let changes = charter_changes(in_force, &charter);
     let notes = notes_about(session, &request.next, &charter)?;
-    let proposal = CharterProposal {
+    let mut proposal = CharterProposal {
         base,
         charter: ProposedCharter::Known(Box::new(charter)),
         text: request.text.clone(),
         title: request.title.clone(),
     };
+    writer.mask([&mut proposal.title, &mut proposal.text]);
     Ok(submit(writer, proposal, changes, request.approve)?
         .notes(note)
         .notes(notes))
@@ -233,9 +235,12 @@ pub(crate) fn submit(
     let existing = find_existing(writer, &proposal);
     let id = match existing {
         Some(id) => id,
-        None => writer
-            .append(vec![Statement::ProposeCharter(proposal)], None)?
-            .ok_or_else(|| Error::internal("The proposal was not appended."))?,
+        None => {
+            check_may_add_proposal(writer)?;
+            writer
+                .append(vec![Statement::ProposeCharter(proposal)], None)?
+                .ok_or_else(|| Error::internal("The proposal was not appended."))?
+        }
     };
     if approves {
         approve(writer, id)?;

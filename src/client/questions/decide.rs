@@ -121,8 +121,9 @@ pub(super) fn sign(
     request: &Decide,
     seen: &mut SeenDesign,
 ) -> Result<EntryId> {
+    let mut whole = request.text();
+    writer.mask([&mut whole]);
     let session = writer.session();
-    let whole = request.text();
     let branch = own_branch(session)?;
     let text = DesignText {
         branch: branch.as_deref(),

@@ -1,5 +1,6 @@
 //! `next --wait`: ticks until something new needs a member's judgement.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
 use crate::client::changes::state::next::{Agenda, Task, TaskKind};
+use crate::client::changes::state::outvotable::Outvotable;
 use crate::client::changes::state::pending::record_owed;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::changes::state::status::Blocker;
@@ -88,6 +90,8 @@ pub(crate) struct WaitResult {
     pub answer: Answer<Inbox>,
     /// The pull requests of the tasks.
     pub requests: Requests,
+    /// The rejections among the tasks that others can outvote.
+    pub outvotable: BTreeMap<EntryId, Outvotable>,
     pub news: News,
 }
 
@@ -157,6 +161,7 @@ pub(crate) fn await_news(
         };
         let requests = session.requests_of(agenda)?;
         Ok(ControlFlow::Break(WaitResult {
+            outvotable: session.outvotable_among(&agenda.tasks.shown)?,
             answer,
             requests,
             news,

@@ -317,7 +317,11 @@ fn follow(
             }
         }
         let (code, next) = (progress.stage.code(), progress.next(session));
-        let mut notes = session.notes_on_setback(&progress.proposal)?;
+        let mut notes = match progress.outvotable {
+            // The result itself tells the author her choice.
+            Some(_) => Vec::new(),
+            None => session.notes_on_setback(&progress.proposal)?,
+        };
         let view = Awaited {
             id: progress.proposal.change_id,
             progress,

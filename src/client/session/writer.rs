@@ -19,6 +19,7 @@ use crate::audit::account::notices::Seen;
 use crate::charter::{Charter, Version};
 use crate::client::clock::Clock;
 use crate::client::context::{Context, WriteOptions};
+use crate::client::credentials::mask_texts;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::{Session, required_charter};
@@ -154,6 +155,13 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     /// Lets the member vote for these forge proposals. The caller has asked the forge about them.
     pub(crate) fn confirm(&mut self, proposals: BTreeSet<EntryId>) {
         self.confirmed = proposals;
+    }
+
+    /// Masks the credentials in texts that the member is about to sign, and notes that.
+    pub(crate) fn mask<'a>(&mut self, texts: impl IntoIterator<Item = &'a mut String>) {
+        if let Some(note) = mask_texts(texts) {
+            self.workspace.note(note);
+        }
     }
 
     /// Gives the workspace and the timers back.

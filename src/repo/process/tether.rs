@@ -62,6 +62,7 @@ impl Tether {
         let mut leader = command.process_group(0).spawn()?;
         #[cfg(target_os = "linux")]
         set_unused_limit(&leader, mark);
+        offer_to_oom_killer(&leader);
         let mut shell = Command::new("/bin/sh");
         shell
             .args(["-c", SCRIPT, &leader.id().to_string(), &mark.to_string()])
@@ -80,6 +81,12 @@ impl Tether {
     pub fn cut(&mut self) -> io::Result<()> {
         self.0.wait().map(drop)
     }
+}
+
+/// Makes Linux end this process and its children before any other if memory runs out.
+fn offer_to_oom_killer(process: &Child) {
+    // Without this file, the system chooses as usual, and mostly takes the largest process.
+    let _ = std::fs::write(format!("/proc/{}/oom_score_adj", process.id()), "1000");
 }
 
 /// Sets the limit on file locks, which Linux has ignored since version 2.4.25.

@@ -240,6 +240,7 @@ impl Testers {
     ) -> Result<TestRun> {
         let (tester, options, words) = self.invocation(session, name, check)?;
         let command = CheckCommand {
+            cache: None,
             request: options.request(&session.repo, &words)?,
             files: tester.files.clone(),
         };
@@ -344,6 +345,12 @@ impl Testers {
             cache = Some(copy);
         }
         let files = tester.files.clone();
-        Ok((CheckCommand { request, files }, cache))
+        Ok((
+            CheckCommand {
+                files,
+                ..CheckCommand::new(&session.repo, request)
+            },
+            cache,
+        ))
     }
 }

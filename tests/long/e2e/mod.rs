@@ -19,6 +19,7 @@ pub mod dashboard;
 mod design;
 mod earlier_authors;
 mod equal_edits;
+mod faulty_member;
 mod first_commands;
 mod forge_branches;
 mod git_options;

@@ -3,15 +3,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::report::State;
+use super::report::{ProposalReport, State};
 use super::slot::Slot;
 use super::tally::Tally;
+use crate::charter::MemberName;
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
 
 /// For how many decisions after its last run tools wait for the author of a suspect. Halving the
 /// largest batch takes six.
 const AWAITED_DECISIONS: usize = 8;
+
+/// For how many decisions a holder is doubted after others have outweighed its failure.
+const DOUBTED_DECISIONS: usize = 8;
 
 /// Changes that go into a slot together if they can.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -141,14 +145,42 @@ impl Tally {
     }
 
     /// Returns whether some version of a proposal lacks a check that a holder reports as failed.
+    /// A doubted holder counts only if the check cannot pass.
     pub fn has_failed(&self, id: EntryId) -> bool {
-        self.reports_with_failures(id).next().is_some()
+        self.reports_with_failures(id)
+            .any(|it| self.has_credible_failure(&it))
+            || self.version_that_cannot_pass(id).is_some()
+    }
+
+    fn has_credible_failure(&self, report: &ProposalReport) -> bool {
+        report
+            .open_checks()
+            .flat_map(|check| report.failed_holders(check))
+            .any(|holder| !self.is_doubted(holder, report))
+    }
+
+    /// Returns whether a holder may be a liar, and reports a failure on a recent decision about the
+    /// subject of a proposal.
+    fn is_doubted(&self, holder: &MemberName, report: &ProposalReport) -> bool {
+        if let Some(node) = self.dag.charter(report.charter)
+            && node.charter.threshold().f > 0
+            && let Some(proposal) = self.proposal(report.id)
+            && let Some(decisions) = self.decisions_back(&proposal.slot.subject)
+        {
+            return decisions
+                .take(DOUBTED_DECISIONS)
+                .flat_map(|decided| self.check_results(decided.id))
+                .any(|result| result.member == *holder && !result.passed);
+        }
+        false
     }
 
     /// Returns whether a check cannot pass on a change, or two of its versions have failed.
     pub(super) fn keeps_failing(&self, id: EntryId) -> bool {
-        self.reports_with_failures(id).nth(1).is_some()
-            || self.version_that_cannot_pass(id).is_some()
+        let failed = self
+            .reports_with_failures(id)
+            .filter(|it| self.has_credible_failure(it));
+        failed.count() > 1 || self.version_that_cannot_pass(id).is_some()
     }
 
     /// Returns the batches that carry a first version, whatever became of them.
@@ -177,10 +209,10 @@ impl Tally {
         let checks: Vec<_> = report.open_checks().collect();
         report.state == State::Open
             && !checks.is_empty()
-            && checks.iter().all(|check| {
-                check.by.len() + check.missing.len() >= check.needed
-                    && report.failed_holders(check).is_empty()
-            })
+            && checks
+                .iter()
+                .all(|check| check.by.len() + check.missing.len() >= check.needed)
+            && !self.has_credible_failure(&report)
             && !self.keeps_failing(id)
     }
 }

@@ -15,7 +15,8 @@ use crate::client::{Code, Error, parse_name};
 /// How to propose a change of the charter.
 #[derive(Debug, clap::Args)]
 pub struct EditArgs {
-    /// The quorum afterwards [default: the smallest safe one, or the present one if it is larger].
+    /// The quorum afterwards. By default it follows the number of voters, so 3 of 4 becomes 2 of 3
+    /// after a removal. A quorum that you have raised stays.
     #[arg(long, value_name = "Q")]
     quorum: Option<usize>,
     /// A title for reviewers: one line, at most 200 bytes [default: what changes].

@@ -42,7 +42,11 @@ pub fn check(writer: &mut Writer, report: CheckReport) -> Result<Answer<Proposal
 }
 
 /// The same as [`check()`], also for a proposal that its author has withdrawn.
-pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<ProposalAnswer>> {
+pub fn check_anyway(
+    writer: &mut Writer,
+    mut report: CheckReport,
+) -> Result<Answer<ProposalAnswer>> {
+    writer.mask([&mut report.text]);
     let id = report.proposal;
     let session = writer.session();
     let waives = is_waiver(session.charter()?.1, writer.member(), &report);

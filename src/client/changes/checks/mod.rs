@@ -3,6 +3,7 @@
 pub(crate) mod by_hand;
 pub mod check;
 pub(crate) mod earlier_failures;
+pub(crate) mod giving_way;
 pub(crate) mod no_result;
 pub(crate) mod retry;
 pub(crate) mod test_edits;

@@ -67,9 +67,20 @@ pub(crate) fn no_result_notices(
         ),
         code => code.meaning().to_owned(),
     };
+    notices_with_cause(tally, member, tested, check, &cause)
+}
+
+/// The same as [`no_result_notices`] for a cause in words.
+pub(crate) fn notices_with_cause(
+    tally: &Tally,
+    member: &MemberName,
+    tested: EntryId,
+    check: &MemberName,
+    cause: &str,
+) -> Vec<Statement> {
     let notice = Notice::CouldNotCheck {
         check: Some(check.clone()),
-        cause: &cause,
+        cause,
         tested,
     };
     let text = notice.text();

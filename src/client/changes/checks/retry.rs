@@ -1,5 +1,6 @@
 //! One more run after a failed check (`ledger-spec/steps.md`, "Retries"). No rule reads a request.
 
+use super::by_hand::command_of;
 use crate::audit::evidence_line::EvidenceLine;
 use crate::charter::MemberName;
 use crate::client::changes::messages::notice_format::Notice;
@@ -8,9 +9,10 @@ use crate::client::changes::state::successor::replaced_changes;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, Error, NextStep, Result};
-use crate::consensus::{CheckResult, Tally};
+use crate::consensus::{CheckResult, State, Tally};
 use crate::id::EntryId;
 use crate::ledger::Statement;
+use crate::store::charter_in_force;
 
 /// How the text of a pass begins if the same files have failed just before.
 pub(crate) const SECOND_RUN: &str = "The second run succeeded.";
@@ -27,15 +29,15 @@ pub(crate) struct DueRetry {
     pub tester: MemberName,
 }
 
-/// Asks the panel to run the failed checks of a change once more. Signs nothing if no check has
+/// Asks the testers to run the failed checks of a change once more. Signs nothing if no check has
 /// failed or the retry is used, so an author can repeat the command while the run is pending.
 pub(crate) fn ask_for_retry(writer: &mut Writer, change: EntryId) -> Result<()> {
     let session = writer.session();
     let tally = &session.loaded.tally;
-    if !session.is_author_of_panel() || tally.is_for_forge(change) {
+    if !takes_retries(tally, change) {
         let message = format!(
-            "{} is proposed, but no check runs again. --retry needs a panel from `git quorum \
-             start` that lands changes itself.",
+            "{} is proposed, but no check runs again. --retry needs ledger format 2 or later, \
+             and a branch that no forge merges.",
             change.short()
         );
         let next = "ask whoever runs the check to run it again, or propose a new commit";
@@ -53,36 +55,49 @@ impl Session {
     /// Returns whether the author of a change can still ask for one more run.
     pub(crate) fn may_retry(&self, change: EntryId) -> bool {
         let tally = &self.loaded.tally;
-        self.is_author_of_panel()
+        takes_retries(tally, change)
             && !is_retried(tally, change)
             && !failed_runs(tally, change).is_empty()
     }
 }
 
-/// Returns the runs that the author of a change has asked for, and that have no report yet.
-pub(crate) fn due_retries(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
+fn takes_retries(tally: &Tally, change: EntryId) -> bool {
+    !tally.is_for_forge(change)
+        && charter_in_force(tally).is_some_and(|it| it.version().has_comments)
+}
+
+/// Returns each run that the author of a change has asked for, and that its member has not repeated.
+pub(crate) fn requested_runs(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
     let Some(request) = request(tally, change) else {
         return Vec::new();
     };
     if !failed_copies(tally, change).is_empty() {
         return Vec::new();
     }
-    let mut due: Vec<DueRetry> = Vec::new();
-    for (version, failure) in failed_runs(tally, change) {
-        let mut reports = tally.check_results(version).into_iter();
-        let is_answered =
-            reports.any(|it| it.check == failure.check && knows(tally, it.entry, request));
-        if knows(tally, request, failure.entry)
-            && !is_answered
-            && due.iter().all(|it| it.check != failure.check)
-        {
-            due.push(DueRetry {
-                version,
-                check: failure.check,
-                tester: failure.member,
-            });
-        }
-    }
+    failed_runs(tally, change)
+        .into_iter()
+        .filter(|(_, failure)| knows(tally, request, failure.entry))
+        .map(|(version, failure)| DueRetry {
+            version,
+            check: failure.check,
+            tester: failure.member,
+        })
+        .collect()
+}
+
+/// Returns one of the [`requested_runs`] for each check that nobody has repeated.
+pub(crate) fn due_retries(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
+    let Some(request) = request(tally, change) else {
+        return Vec::new();
+    };
+    let mut due = requested_runs(tally, change);
+    due.retain(|run| {
+        !tally
+            .check_results(run.version)
+            .iter()
+            .any(|it| it.check == run.check && knows(tally, it.entry, request))
+    });
+    due.dedup_by(|a, b| a.check == b.check);
     due
 }
 
@@ -157,18 +172,24 @@ fn request(tally: &Tally, change: EntryId) -> Option<EntryId> {
     Some(entry.id)
 }
 
-/// Returns the failures that stop a change and come from runs of a command, with their version.
+/// Returns the failures that hold a change up and come from runs of a command, with their version.
 fn failed_runs(tally: &Tally, change: EntryId) -> Vec<(EntryId, CheckResult)> {
     if tally.is_for_forge(change) || tally.is_withdrawn(change) {
         return Vec::new();
     }
-    let version = tally.version_that_cannot_pass(change);
+    let version = tally.version_that_cannot_pass(change).or_else(|| {
+        tally
+            .versions(change)
+            .find(|it| tally.state(*it) == Some(State::Open))
+    });
     let Some(report) = version.and_then(|it| tally.report(it)) else {
         return Vec::new();
     };
     let mut found = Vec::new();
     for failure in failures(&report) {
-        if signed_report(tally, report.id, failure).is_some_and(|it| it.log.is_some()) {
+        if signed_report(tally, report.id, failure).is_some_and(|it| it.log.is_some())
+            && charter_in_force(tally).is_some_and(|it| command_of(it, &failure.check).is_some())
+        {
             found.push((report.id, failure.clone()));
         }
     }

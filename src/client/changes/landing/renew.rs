@@ -4,8 +4,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::client::changes::checks::by_hand::command_of;
+use crate::client::changes::checks::giving_way::{holds_no_slot, is_set_apart};
 use crate::client::changes::messages::notice_format::Notice;
 use crate::client::changes::proposing::draft::{Wanted, append_proposal, bind};
+use crate::client::changes::state::former_members::is_closed_now;
+use crate::client::changes::state::unreviewed::{is_unreviewed, unreviewed_by};
 use crate::client::error::Result;
 use crate::client::session::remote::Remote;
 use crate::client::session::service::has_service;
@@ -21,6 +25,9 @@ use crate::store::{
 /// Renewals are pushed as soon as their merges cost this many bytes. A gate limits what all merges of
 /// one push cost.
 const PUSH_AT_COST: usize = 1 << 20;
+
+/// How many renewals that nobody has reviewed an author keeps in open slots.
+const UNREVIEWED_RENEWALS: usize = 5;
 
 /// A workspace that has the objects of changes, and can merge them.
 pub trait Merges: Workspace {
@@ -179,20 +186,38 @@ fn waiting_groups<W: Merges, R: Remote<W>>(
     slot: &Slot,
 ) -> Result<Vec<Group>> {
     let waiting = writer.workspace().tally().waiting_for(slot);
-    if waiting.is_empty() || writer.is_under_vote(slot) || writer.yield_to_checks(slot)? {
+    if waiting.is_empty() || writer.is_under_vote(slot) {
         return Ok(Vec::new());
     }
-    let mut renewable = Vec::new();
+    let tally = writer.workspace().tally();
+    let mut untested = tally.carried_into(slot);
+    untested.retain(|id| holds_no_slot(tally, writer.member(), *id) || is_closed_now(tally, *id));
+    writer.test_queue.deferred.extend(untested);
+    if writer.yield_to_checks(slot)? {
+        return Ok(Vec::new());
+    }
     let workspace = writer.workspace();
+    let tally = workspace.tally();
+    let mut groups = Vec::new();
+    let mut together = Vec::new();
     for id in waiting {
-        // A panel would not test the renewal.
-        let is_in_vain =
-            workspace.has_panel() && workspace.tally().version_that_cannot_pass(id).is_some();
-        if !is_in_vain && needs_renewal(workspace, id, slot)? {
-            renewable.push(id);
+        // No tool would test the renewal.
+        let is_in_vain = is_closed_now(tally, id)
+            || (can_stay_behind(workspace, id) && tally.version_that_cannot_pass(id).is_some());
+        if is_in_vain || !needs_renewal(workspace, id, slot)? {
+            continue;
+        }
+        if is_set_apart(tally, writer.member(), id) && !tally.has_failed(id) {
+            groups.extend(tally.groups(slot, &[id]));
+        } else {
+            together.push(id);
         }
     }
-    Ok(writer.workspace().tally().groups(slot, &renewable))
+    for alone in &mut groups {
+        alone.is_awaited = true;
+    }
+    groups.extend(tally.groups(slot, &together));
+    Ok(groups)
 }
 
 /// Returns how long it takes until a free slot has waited for so many turns. `None` if it has.
@@ -223,16 +248,30 @@ fn own_in_order<W: Merges, R: Remote<W>>(
     own.into_iter().map(|first| first.id).collect()
 }
 
-/// Returns whether a panel cannot take a change to its approvals on the base that it has.
-pub(crate) fn is_stuck_on_its_base(tally: &Tally, change: EntryId) -> bool {
-    let Some(charter) = charter_in_force(tally) else {
+/// Returns whether a change can get its reviews after it has lost its slot, and nobody needs a
+/// renewal to report on it by hand.
+fn can_stay_behind(workspace: &impl Merges, change: EntryId) -> bool {
+    let tally = workspace.tally();
+    let (Some(charter), Some(change)) = (charter_in_force(tally), tally.ref_change(change)) else {
         return false;
     };
+    let is_checked_by_hand = charter.rules().checks.iter().any(|check| {
+        change.touches.contains(&check.name) && command_of(charter, &check.name).is_none()
+    });
+    (holds_first_versions(tally) && !is_checked_by_hand) || workspace.has_panel()
+}
+
+/// Returns whether the charter orders its steps, so that an approval can depend on a check.
+pub(crate) fn orders_steps(tally: &Tally) -> bool {
+    charter_in_force(tally).is_some_and(|charter| {
+        let workflow = charter.workflow();
+        !workflow.review_after.is_empty() || workflow.steps.iter().any(|it| !it.after.is_empty())
+    })
+}
+
+/// Returns whether a change cannot get its approvals on the base that it has.
+pub(crate) fn is_stuck_on_its_base(tally: &Tally, change: EntryId) -> bool {
     let version = tally.current_version(change);
-    let workflow = charter.workflow();
-    // An approval can then depend on a check that runs only in the open slot.
-    let has_order =
-        !workflow.review_after.is_empty() || workflow.steps.iter().any(|it| !it.after.is_empty());
     let has_old_charter = tally
         .proposal(version)
         .is_some_and(|it| it.charter != tally.charter_in_force());
@@ -243,7 +282,7 @@ pub(crate) fn is_stuck_on_its_base(tally: &Tally, change: EntryId) -> bool {
         && tally
             .versions(change)
             .all(|it| tally.check_results(it).is_empty());
-    (has_order || has_old_charter || may_have_red_base)
+    (orders_steps(tally) || has_old_charter || may_have_red_base)
         && tally.slot_for_renewal(change).is_some()
         && !tally.is_reviewed(change)
         && tally.version_that_cannot_pass(change).is_none()
@@ -257,9 +296,19 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
         writer,
         unsettled.filter(|id| tally.first_version(*id) == *id),
     );
-    if writer.workspace().has_panel() {
-        due.retain(|id| is_stuck_on_its_base(tally, *id));
-    }
+    due.retain(|id| !can_stay_behind(writer.workspace(), *id) || is_stuck_on_its_base(tally, *id));
+    due.sort_by_cached_key(|id| {
+        tally
+            .proposal(tally.current_version(*id))
+            .map(|it| it.height)
+    });
+    let renewed = unreviewed_by(tally, writer.member())
+        .iter()
+        .filter(|it| {
+            tally.current_version(it.id) != it.id && tally.slot_for_renewal(it.id).is_none()
+        })
+        .count();
+    let mut room = UNREVIEWED_RENEWALS.saturating_sub(renewed);
     if charter_in_force(tally).is_some_and(|it| it.votes(writer.member())) {
         due.extend(&writer.test_queue.to_renew);
     }
@@ -267,13 +316,19 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
     let mut unpushed_cost = 0;
     for id in due {
         let workspace = writer.workspace();
-        if let Some(slot) = workspace.tally().slot_for_renewal(id)
-            && !workspace.tally().is_reviewed(id)
+        let tally = workspace.tally();
+        let needs_room = tally
+            .proposal(id)
+            .is_some_and(|it| it.author == *writer.member() && is_unreviewed(tally, it));
+        if (room > 0 || !needs_room)
+            && let Some(slot) = tally.slot_for_renewal(id)
+            && !tally.is_reviewed(id)
             && needs_renewal(workspace, id, &slot)?
             && let Some((renewal, cost)) = workspace.renewal(id, &slot)?
         {
             made.push(append_proposal(writer, renewal, None)?);
             unpushed_cost += cost;
+            room -= usize::from(needs_room);
         }
         if unpushed_cost >= PUSH_AT_COST {
             writer.finish(&[])?;
@@ -284,6 +339,24 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
         writer.finish(&[])?;
     }
     Ok(made)
+}
+
+/// Renews a change that has stayed behind, because the member wants to check it now.
+pub(crate) fn renew_for_check(writer: &mut Writer, id: EntryId) -> Result<()> {
+    let workspace = writer.workspace();
+    let tally = workspace.tally();
+    let change = tally.first_version(id);
+    let is_queued = tally.is_reviewed(change) && tally.version_that_cannot_pass(change).is_none();
+    if !is_queued
+        && !workspace.has_panel()
+        && can_stay_behind(workspace, change)
+        && let Some(slot) = tally.slot_for_renewal(change)
+        && needs_renewal(workspace, change, &slot)?
+    {
+        renew_first(writer, vec![change], &slot)?;
+        writer.finish(&[])?;
+    }
+    Ok(())
 }
 
 impl Merges for MemberClone {

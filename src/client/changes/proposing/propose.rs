@@ -24,6 +24,7 @@ use crate::client::changes::reviewing::show::paths;
 use crate::client::changes::state::former_members::is_inherited;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
+use crate::client::credentials::mask_credentials;
 use crate::client::design::is_design_decision;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -188,6 +189,7 @@ pub(crate) fn submit(
     request: &Propose,
     options: &ProposeOptions,
 ) -> Result<Submitted> {
+    let request = &masked(writer, request);
     if options.overrides {
         check_may_override(writer)?;
     }
@@ -277,6 +279,13 @@ pub(crate) fn submit(
         replaces: replaced.map(|replaced| replaced.id).or(old),
         notes,
     })
+}
+
+/// Returns a request with the texts that will be signed, so that they can be compared with earlier ones.
+pub(super) fn masked(writer: &mut Writer, request: &Propose) -> Propose {
+    let mut masked = request.clone();
+    writer.mask(masked.title.iter_mut().chain(&mut masked.text));
+    masked
 }
 
 /// A single panel keeps a change private until its reviewers have approved it.
@@ -514,7 +523,8 @@ impl Replaced {
             return Ok(false);
         };
         let branch = Branch::read(session, &self.change.name, (from, tip), true)?;
-        Ok(Squash::of(session, &branch, from)?.text(&self.change.title, None) == self.change.text)
+        let text = Squash::of(session, &branch, from)?.text(&self.change.title, None);
+        Ok(mask_credentials(&text) == mask_credentials(&self.change.text))
     }
 }
 

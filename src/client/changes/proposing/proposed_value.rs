@@ -20,6 +20,8 @@ use crate::client::changes::landing::renewable::NextMove;
 use crate::client::changes::reviewing::review::{ReviewOptions, review_with};
 use crate::client::changes::state::former_members::{give_up_once, giving_up};
 use crate::client::changes::state::status::ProposalState;
+use crate::client::changes::state::unreviewed::check_may_add_proposal;
+use crate::client::credentials::mask_texts;
 use crate::client::error::{Error, Result};
 use crate::client::excerpt::clipped;
 use crate::client::session::Session;
@@ -325,6 +327,9 @@ impl Order<'_> {
         if let (Some(end), None) = (wanted.title.find('\n'), description) {
             wanted.title.truncate(end);
         }
+        ready
+            .notes
+            .extend(mask_texts([&mut wanted.title, &mut wanted.text]));
         if let Some(borrowed) = borrowed
             && !squash.is_needless()?
         {
@@ -566,6 +571,9 @@ impl Ready {
         if let Some(id) = find_existing(writer, &self.wanted) {
             withdraw_once(writer, withdraws)?;
             return Ok((id, true));
+        }
+        if withdraws.is_none() {
+            check_may_add_proposal(writer)?;
         }
         own_hooks::check_push(writer.workspace(), &self.wanted, self.commit)?;
         let proposal = bind(writer.session(), self.wanted)?;

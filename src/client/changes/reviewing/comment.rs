@@ -13,9 +13,10 @@ use crate::ledger::{Comment, Statement};
 /// # Errors
 /// [`Code::WouldNotCount`] if the format version of the ledger has no comments, and
 /// [`Code::BadInput`] if the text is blank.
-pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalAnswer>> {
-    let (session, id) = (writer.session(), comment.proposal);
-    let (_, charter) = session.charter()?;
+pub fn comment(writer: &mut Writer, mut comment: Comment) -> Result<Answer<ProposalAnswer>> {
+    writer.mask([&mut comment.text]);
+    let id = comment.proposal;
+    let (_, charter) = writer.session().charter()?;
     if !charter.version().has_comments {
         let message = format!(
             "This ledger has format version {}, which has no comments. Say it in a review, or \

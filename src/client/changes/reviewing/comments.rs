@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::charter::{Charter, MemberName};
+use crate::client::changes::checks::giving_way::yields;
 use crate::client::changes::messages::notice_format::NoticeKind;
 use crate::client::changes::messages::notices::standing_comments;
+use crate::client::changes::state::former_members::is_removed;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::is_pending;
 use crate::client::excerpt::{REASON, start_of};
@@ -53,13 +55,15 @@ impl Session {
 
     /// Returns the comments that a member has not replied to: the last one of each other member.
     ///
-    /// The author gets all comments. Whoever has reviewed or commented gets those of the author.
+    /// The author gets all comments. Whoever has reviewed or commented gets those of the author. An
+    /// approver also hears that the tests of the change hold others up.
     pub(crate) fn comments_for(
         &self,
         proposal: &ProposalView,
         member: &MemberName,
     ) -> Vec<ShortComment<'_>> {
-        let dag = self.loaded.tally.dag();
+        let tally = &self.loaded.tally;
+        let dag = tally.dag();
         let mut comments = self.comments_on(proposal.id);
         comments.retain(|it| {
             !matches!(
@@ -72,7 +76,11 @@ impl Session {
             .into_iter()
             .map(|comment| (comment.entry.member.clone(), comment))
             .collect();
-        let own_comment = last.remove(member).map(|comment| comment.entry.id);
+        // A notice of the member's tester is no reply.
+        let own_comment = last
+            .remove(member)
+            .filter(|it| NoticeKind::of(&it.start) != Some(NoticeKind::CouldNotCheck))
+            .map(|it| it.entry.id);
         let own_entries: Vec<_> = own_comment
             .into_iter()
             .chain(self.last_review(proposal.id, member))
@@ -80,9 +88,14 @@ impl Session {
             .collect();
         let mut unanswered = Vec::new();
         for (by, comment) in last {
+            let is_about_slow_tests = NoticeKind::of(&comment.start)
+                == Some(NoticeKind::CouldNotCheck)
+                && yields(tally, member, proposal.id) > 0;
             let is_addressed = *member == proposal.proposer
+                || (is_about_slow_tests && proposal.approvals.contains(member))
                 || (by == proposal.proposer && !own_entries.is_empty());
             if is_addressed
+                && !is_removed(tally, &by)
                 && let Some(said) = dag.find(comment.entry.id)
                 && !own_entries.iter().any(|own| dag.reaches(said, *own))
             {
@@ -113,7 +126,8 @@ impl Session {
         let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
         let mut oldest = BTreeMap::new();
         for (id, asked) in tally.questions() {
-            if !self.is_open_question(id) {
+            if !self.is_open_question(id) || self.asker(id).is_some_and(|it| is_removed(tally, it))
+            {
                 continue;
             }
             // One answer settles all questions with one name.

@@ -66,6 +66,7 @@ pub fn review_with(
     mut review: Review,
     options: &ReviewOptions,
 ) -> Result<Answer<ProposalAnswer>> {
+    writer.mask([&mut review.text]);
     let id = review.proposal;
     let approves = review.verdict == Verdict::Approve;
     let mut statements = Vec::new();
@@ -182,15 +183,17 @@ pub(crate) fn withdraw_because(
     id: EntryId,
     reason: &str,
 ) -> Result<Answer<ProposalAnswer>> {
-    let session = writer.session();
-    let (mut statements, mut note) = (Vec::new(), None);
-    if !session.loaded.tally.is_withdrawn(id) && !session.loaded.tally.is_abandoned(id) {
-        statements.push(Statement::Withdraw(Withdraw { proposal: id }));
-    }
-    let comment = Comment {
+    let mut comment = Comment {
         proposal: id,
         text: reason.to_owned(),
     };
+    writer.mask([&mut comment.text]);
+    let session = writer.session();
+    let mut statements = Vec::new();
+    let mut note = None;
+    if !session.loaded.tally.is_withdrawn(id) && !session.loaded.tally.is_abandoned(id) {
+        statements.push(Statement::Withdraw(Withdraw { proposal: id }));
+    }
     if !reason.trim().is_empty() {
         if !session.charter()?.1.version().has_comments {
             note = Some(Note::ReasonNotRecorded);

@@ -2,6 +2,7 @@
 //! (`ledger-spec/duties.md`, "Proposals of former members").
 
 use crate::charter::MemberName;
+use crate::client::changes::checks::giving_way::is_called_slow;
 use crate::client::session::identity::replacement;
 use crate::client::{Result, Writer};
 use crate::consensus::{State, Tally};
@@ -18,8 +19,20 @@ pub(crate) fn present_name<'a>(tally: &'a Tally, author: &'a MemberName) -> Opti
     }
 }
 
+/// Returns whether a member has left the charter, and nobody has taken its place.
+pub(crate) fn is_removed(tally: &Tally, member: &MemberName) -> bool {
+    present_name(tally, member).is_none()
+}
+
+/// The same as [`is_closed`] for the state that the proposal has in the ledger.
+pub(crate) fn is_closed_now(tally: &Tally, id: EntryId) -> bool {
+    tally
+        .state(id)
+        .is_some_and(|state| is_closed(tally, id, state))
+}
+
 /// Returns whether nobody is asked about a change or a charter any more, because its author is no
-/// longer a member. One that has all approvals goes on, unless only its author could renew it.
+/// longer a member. One that has all approvals goes on, unless only its author could renew or fix it.
 pub(super) fn is_closed(tally: &Tally, id: EntryId, in_ledger: State) -> bool {
     let Some(proposal) = tally.proposal(id) else {
         return false;
@@ -30,6 +43,7 @@ pub(super) fn is_closed(tally: &Tally, id: EntryId, in_ledger: State) -> bool {
     }
     match in_ledger {
         State::Approved | State::Decided => false,
+        _ if tally.has_failed(id) || is_called_slow(tally, id) => true,
         State::Open => !tally.is_reviewed(id),
         _ => !tally.is_reviewed(id) || tally.renewers(&proposal.slot).is_empty(),
     }

@@ -259,6 +259,7 @@ impl Session {
             return Ok(Vec::new());
         }
         let mut notes = Vec::from_iter(change.status.lost_to.as_ref().and_then(|it| it.advice()));
+        notes.extend(self.outvotable(change).map(|it| it.choice()));
         if change.state == ProposalState::Rejected
             && change.to.is_some()
             && holds_first_versions(&self.loaded.tally)

@@ -1,10 +1,15 @@
 //! What waits for one member, in the order in which to do it; and how much waits for others.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::authors_in_turn::{AuthorsInTurn, Place};
+use super::former_members::is_removed;
 use super::lost::MERGES_TRIED;
 use super::origins::Origins;
+use super::outvotable::Outvotable;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
 use super::successor::{replaced_by, reviewed_before};
@@ -22,8 +27,9 @@ use crate::client::session::Session;
 use crate::client::session::identity::{how_to_go_on, replacement};
 use crate::client::session::service::step_to_a_member;
 use crate::client::{Code, NextStep};
-use crate::consensus::{ConditionKind, ConditionReport};
+use crate::consensus::{ConditionKind, ConditionReport, Subject};
 use crate::id::EntryId;
+use crate::store::holds_first_versions;
 use crate::wording::with_and;
 
 /// How many tasks a response lists, unless the caller asks for all.
@@ -160,6 +166,9 @@ impl Session {
                 let Some(step) = self.step_for(proposal, member, duty) else {
                     continue;
                 };
+                if *duty == Duty::Review && !self.is_worth_a_review(proposal) {
+                    continue;
+                }
                 is_own_turn = true;
                 match duty {
                     Duty::Review => to_review.push(proposal),
@@ -183,12 +192,13 @@ impl Session {
                 waiting += 1;
             }
         }
-        // Revisions of changes that the member has reviewed come first: they are quick to review,
-        // and their authors have waited longest. Proposals that passed their checks come next.
+        // Within a turn, revisions of changes that the member has reviewed come first, because they
+        // are quick to review. Proposals that passed their checks come next.
         to_review.sort_by_cached_key(|proposal| {
             (
                 reviewed_before(&self.loaded.tally, proposal.id, member).is_none(),
                 !missing_checks(proposal).is_empty(),
+                self.loaded.tally.age(proposal.id),
             )
         });
         tasks.extend(to_review.iter().map(|it| self.review_task(it, member)));
@@ -210,13 +220,53 @@ impl Session {
                 ..Task::new(TaskKind::SpotCheck, drawn.change_id, title, proposer, step)
             });
         }
-        tasks.sort_by_key(|task| task.kind);
         Ok(Agenda {
             member: member.clone(),
-            tasks: Bounded::first(tasks, limit),
+            tasks: Bounded::first(self.in_order(member, tasks), limit),
             waiting,
             stacked,
         })
+    }
+
+    /// Sorts tasks by their kind, and takes the authors of reviews and checks in turn.
+    fn in_order(&self, member: &MemberName, tasks: Vec<Task>) -> Vec<Task> {
+        let mut turns = BTreeMap::new();
+        let mut placed = Vec::new();
+        for task in tasks {
+            let place = match task.kind {
+                TaskKind::Review | TaskKind::Check => turns
+                    .entry(task.kind)
+                    .or_insert_with(|| AuthorsInTurn::for_member(&self.loaded.tally, member))
+                    .take(&task.proposer),
+                _ => Place::default(),
+            };
+            placed.push((place, task));
+        }
+        placed.sort_by_key(|(place, task)| (place.is_backlog(), task.kind, *place));
+        placed.into_iter().map(|(_, task)| task).collect()
+    }
+
+    /// Returns `false` for the answer of a removed member, and for a change whose commit no server has
+    /// until its author renews it.
+    fn is_worth_a_review(&self, proposal: &ProposalView) -> bool {
+        let tally = &self.loaded.tally;
+        if let Subject::Question(_) = proposal.subject {
+            return !is_removed(tally, &proposal.proposer);
+        }
+        holds_first_versions(tally)
+            || tally.slot_for_renewal(proposal.id).is_none()
+            || self.has_commit_of(proposal.id)
+    }
+
+    /// Returns the tasks to revise that their author may also leave, by their proposals.
+    pub(crate) fn outvotable_among(&self, tasks: &[Task]) -> Result<BTreeMap<EntryId, Outvotable>> {
+        let mut found = BTreeMap::new();
+        for task in tasks.iter().filter(|it| it.kind == TaskKind::Revise) {
+            if let Some(it) = self.outvotable(&self.view_without_rivals(task.proposal)?) {
+                found.insert(task.proposal, it);
+            }
+        }
+        Ok(found)
     }
 
     /// Adds to each review what only its commits show. That takes time, so it is done only for the

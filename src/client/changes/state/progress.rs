@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::objection::{failed_version, failures};
 use super::origins::Origins;
+use super::outvotable::Outvotable;
 use super::proposal::{ProposalState, ProposalView};
 use super::status::{Blocker, Duty};
 use crate::audit::cherry_picks::tool_commits;
@@ -98,6 +99,9 @@ pub(crate) struct Progress {
     pub conflict: Option<String>,
     /// The rejections and the failed checks that stop it.
     pub complaints: Vec<Complaint>,
+    /// A rejection that does not stop it. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outvotable: Option<Outvotable>,
     /// The latest result of each check, and what it is about.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub results: Vec<TestResult>,
@@ -155,6 +159,7 @@ impl Progress {
             is_checked_out: true,
             conflict: None,
             complaints: Vec::new(),
+            outvotable: session.outvotable(deciding),
             results: test_results(&session.loaded.tally, deciding.id),
             branch_lacks: None,
             may_retry: false,
@@ -289,9 +294,7 @@ fn stage_of(session: &Session, view: &ProposalView) -> Stage {
 }
 
 fn awaits_retry(session: &Session, view: &ProposalView) -> bool {
-    view.state.is_open()
-        && session.is_author_of_panel()
-        && !due_retries(&session.loaded.tally, view.id).is_empty()
+    view.state.is_open() && !due_retries(&session.loaded.tally, view.id).is_empty()
 }
 
 /// Returns the commit on which a check has failed, unless the author's own commit contains it.

@@ -86,7 +86,11 @@ impl Session {
         let has_open_reviews = status.due_from(&Duty::Review).next().is_some();
         if let Some(member) = member {
             for duty in status.duties_of(member) {
-                let waits_for_reviews = has_open_reviews && matches!(duty, Duty::Check { .. });
+                let waits_for_reviews = match duty {
+                    Duty::Check { .. } => has_open_reviews,
+                    Duty::Revise => self.outvotable(proposal).is_some(),
+                    _ => false,
+                };
                 if !waits_for_reviews && let Some(step) = self.step_for(proposal, member, duty) {
                     return Some(step);
                 }

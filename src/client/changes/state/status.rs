@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::former_members::{is_closed, is_given_up_by, present_name};
+use super::former_members::{is_closed, is_given_up_by, is_removed, present_name};
 use super::lost_to::LostTo;
 use super::objection::ObjectionView;
 pub use super::proposal_state::ProposalState;
@@ -347,10 +347,10 @@ impl Status {
         let is_rejected = if charter_in_force(tally).is_some_and(|it| it.policy().objections) {
             objections.iter().any(|it| it.is_about_this_change)
         } else {
-            // A queued change has a quorum behind it, whoever else rejects it.
-            self.state != ProposalState::Queued
-                && self.overridden_by.is_empty()
-                && !rejections(report).is_empty()
+            // With all approvals a change goes on, whoever else rejects it.
+            self.overridden_by.is_empty()
+                && rejections(report).iter().any(|it| !is_removed(tally, it))
+                && !tally.is_reviewed(report.id)
         };
         self.objections = objections
             .iter()

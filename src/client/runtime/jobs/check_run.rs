@@ -151,9 +151,17 @@ pub(crate) fn is_safe_to_check(session: &Session, id: EntryId) -> Result<bool> {
     let Some(change) = tally.ref_change(id) else {
         return Ok(false);
     };
+    // A retry can be due on a version whose slot is decided.
+    let winners = tally
+        .proposal(id)
+        .map_or(Vec::new(), |it| tally.decided_in(&it.slot));
     let builds_on_ref = tally
         .ref_change(change.base)
         .is_some_and(|base| base.to == change.from)
+        || winners
+            .iter()
+            .filter_map(|it| tally.ref_change(*it))
+            .any(|it| it.from == change.from)
         || session.ref_value(change.name.as_str())? == change.from;
     Ok(builds_on_ref
         && if change.is_renewal_or_batch() {

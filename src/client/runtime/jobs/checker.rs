@@ -8,20 +8,19 @@ use std::time::Duration;
 use super::check_run::{
     CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
 };
-use super::command::{RunOptions, charter_command, runner};
+use super::command::{CheckCommand, RunOptions, charter_command, runner};
 use super::confined::describe_exposure;
-use super::due::CheckId;
 use super::job::Job;
 use super::log::Logs;
 use super::neighbours::Neighbours;
+use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
 use crate::backoff::Backoff;
 use crate::client::changes::checks::check::{CheckOutcome, check};
 use crate::client::changes::checks::no_result::announce_no_result;
-use crate::client::changes::state::status::is_pending;
+use crate::client::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
-use crate::client::session::timer_file::TimerFile;
 use crate::client::session::watch_mark::{CheckOf, mark_given_up};
 use crate::client::session::watch_report::RunningCheck;
 use crate::client::session::writer::Writer;
@@ -29,6 +28,7 @@ use crate::client::{Code, Context, NextStep, Retry};
 use crate::confine::Confinement;
 use crate::consensus::{Slot, State};
 use crate::id::EntryId;
+use crate::ledger::Statement;
 use crate::quote;
 use crate::repo::Repo;
 
@@ -74,7 +74,7 @@ pub struct Checker {
 /// A check that was started, and is not reported yet.
 struct Run {
     check: CheckOf,
-    id: CheckId,
+    attempt: Attempt,
     job: Job<CheckOutcome>,
     shown: RunningCheck,
     /// Tells the neighbours of this run. `None` if the change is not approved.
@@ -163,16 +163,17 @@ impl Checker {
         Ok(ended.into_iter().chain(started).collect())
     }
 
-    /// Reports the check that has ended, and ends one whose report cannot matter any more.
+    /// Reports the check that has ended, and ends one that cannot matter any more or must give way.
     pub(crate) fn collect(&mut self, writer: &mut Writer, now: i64) -> Result<Option<CheckNews>> {
-        let Some(mut run) = self.run.take().filter(|run| run.is_wanted(writer)) else {
+        let tally = &writer.session().loaded.tally;
+        let Some(mut run) = self.run.take().filter(|run| run.attempt.is_wanted(tally)) else {
             return Ok(None);
         };
         let took = run.job.started.elapsed();
         let signed = match run.job.wait(Duration::ZERO) {
-            Some(Ok(outcome)) => sign(writer, &run.check, outcome, took).map(Some),
+            Some(Ok(outcome)) => sign(writer, &run.attempt, outcome, took).map(Some),
             Some(Err(error)) => return self.give_up(writer, &run.check, error, now).map(Some),
-            None => Ok(None),
+            None => give_way(writer, &run.attempt, now),
         };
         match signed {
             Ok(Some(news)) => Ok(Some(news)),
@@ -194,13 +195,8 @@ impl Checker {
         awaited: &BTreeSet<Slot>,
         now: i64,
     ) -> Result<Option<CheckNews>> {
-        let running = self.run.as_ref().map(|run| run.check.0);
         let mut news = None;
-        if running.is_none_or(|id| !is_approved(writer.session(), id))
-            && let Some(check) = self.choose(writer, awaited, now)?
-            && (running.is_none() || is_approved(writer.session(), check.0))
-        {
-            // Any member can propose a command that never ends. It gives way, and runs again later.
+        if let Some(check) = self.choose(writer, awaited, now)? {
             self.run = None;
             news = Some(match self.launch(writer, &check, now) {
                 Ok(started) => started,
@@ -217,15 +213,20 @@ impl Checker {
 
     /// Starts the command of the charter.
     fn launch(&mut self, writer: &Writer, check: &CheckOf, now: i64) -> Result<CheckNews> {
-        let (session, proposal, name) = (writer.session(), check.0, &check.1);
+        let session = writer.session();
+        let proposal = check.0;
+        let name = &check.1;
         let request = charter_command(session, proposal, name, &self.options)?;
         let confined = self.options.confine(request, self.confinement.as_ref())?;
         let logs = Logs::of(&session.repo);
-        let run = CheckRun::on_proposal(session, proposal, name, confined.into(), &logs)?;
+        let command = CheckCommand::new(&session.repo, confined);
+        let run = CheckRun::on_proposal(session, proposal, name, command, &logs)?;
         let text = describe_run(name, run.log.path());
         // Any member can propose a command that never ends, and that must hold nobody back.
         let mark = match &self.neighbours {
-            Some(it) if is_approved(session, proposal) => it.mark_run(session.ledger()),
+            Some(it) if is_approved(&session.loaded.tally, proposal) => {
+                it.mark_run(session.ledger())
+            }
             _ => None,
         };
         self.run = Some(Run {
@@ -236,7 +237,7 @@ impl Checker {
             },
             _mark: mark,
             check: check.clone(),
-            id: CheckId::new(&session.loaded.tally, proposal, name, writer.member()),
+            attempt: Attempt::new(&session.loaded.tally, writer.member(), check, now),
             job: Job::start(move |stop| run.run(stop)),
         });
         Ok(CheckNews {
@@ -282,77 +283,64 @@ impl Checker {
         awaited: &BTreeSet<Slot>,
         now: i64,
     ) -> Result<Option<CheckOf>> {
-        let tally = &writer.session().loaded.tally;
-        self.given_up
-            .retain(|(id, _), _| tally.state(*id) == Some(State::Open));
+        let session = writer.session();
+        let tally = &session.loaded.tally;
+        self.given_up.retain(|(id, _), _| {
+            tally.state(*id) == Some(State::Open) || !requested_runs(tally, *id).is_empty()
+        });
         self.bound
             .retain(|id| tally.state(*id) == Some(State::Open));
-        self.is_waiting = false;
-        let file = turns_file(writer)?;
-        let mut turns = Turns::read(&file);
-        turns.begin_look();
-        let mut due = Vec::new();
-        // The timers of all slots run, whichever check comes first.
-        for slot in tally.next_ref_slots() {
-            if !awaited.contains(&slot) && !writer.is_under_vote(&slot) {
-                due.extend(self.choose_in(writer, &slot, &mut turns, now)?);
-            }
-        }
-        turns.save(&file)?;
-        Ok(due
-            .into_iter()
-            .min_by_key(|(proposal, _)| !is_approved(writer.session(), *proposal)))
-    }
-
-    fn choose_in(
-        &mut self,
-        writer: &Writer,
-        slot: &Slot,
-        turns: &mut Turns,
-        now: i64,
-    ) -> Result<Option<CheckOf>> {
-        let (session, member) = (writer.session(), writer.member());
-        let (_, charter) = session.charter()?;
-        let (_, timers) = TimerFile::open(&session.repo, session.ledger(), member)?;
-        let round_timeout = timers.patience(charter, now).unit;
         let is_isolated = match &self.confinement {
             // Through the socket of systemd or Docker, code could start outside the confinement.
             Some(confinement) => confinement.holds().sockets,
             None => runner(&session.repo)?.is_some(),
         };
-        let runs_unapproved = self.runs_unapproved && is_isolated;
-        let mut candidates = Vec::new();
-        for report in session.loaded.tally.order_of_checks(slot) {
-            if runs_unapproved || report.has_quorum() {
-                self.is_waiting = true;
-                if self.verify(session, report.id)? {
-                    candidates.push(report);
-                }
-            }
-        }
-        let is_machine_busy = self
-            .neighbours
-            .as_ref()
-            .is_some_and(|it| it.has_run(session.ledger()));
-        Ok(session
-            .loaded
-            .tally
-            .next_check(&candidates, member, |id, name| {
-                let backoff = self.given_up.get(&(id, name.clone()));
-                if backoff.is_some_and(|it| !it.left(now).is_zero()) {
-                    return None;
-                }
-                // The timer runs meanwhile, so the turns count as soon as the machine is free.
-                let passed = turns.wait_for(id, name, round_timeout, now);
-                Some(if is_machine_busy { 0 } else { passed })
-            }))
+        let running = self.run.as_ref().map(|run| run.check.0);
+        let mut machine = Machine {
+            checker: self,
+            session,
+            is_isolated,
+            now,
+        };
+        let file = turns_file(writer)?;
+        let mut turns = Turns::read(&file);
+        let mut schedule = Schedule::new(writer, &mut turns, now)?;
+        let due = schedule.next(&mut machine, awaited, running)?;
+        self.is_waiting = schedule.is_waiting;
+        turns.save(&file)?;
+        Ok(due)
+    }
+}
+
+/// A checker and its clone, as its schedule sees them.
+struct Machine<'a> {
+    checker: &'a mut Checker,
+    session: &'a Session,
+    is_isolated: bool,
+    now: i64,
+}
+
+impl Tester for Machine<'_> {
+    fn runs_unapproved(&self) -> bool {
+        self.checker.runs_unapproved && self.is_isolated
     }
 
-    fn verify(&mut self, session: &Session, id: EntryId) -> Result<bool> {
-        if !self.bound.contains(&id) && is_safe_to_check(session, id)? {
-            self.bound.insert(id);
+    fn is_machine_busy(&self) -> bool {
+        let neighbours = self.checker.neighbours.as_ref();
+        neighbours.is_some_and(|it| it.has_run(self.session.ledger()))
+    }
+
+    fn is_paused(&self, check: &CheckOf) -> bool {
+        let backoff = self.checker.given_up.get(check);
+        backoff.is_some_and(|it| !it.left(self.now).is_zero())
+    }
+
+    fn verify(&mut self, id: EntryId) -> Result<bool> {
+        let bound = &mut self.checker.bound;
+        if !bound.contains(&id) && is_safe_to_check(self.session, id)? {
+            bound.insert(id);
         }
-        Ok(self.bound.contains(&id))
+        Ok(bound.contains(&id))
     }
 }
 
@@ -363,29 +351,44 @@ fn may_sign_later(error: &Error) -> bool {
         || matches!(error.code, Code::Agent | Code::Refused | Code::AccessDenied)
 }
 
-fn is_approved(session: &Session, id: EntryId) -> bool {
-    session
-        .loaded
-        .tally
-        .report(id)
-        .is_some_and(|report| report.has_quorum())
-}
-
-impl Run {
-    /// Whether the member's report can still matter.
-    fn is_wanted(&self, writer: &Writer) -> bool {
-        let tally = &writer.session().loaded.tally;
-        is_pending(tally, self.id.proposal) && self.id.is_wanted(tally)
+/// Signs that a run gives way, if it must. Returns `None` if it goes on.
+fn give_way(writer: &mut Writer, attempt: &Attempt, now: i64) -> Result<Option<CheckNews>> {
+    let mut turns = Turns::read(&turns_file(writer)?);
+    let notices = Schedule::new(writer, &mut turns, now)?.give_way(attempt)?;
+    if notices.is_empty() {
+        return Ok(None);
     }
+    writer.append(notices, None)?;
+    writer.finish(&[])?;
+    Ok(Some(CheckNews {
+        proposal: attempt.id.proposal,
+        stage: CheckStage::GivenUp,
+        text: format!(
+            "{} took far longer than usual, and gives way to other changes. It runs again later.",
+            attempt.id.check
+        ),
+    }))
 }
 
 fn sign(
     writer: &mut Writer,
-    (proposal, name): &CheckOf,
+    attempt: &Attempt,
     outcome: &CheckOutcome,
     took: Duration,
 ) -> Result<CheckNews> {
-    check(writer, check_report(*proposal, name, outcome))?;
+    let proposal = attempt.id.proposal;
+    let name = &attempt.id.check;
+    let mut report = check_report(proposal, name, outcome);
+    report
+        .evidence
+        .extend(evidence_of_retry(&writer.session().loaded.tally, proposal));
+    if attempt.id.is_retry {
+        // It answers a failure, so it counts even if its version has lost the slot.
+        writer.append(vec![Statement::Check(report)], None)?;
+        writer.finish(&[])?;
+    } else {
+        check(writer, report)?;
+    }
     if outcome.passed {
         let file = turns_file(writer)?;
         let mut turns = Turns::read(&file);
@@ -393,7 +396,7 @@ fn sign(
         turns.save(&file)?;
     }
     Ok(CheckNews {
-        proposal: *proposal,
+        proposal,
         stage: CheckStage::Reported,
         text: outcome_text(&Logs::of(&writer.session().repo), name, outcome),
     })

@@ -3,9 +3,10 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::extra_files::ExtraFiles;
+use super::full_disk::{is_full, watching_disks};
 use crate::charter::MemberName;
 use crate::client::changes::checks::by_hand::command_of;
 use crate::client::changes::checks::check::{CheckOutcome, outcome_of};
@@ -16,7 +17,7 @@ use crate::client::session::Session;
 use crate::client::{Code, NextStep};
 use crate::confine;
 use crate::id::{EntryId, Oid};
-use crate::repo::{IsolatedCommand, Prepared, RUNNER, Repo, runner_prefix};
+use crate::repo::{IsolatedCommand, Prepared, RUNNER, Repo, remove_all, runner_prefix};
 
 /// How commands run.
 #[derive(Debug, Clone)]
@@ -52,13 +53,7 @@ impl RunOptions {
         words: &[OsString],
         is_approved: bool,
     ) -> Result<IsolatedCommand> {
-        // Code that nobody approved must not fill the caches with which approved code is tested.
-        let kind = if is_approved {
-            "approved"
-        } else {
-            "unapproved"
-        };
-        let caches = repo.cache_folder()?.join(kind);
+        let caches = lasting_cache(repo, is_approved)?;
         std::fs::create_dir_all(&caches).map_err(|error| Error::file(&caches, error))?;
         let mut request = self.request(repo, words)?;
         request
@@ -68,21 +63,40 @@ impl RunOptions {
     }
 }
 
+fn lasting_cache(repo: &Repo, is_approved: bool) -> Result<PathBuf> {
+    // Code that nobody approved must not fill the caches with which approved code is tested.
+    let kind = if is_approved {
+        "approved"
+    } else {
+        "unapproved"
+    };
+    Ok(repo.cache_folder()?.join(kind))
+}
+
 /// The command of a check, and the files that it gets beside those of the commit.
 pub(crate) struct CheckCommand {
     pub request: IsolatedCommand,
     pub files: ExtraFiles,
-}
-
-impl From<IsolatedCommand> for CheckCommand {
-    fn from(request: IsolatedCommand) -> Self {
-        let files = ExtraFiles::default();
-        Self { request, files }
-    }
+    /// The cache that we keep for it between runs. Never a directory that the user has named.
+    pub cache: Option<PathBuf>,
 }
 
 impl CheckCommand {
-    /// Runs the command on prepared files. `output` receives what it prints.
+    pub fn new(repo: &Repo, request: IsolatedCommand) -> Self {
+        // If the clone can have no caches, the request has none of them either.
+        let cache = [true, false]
+            .into_iter()
+            .filter_map(|is_approved| lasting_cache(repo, is_approved).ok())
+            .find(|cache| request.environment.iter().any(|(_, value)| value == cache));
+        Self {
+            request,
+            files: ExtraFiles::default(),
+            cache,
+        }
+    }
+
+    /// Runs the command on prepared files. `output` receives what it prints. A run that fills the disk
+    /// fails, and loses its cache.
     pub fn run(
         &self,
         prepared: Prepared,
@@ -90,10 +104,24 @@ impl CheckCommand {
         output: &mut dyn FnMut(&[u8]),
     ) -> Result<CheckOutcome> {
         self.files.copy_into(&prepared)?;
-        outcome_of(
-            &self.request,
-            prepared.run_until(&self.request, stop, output),
-        )
+        let mut written = vec![prepared.path()];
+        written.extend(self.cache.as_deref());
+        let (ran, has_filled) = watching_disks(written, stop, |stop| {
+            prepared.run_until(&self.request, stop, output)
+        });
+        if let Some(cache) = &self.cache
+            && (has_filled || is_full(cache))
+        {
+            remove_all(cache)
+                .and_then(|()| std::fs::create_dir(cache))
+                .map_err(|error| Error::file(cache, error))?;
+        }
+        let mut outcome = outcome_of(&self.request, ran)?;
+        if has_filled {
+            outcome.passed = false;
+            outcome.text = "The disk became full while the command ran.".to_owned();
+        }
+        Ok(outcome)
     }
 
     fn passes(&self, repo: &Repo, commit: Oid, stop: &AtomicBool) -> Result<bool> {
@@ -174,8 +202,12 @@ pub(crate) struct SecondOpinion {
     repo: Repo,
     /// The value of the ref without the change.
     before: Option<Oid>,
-    /// The proposed commit, if no other holder could outweigh a failure.
-    again: Option<Oid>,
+    proposed: Option<Oid>,
+    /// Whether no other holder could outweigh a failure.
+    is_final: bool,
+    is_batch: bool,
+    /// When the first run began.
+    since: Instant,
 }
 
 impl SecondOpinion {
@@ -189,11 +221,10 @@ impl SecondOpinion {
         Ok(Self {
             repo: session.repo.clone(),
             before: change.and_then(|change| change.from),
-            again: if is_final {
-                change.and_then(|change| change.to)
-            } else {
-                None
-            },
+            proposed: change.and_then(|change| change.to),
+            is_final,
+            is_batch: !tally.parts(proposal).is_empty(),
+            since: Instant::now(),
         })
     }
 
@@ -210,8 +241,12 @@ impl SecondOpinion {
         if first.passed || stop.load(Ordering::Relaxed) {
             return Ok(first);
         }
+        let is_timed_out = self.since.elapsed() >= command.request.time_limit;
         command.confirm_failure(&self.repo, self.before, stop)?;
-        match self.again {
+        if !self.is_final && (self.is_batch || is_timed_out) {
+            return Ok(first);
+        }
+        match self.proposed {
             Some(commit) if command.passes(&self.repo, commit, stop)? => Ok(passed_again(first)),
             _ => Ok(first),
         }
@@ -230,5 +265,5 @@ pub fn confirm_failure(
     request: &IsolatedCommand,
     stop: &AtomicBool,
 ) -> Result<()> {
-    CheckCommand::from(request.clone()).confirm_failure(repo, before, stop)
+    CheckCommand::new(repo, request.clone()).confirm_failure(repo, before, stop)
 }

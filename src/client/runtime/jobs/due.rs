@@ -2,7 +2,7 @@
 //! the checks to start from [`Tally::due_checks`].
 
 use crate::charter::MemberName;
-use crate::client::changes::checks::retry::due_retries;
+use crate::client::changes::checks::retry::requested_runs;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 
@@ -47,7 +47,7 @@ impl CheckId {
 }
 
 fn is_retry_due(tally: &Tally, version: EntryId, check: &MemberName, tester: &MemberName) -> bool {
-    let mut due = due_retries(tally, version).into_iter();
+    let mut due = requested_runs(tally, version).into_iter();
     due.any(|it| it.version == version && it.check == *check && it.tester == *tester)
 }
 

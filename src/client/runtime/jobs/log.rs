@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 
 use anstyle_parse::{Parser, Perform, Utf8Parser};
 
-use super::credentials::mask_credentials;
 use crate::charter::MemberName;
-use crate::client::error::{Error, Result};
-use crate::client::{Code, NextStep};
+use crate::client::credentials::mask_credentials;
+use crate::client::error::Result;
+use crate::client::input::number_in_settings;
 use crate::id::{Digest, EntryId};
 use crate::ledger::limits;
 use crate::quote;
@@ -163,14 +163,7 @@ impl RunLog {
         name: &str,
         secrets: Vec<String>,
     ) -> Result<Self> {
-        let lines = match repo.config(LINES_SETTING)? {
-            None => DEFAULT_LINES,
-            Some(text) => text.trim().parse().map_err(|_| {
-                let message = format!("{LINES_SETTING} must be a number, and is {text:?}.");
-                let (key, value) = (LINES_SETTING, DEFAULT_LINES.to_string());
-                Error::new(Code::BadInput, message).next(NextStep::Configure { key, value })
-            })?,
-        };
+        let lines = number_in_settings(repo, LINES_SETTING, DEFAULT_LINES)?;
         // A check runs without its file too. The report takes the end of the output from memory.
         let file = logs.create_file(name).inspect_err(|error| {
             tracing::warn!(cause = %error.kind(), "no file for the log of a check");

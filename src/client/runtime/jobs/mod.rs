@@ -4,15 +4,16 @@ mod check_run;
 mod checker;
 mod command;
 mod confined;
-mod credentials;
 mod due;
 mod extra_files;
+mod full_disk;
 mod job;
 mod log;
 mod neighbours;
+pub(crate) mod schedule;
 mod trial;
 mod tried_review;
-mod turns;
+pub(crate) mod turns;
 
 pub(crate) use check_run::{
     CHECK_BACKOFF, CheckRun, check_report, create_log, describe_run, is_safe_to_check, outcome_text,
@@ -21,7 +22,6 @@ pub use checker::{CheckNews, CheckStage, Checker};
 pub(crate) use command::{CheckCommand, SecondOpinion, passed_again, runner, unconfirmed_failure};
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
 pub(crate) use confined::{describe_exposure, refuse_runner};
-pub(crate) use credentials::mask_credentials;
 pub(crate) use due::CheckId;
 #[cfg(all(test, feature = "ci"))]
 pub(crate) use due::has_reported;

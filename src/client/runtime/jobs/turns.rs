@@ -1,5 +1,5 @@
-//! How long a member has waited for the other holders of checks. A file keeps that between
-//! commands. Losing the file costs a wait or a needless run.
+//! How long a member's runs take, and how long it has waited for other holders or rested a change.
+//! A file keeps that between commands. Losing the file costs a wait or a needless run.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::backoff::time_between;
 use crate::charter::MemberName;
+use crate::client::changes::checks::giving_way::allowed_time;
 use crate::client::error::{Error, Result};
 use crate::client::file::json_line;
 use crate::id::EntryId;
@@ -15,16 +17,30 @@ use crate::id::EntryId;
 /// How many round timeouts a turn lasts beyond the time for the command.
 const TURN_TIMEOUTS: u32 = 6;
 
+/// Of how many passed runs the longest is the usual time.
+const RUNS_KEPT: usize = 8;
+
+const LONGEST_REST: Duration = Duration::from_secs(3600);
+
 /// The timers of one member. Times are in milliseconds.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(super) struct Turns {
+pub(crate) struct Turns {
     /// When the member began to wait for each check of a proposal.
     since: BTreeMap<String, i64>,
     /// The timers of the last look. Those that this look does not ask for are dropped.
     #[serde(skip)]
     earlier: BTreeMap<String, i64>,
-    /// How long the last passed run of each check took.
-    took: BTreeMap<MemberName, Duration>,
+    /// How long the last passed runs of each check took, the latest first.
+    runs: BTreeMap<MemberName, Vec<Duration>>,
+    /// The last rest of each change that has given way.
+    rests: BTreeMap<EntryId, Rest>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Rest {
+    /// How often the change had given way.
+    yields: u32,
+    since: i64,
 }
 
 impl Turns {
@@ -37,12 +53,41 @@ impl Turns {
         std::fs::write(path, json_line(self)?).map_err(|error| Error::file(path, error))
     }
 
-    pub fn begin_look(&mut self) {
+    pub fn begin_look(&mut self, is_open: impl Fn(EntryId) -> bool) {
+        self.rests.retain(|change, _| is_open(*change));
         self.earlier = std::mem::take(&mut self.since);
     }
 
     pub fn record_run(&mut self, name: &MemberName, took: Duration) {
-        self.took.insert(name.clone(), took);
+        let runs = self.runs.entry(name.clone()).or_default();
+        runs.insert(0, took);
+        runs.truncate(RUNS_KEPT);
+    }
+
+    pub fn has_measured(&self, name: &MemberName) -> bool {
+        self.runs.contains_key(name)
+    }
+
+    /// Returns how long a run may keep others waiting, after its change has given way `yields` times.
+    pub fn allowed(&self, name: &MemberName, round_timeout: Duration, yields: u32) -> Duration {
+        let usual = self.runs.get(name).and_then(|runs| runs.iter().max());
+        let extra = round_timeout.saturating_mul(TURN_TIMEOUTS);
+        allowed_time(usual.copied().unwrap_or_default(), extra, yields)
+    }
+
+    /// Starts or continues the rest of a change that has given way `yields` times. Returns what is left
+    /// of its `length`.
+    pub fn rest(&mut self, change: EntryId, yields: u32, length: Duration, now: i64) -> Duration {
+        if yields == 0 {
+            return Duration::ZERO;
+        }
+        let rest = self.rests.entry(change).or_default();
+        if rest.yields != yields || rest.since > now {
+            *rest = Rest { yields, since: now };
+        }
+        length
+            .min(LONGEST_REST)
+            .saturating_sub(time_between(rest.since, now))
     }
 
     /// Starts or continues the wait for a check. Returns how many turns have passed.
@@ -58,8 +103,9 @@ impl Turns {
         self.since.insert(key, since);
         // A command that fails runs twice.
         let runs = self
-            .took
+            .runs
             .get(name)
+            .and_then(|runs| runs.first())
             .copied()
             .unwrap_or_default()
             .saturating_mul(2);

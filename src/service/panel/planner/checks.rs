@@ -11,6 +11,7 @@ use super::situation::OpenChange;
 use crate::backoff::Backoff;
 use crate::charter::MemberName;
 use crate::client::changes::checks::check::CheckOutcome;
+use crate::client::changes::checks::giving_way::allowed_time;
 use crate::client::changes::checks::no_result::no_result_notices;
 use crate::client::changes::checks::retry::{due_retries, evidence_of_retry};
 use crate::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
@@ -364,8 +365,7 @@ impl Checks {
                 && !planning.tally.is_reviewed(id.proposal)
                 && planning.lacks_directory(&waiting.member, &waiting.check)
             {
-                let allowed =
-                    (*usual * 3 + EXTRA_TIME).saturating_mul(2_u32.saturating_pow(run.yields));
+                let allowed = allowed_time(*usual, EXTRA_TIME, run.yields);
                 let elapsed = planning.situation.uptime.saturating_sub(since);
                 if !planning.waits_for(allowed.saturating_sub(elapsed)) {
                     planning.end_test(id);

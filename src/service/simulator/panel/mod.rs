@@ -13,8 +13,8 @@ mod scenarios;
 mod schedules;
 mod world;
 
-// The simulation of the forge uses these too.
-pub(crate) use ledger::{Ledger, Power, commit, name};
+// The simulations of the forge and of a team use these too.
+pub(crate) use ledger::{Desk, Ledger, NoRemote, Power, SimWriter, commit, name};
 pub(crate) use process::{Ending, MAIN, Machine, Process, millis};
 pub(crate) use programs::{Dice, Habit, Quality};
 pub(crate) use schedules::{schedule_count, variable};

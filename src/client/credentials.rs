@@ -3,6 +3,7 @@
 //!
 //! This goes by shape, so it misses a password that looks like a word.
 
+use super::note::Note;
 use crate::quote::without_credentials;
 
 /// How the tokens of common services begin.
@@ -49,6 +50,20 @@ pub(crate) fn mask_credentials(text: &str) -> String {
         }
     }
     masked
+}
+
+/// Masks the credentials in texts that are about to be signed. Returns what to tell their member, or
+/// `None` if they stay as they are.
+pub(crate) fn mask_texts<'a>(texts: impl IntoIterator<Item = &'a mut String>) -> Option<Note> {
+    let mut has_masked = false;
+    for text in texts {
+        let masked = mask_credentials(text);
+        has_masked |= masked != *text;
+        *text = masked;
+    }
+    let words = "Something in your text looks like a credential. It was masked, because the ledger \
+                 keeps a text for ever. Your own commits are not masked.";
+    has_masked.then(|| Note::ToDo(words.to_owned()))
 }
 
 /// These are the characters of both alphabets of Base64.

@@ -1,0 +1,66 @@
+//! A rejection that other members can outvote, so that the author may wait instead of revising.
+
+use std::collections::BTreeSet;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::proposal::{ProposalState, ProposalView};
+use super::status::{Blocker, Duty};
+use crate::charter::MemberName;
+use crate::client::session::Session;
+use crate::consensus::ConditionKind;
+use crate::wording::with_and;
+
+/// A rejection that does not stop its change.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct Outvotable {
+    /// Who rejects the change, and the start of the reason.
+    pub reason: String,
+    /// The members whose approvals can still bring it in.
+    pub can_approve: BTreeSet<MemberName>,
+    #[serde(skip)]
+    has_commit: bool,
+}
+
+impl Outvotable {
+    /// Says what the author can do.
+    pub fn choice(&self) -> String {
+        let members = with_and(&self.can_approve);
+        let otherwise = if self.has_commit {
+            "or revise it, which drops its approvals, with `git quorum propose --wait` on its branch"
+        } else {
+            "or withdraw it"
+        };
+        format!("{members} can still approve it, so you may wait; {otherwise}")
+    }
+}
+
+impl Session {
+    /// Returns `None` if nobody rejects a change, or if it cannot go on without its author.
+    pub(crate) fn outvotable(&self, view: &ProposalView) -> Option<Outvotable> {
+        let status = &view.status;
+        if view.state != ProposalState::Open
+            || status.blocker != Some(Blocker::Objection)
+            || status.is_for_forge
+            || !status.objections.is_empty()
+            || self.is_stopped(view)
+        {
+            return None;
+        }
+        let can_approve = BTreeSet::from_iter(status.due_from(&Duty::Review).cloned());
+        let conditions = self.loaded.tally.report(view.id)?.conditions;
+        let can_be_met = conditions.iter().all(|it| {
+            let willing = it.missing.difference(&view.rejections).count();
+            it.satisfied || it.kind == ConditionKind::Check || it.by.len() + willing >= it.needed
+        });
+        if can_approve.is_empty() || !can_be_met {
+            return None;
+        }
+        Some(Outvotable {
+            reason: self.objection(view.id),
+            can_approve,
+            has_commit: view.to.is_some(),
+        })
+    }
+}

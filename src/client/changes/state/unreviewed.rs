@@ -1,0 +1,80 @@
+//! Proposals that nobody has reviewed, and the limits that keep a flood of them cheap
+//! (`ledger-spec/duties.md`, "Tasks and floods").
+
+use crate::charter::MemberName;
+use crate::client::input::number_in_settings;
+use crate::client::{Code, Error, NextStep, Result, Writer};
+use crate::consensus::{Proposal, State, Tally};
+use crate::id::EntryId;
+
+/// The setting that says how many open, unreviewed proposals a voting member may have.
+const LIMIT_SETTING: &str = "quorum.maxUnreviewed";
+const DEFAULT_LIMIT: usize = 200;
+
+/// How many changes of one author in a row are tested before a quorum approves one.
+const EARLY_TESTS: usize = 3;
+
+/// In how many of an author's entries those changes are looked for.
+const RECENT_ENTRIES: u64 = 256;
+
+/// Returns whether no member but its author has reviewed a proposal.
+pub(crate) fn is_unreviewed(tally: &Tally, proposal: &Proposal) -> bool {
+    let opinions = tally.opinions(proposal.id);
+    opinions.iter().all(|it| it.member == proposal.author)
+}
+
+/// Returns the first versions of a member that wait for their first review.
+pub(crate) fn unreviewed_by<'a>(tally: &'a Tally, author: &MemberName) -> Vec<&'a Proposal> {
+    tally
+        .unsettled()
+        .filter(|it| it.author == *author && is_change(tally, it) && is_unreviewed(tally, it))
+        .filter(|it| {
+            tally.state(tally.current_version(it.id)) == Some(State::Open)
+                || tally.slot_for_renewal(it.id).is_some()
+        })
+        .collect()
+}
+
+/// Returns whether a proposal is an author's own work, and no renewal, batch or pull request.
+fn is_change(tally: &Tally, proposal: &Proposal) -> bool {
+    let change = tally.ref_change(proposal.id);
+    !proposal.is_for_forge() && change.is_none_or(|it| !it.is_renewal_or_batch())
+}
+
+/// Returns whether the author's last few changes before this one have got no quorum.
+pub(crate) fn follows_unapproved_changes(tally: &Tally, id: EntryId) -> bool {
+    let Some(first) = tally.proposal(tally.first_version(id)) else {
+        return false;
+    };
+    let seq = tally.dag().entry(first.place.entry).seq;
+    let earlier: Vec<_> = tally
+        .proposals_by(&first.author, seq.saturating_sub(RECENT_ENTRIES))
+        .take_while(|it| it.id != first.id)
+        .filter(|it| is_change(tally, it))
+        .collect();
+    earlier.last_chunk::<EARLY_TESTS>().is_some_and(|last| {
+        last.iter()
+            .all(|it| !tally.is_reviewed(it.id) && !tally.is_decided(tally.current_version(it.id)))
+    })
+}
+
+/// Refuses a further proposal of a voting member that has too many unreviewed ones.
+pub(crate) fn check_may_add_proposal(writer: &Writer) -> Result<()> {
+    let session = writer.session();
+    let member = writer.member();
+    if !session.charter()?.1.votes(member) {
+        return Ok(());
+    }
+    let limit = number_in_settings(&session.repo, LIMIT_SETTING, DEFAULT_LIMIT)?;
+    let count = unreviewed_by(&session.loaded.tally, member).len();
+    if count < limit {
+        return Ok(());
+    }
+    let message = format!(
+        "{member} has {count} open proposals that nobody has reviewed, so no further one was \
+         signed. The setting {LIMIT_SETTING} raises this limit."
+    );
+    let next = "wait for reviews, or withdraw what you no longer need; to list them: \
+                git quorum status --mine --all";
+    Err(Error::new(Code::BadInput, message).next(NextStep::Do(next.to_owned())))
+}

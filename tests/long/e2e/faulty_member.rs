@@ -1,0 +1,250 @@
+//! What the commands do about a member that floods, rejects or proposes harmful tests. The costs of
+//! each misbehaviour are in the simulator, and in `bench/faulty/`.
+
+use serde_json::Value;
+use testutils::fixtures::running::{FOUR, team, watch};
+use testutils::fixtures::team::Watcher;
+use testutils::world::{Seat, Team, id};
+
+fn tasks(seat: &Seat) -> Vec<Value> {
+    seat.sync();
+    seat.ok(&["next", "--all"])["tasks"]["shown"]
+        .as_array()
+        .unwrap()
+        .clone()
+}
+
+#[test]
+fn reviewers_take_authors_in_turn_and_a_removal_ends_all_tasks_about_the_member() {
+    let team = Team::new(&FOUR);
+    let [alice, bob, carol, dave] = &team.seats[..] else {
+        unreachable!()
+    };
+    dave.git(&["config", "quorum.maxUnreviewed", "10"]);
+    let junk = Vec::from_iter((0..10).map(|number| dave.propose(&format!("junk{number}"))));
+    dave.git(&["checkout", "-q", "--detach", "origin/main"]);
+    dave.commit("more", "x");
+    for command in [
+        &["propose", "-m", "more"][..],
+        &["charter", "remove-member", "bob"],
+    ] {
+        let refusal = dave.no(2, "BAD_INPUT", command).to_string();
+        assert!(refusal.contains("quorum.maxUnreviewed"), "{refusal}");
+    }
+    dave.ok(&["propose", "--replaces", &junk[0]]);
+
+    let good = alice.propose("good");
+    let status = alice.works("git quorum status");
+    assert!(
+        status.contains("dave stands out, with 10 open proposals"),
+        "{status}"
+    );
+    assert!(tasks(bob)[..2].iter().any(|it| it["proposal"] == good));
+    bob.ok(&["reject", &junk[1], "-m", "Junk."]);
+    assert_eq!(tasks(bob)[0]["proposal"], good);
+
+    dave.ok(&["reject", &good, "-m", "No."]);
+    dave.ok(&["comment", &good, "-m", "Never."]);
+    dave.ok(&["ask", "why", "-m", "Why?"]);
+    dave.ok(&["ask", "how", "-m", "How?"]);
+    dave.ok(&["answer", "how", "-m", "Somehow."]);
+    let removal = id(&alice.ok(&["charter", "remove-member", "dave"]));
+    bob.approve(&removal);
+    carol.approve(&removal);
+    for seat in [alice, bob, carol].repeat(2) {
+        seat.sync();
+    }
+    for seat in [alice, bob, carol] {
+        for task in tasks(seat) {
+            assert!(
+                task["kind"] == "review" && task["proposal"] == good,
+                "{task}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_rejection_that_others_can_outvote_leaves_the_author_a_choice() {
+    let team = team(4, "true");
+    let [alice, bob, carol, dave] = &team.seats[..] else {
+        unreachable!()
+    };
+    let change = alice.propose("a");
+    bob.approve(&change);
+    dave.ok(&["reject", &change, "-m", "Not today."]);
+    for command in [
+        &["propose", "--wait", "--timeout", "0"][..],
+        &["wait", &change, "--timeout", "0"],
+        &["next"],
+        &["next", "--wait", "--timeout", "0"],
+        &["show", &change],
+    ] {
+        let run = alice.run(command);
+        let said = run.out + &run.err;
+        assert!(
+            said.contains("Not today.") && said.contains("carol can still approve"),
+            "{command:?}: {said}"
+        );
+        assert!(
+            !said.contains("--replaces") && !said.contains("disputed"),
+            "{command:?}: {said}"
+        );
+    }
+    assert_eq!(tasks(alice)[0]["outvotable"]["can_approve"][0], "carol");
+    carol.approve(&change);
+    assert!(tasks(alice).is_empty());
+    carol.ok(&["reject", &change, "-m", "Dave is right."]);
+    alice.sync();
+    assert!(alice.works("git quorum next").contains("--replaces"));
+}
+
+#[test]
+fn no_text_of_a_member_brings_a_token_into_the_ledger() {
+    let team = Team::with_options(&FOUR[..2], &["--history", "linear"]);
+    let alice = &team.seats[0];
+    let token = ["ghp", "_0123456789abcdefghijABCDEFGHIJ012345"].concat();
+    let text = &format!("It fails with {token}");
+    let other = team.seats[1].propose("b");
+    let own = alice.propose("a");
+    alice.git(&["switch", "-qc", "topic", "origin/main"]);
+    alice.commit("c", "x");
+    alice.git(&["commit", "-q", "--amend", "-m", "Add c", "-m", text]);
+    let ledger = || {
+        team.world
+            .git(&team.server, &["log", "--glob=refs/quorum/*/lane/*"])
+    };
+    for command in [
+        &["propose"][..],
+        &["propose", "-m", text, "--description", &token.repeat(2)],
+        &["comment", &other, "-m", text],
+        &["reject", &other, "-m", text],
+        &["withdraw", &own, "-m", text],
+        &["ask", "why", "-m", text, "--option", text],
+        &["answer", "why", "-m", text],
+        &["charter", "protect", "refs/tags/*", "-m", text],
+    ] {
+        let (_, notes) = alice.noted(command);
+        assert!(
+            notes.contains("looks like a credential"),
+            "{command:?}: {notes}"
+        );
+        let once = ledger();
+        assert!(!once.contains(&token), "{command:?}");
+        alice.ok(command);
+        assert_eq!(ledger(), once, "{command:?} signs again");
+    }
+}
+
+#[test]
+fn a_change_that_has_stayed_behind_is_renewed_for_whoever_checks_it() {
+    let team = Team::with_options(&FOUR[..2], &["--history", "linear", "--check", "true"]);
+    let [alice, bob] = &team.seats[..] else {
+        unreachable!()
+    };
+    let behind = alice.propose("behind");
+    bob.approve(&alice.propose("first"));
+    watch(bob);
+    team.sync(2);
+    let versions = || {
+        team.world
+            .load(&team.server)
+            .tally
+            .versions(behind.parse().unwrap())
+            .count()
+    };
+    assert_eq!(versions(), 1);
+    bob.ok(&["check", &behind, "tests"]);
+    assert_eq!(versions(), 2);
+    bob.approve(&behind);
+    team.sync(2);
+    assert_eq!(alice.state(&behind), "decided");
+}
+
+#[test]
+fn a_test_that_hangs_gives_way_and_its_author_hears_of_it() {
+    let team = team(1, "test ! -e hangs || sleep 600");
+    let alice = &team.seats[0];
+    team.patience("100ms");
+    alice.propose("first");
+    alice.works("git quorum team watch --once");
+    let hanging = alice.propose("hangs");
+    alice.git(&["switch", "-qc", "topic", "origin/main"]);
+    alice.commit("good", "x");
+    let watcher = Watcher::start(alice, &[]);
+    watcher.wait_for(&format!("checking {}", &hanging[..12]));
+    alice.ok(&["propose"]);
+    watcher.wait_for_landing(alice, "good");
+    let shown = alice.works(&format!("git quorum show {hanging}"));
+    assert!(
+        shown.contains("could not check tests: run 1 gave way"),
+        "{shown}"
+    );
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[ignore = "needs user namespaces"]
+fn a_test_that_fills_the_disk_is_ended_and_loses_its_cache() {
+    let fill = r#"head -c 9M /dev/zero >"$XDG_CACHE_HOME/big"; sleep 600"#;
+    let team = team(1, &format!("test ! -e fills || {{ {fill}; }}"));
+    let alice = &team.seats[0];
+    alice.propose("fills");
+    let said = alice.works(
+        "mkdir ../small && XDG_CACHE_HOME=$PWD/../small unshare -rm sh -ec '
+         mount -t tmpfs -o size=8m none ../small
+         git quorum watch --checks --once --check-timeout 60
+         head -c 4M /dev/zero >../small/room'",
+    );
+    assert!(
+        said.contains("tests FAILED. The disk became full"),
+        "{said}"
+    );
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_test_is_the_first_process_to_end_if_memory_runs_out() {
+    let team = team(
+        1,
+        "until grep -qx 1000 /proc/self/oom_score_adj; do sleep 0.1; done",
+    );
+    let change = team.seats[0].propose("a");
+    team.seats[0].ok(&["check", &change, "tests", "--timeout", "20"]);
+}
+
+#[test]
+fn a_flaky_test_runs_twice_and_once_more_if_the_author_asks() {
+    // Each member has a cache of its own, and its first three runs on the change fail.
+    let flaky =
+        r#"test ! -e a || { cd "$XDG_CACHE_HOME"; echo >>runs; test $(wc -l <runs) -gt 3; }"#;
+    let team = team(4, flaky);
+    let [alice, bob, carol, _] = &team.seats[..] else {
+        unreachable!()
+    };
+    let change = alice.propose("a");
+    for seat in [bob, carol] {
+        seat.approve(&change);
+        seat.run(&["check", &change, "tests"]);
+    }
+    let wait = |more: &[&str]| {
+        alice
+            .run(&[&["propose", "--wait", "--timeout", "0"], more].concat())
+            .out
+    };
+    let failed = wait(&[]);
+    assert!(failed.contains("--retry"), "{failed}");
+    assert!(!watch(bob).contains("checking"));
+    assert!(wait(&["--retry"]).contains("waits for its retry"));
+    for seat in [bob, carol] {
+        assert!(watch(seat).contains("tests passed"));
+    }
+    team.sync(2);
+    let landed = wait(&[]);
+    assert!(landed.contains("tests passed after a retry"), "{landed}");
+    let shown = alice.works(&format!("git quorum show {change} --full"));
+    assert!(
+        shown.contains("The second run succeeded.") && shown.contains("retried by the author"),
+        "{shown}"
+    );
+}
