@@ -142,7 +142,7 @@ mod tests {
         }
         assert_eq!(
             without,
-            ["team", "machines", "charter", "man", "completions", "hook"]
+            ["team", "charter", "machines", "man", "completions", "hook"]
         );
     }
 

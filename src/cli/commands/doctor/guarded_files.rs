@@ -19,7 +19,8 @@ pub(super) fn finding(charter: &Charter) -> Result<Option<Finding>> {
         found: format!(
             "These files steer reviews, CI or agents, and can change without the owner: {patterns}"
         ),
-        mend: "add them to the requirement `owner` and to `lines_except`: git quorum charter edit"
+        mend: "add them to the requirement `owner` and to `lines_except`: \
+               git quorum charter edit -m 'Guard more files'"
             .to_owned(),
     }))
 }
