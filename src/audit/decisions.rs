@@ -44,6 +44,7 @@ pub fn audit_decisions(
     progress: impl Fn(usize, usize) + Sync,
 ) -> Vec<DecisionAudit> {
     let ids = decisions(tally.reopened().as_ref().unwrap_or(tally), subjects);
+    let hashing_once = objects.hashing_once();
     let mut audits = Vec::with_capacity(ids.len());
     for (number, part) in ids.chunks(DECISIONS_AT_ONCE).enumerate() {
         let reopened = tally.reopened();
@@ -51,7 +52,7 @@ pub fn audit_decisions(
         let before = number * DECISIONS_AT_ONCE;
         audits.extend(parallel::map(part, |index, id| {
             progress(before + index, ids.len());
-            audit_decision(tally, objects, *id)
+            audit_decision(tally, &hashing_once, *id)
         }));
     }
     audits

@@ -20,6 +20,13 @@ pub type PieceSink<'a> = &'a mut dyn FnMut(&[u8]) -> std::io::Result<()>;
 impl Objects {
     /// Returns the SHA-256 of a blob. Hashes a large blob in pieces.
     pub fn blob_digest(&self, oid: Oid) -> Result<Digest, RepoError> {
+        match &self.hashed_blobs {
+            Some(hashed) => hashed.get_or_hash(oid, || self.recall_or_hash_blob(oid)),
+            None => self.recall_or_hash_blob(oid),
+        }
+    }
+
+    fn recall_or_hash_blob(&self, oid: Oid) -> Result<Digest, RepoError> {
         if !self.remembers_digests || !self.is_large(oid)? {
             return self.hash_blob(oid);
         }

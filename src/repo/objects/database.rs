@@ -8,6 +8,7 @@ use std::sync::{Mutex, Once, OnceLock, PoisonError};
 
 use git2::{ErrorCode, ObjectType, Odb, Repository};
 
+use super::hashed_blobs::HashedBlobs;
 use crate::fault;
 use crate::id::{ObjectFormat, Oid};
 use crate::repo::process::git::parse_oid;
@@ -48,6 +49,7 @@ pub struct Objects {
     has_empty_tree: OnceLock<()>,
     damaged_pack: OnceLock<Option<Damage>>,
     pub(super) remembers_digests: bool,
+    pub(super) hashed_blobs: Option<HashedBlobs>,
 }
 
 impl std::fmt::Debug for Objects {
@@ -100,7 +102,22 @@ impl Objects {
             has_empty_tree: OnceLock::new(),
             damaged_pack: OnceLock::new(),
             remembers_digests: false,
+            hashed_blobs: None,
         })
+    }
+
+    /// Returns another handle on this database, which hashes each blob only once. It does not notice
+    /// if such a blob is damaged later, so drop it after one run.
+    pub(crate) fn hashing_once(&self) -> Objects {
+        Objects {
+            repo: self.repo.clone(),
+            reader: OnceLock::new(),
+            writer: OnceLock::new(),
+            has_empty_tree: OnceLock::new(),
+            damaged_pack: OnceLock::new(),
+            remembers_digests: self.remembers_digests,
+            hashed_blobs: Some(HashedBlobs::default()),
+        }
     }
 
     /// Frees the memory into which libgit2 has mapped packs. The next use opens the database again.

@@ -18,6 +18,7 @@ pub(super) mod export;
 mod fingerprint;
 mod git_conflicts;
 pub(super) mod graph;
+mod hashed_blobs;
 pub(crate) mod history;
 mod history_bundle;
 mod known_digests;
