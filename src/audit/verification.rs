@@ -66,6 +66,30 @@ pub enum Violation {
     AgreementBroken(BrokenSlot),
 }
 
+impl Violation {
+    /// Returns the ref and where its value was found. `None` if it is about decisions only.
+    pub(crate) fn place(&self) -> Option<(&RefName, &Location)> {
+        match self {
+            Self::NotBacked { name, place, .. } | Self::SetBack { name, place, .. } => {
+                Some((name, place))
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the decisions that it is about.
+    pub(crate) fn decisions(&self) -> Vec<EntryId> {
+        match self {
+            Self::NotBacked { .. } => Vec::new(),
+            Self::SetBack { from, .. } => vec![*from],
+            Self::DecisionDiffers { proposal, .. } | Self::DecisionUnreadable { proposal, .. } => {
+                vec![*proposal]
+            }
+            Self::AgreementBroken(slot) => slot.decisions.clone(),
+        }
+    }
+}
+
 /// The result of a verification.
 #[derive(Debug, Clone)]
 pub struct Verification {

@@ -7,7 +7,7 @@ use crate::consensus::{ConditionKind, Tally};
 use crate::id::EntryId;
 
 /// A requirement or check that asks for less than under the charter before.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Weakening {
     pub kind: ConditionKind,
     pub name: MemberName,
@@ -38,22 +38,8 @@ fn weaker_rules(before: &Charter, after: &Charter) -> Vec<Weakening> {
         (ConditionKind::Check, &old_rules.checks, &new_rules.checks),
     ] {
         for old in old_list {
-            let is_kept = |has_no_new_holder: fn(Rule<'_>, Rule<'_>) -> bool| {
-                !loses_a_ref(old, before, after)
-                    && new_list.iter().any(|new| {
-                        let has_old_holders =
-                            has_no_new_holder(Rule::of(before, old), Rule::of(after, new));
-                        // A check is a test with a name, and more testers do not weaken it.
-                        let is_same_rule = match kind {
-                            ConditionKind::Check => {
-                                new.name == old.name && (new.by == old.by || has_old_holders)
-                            }
-                            _ => has_old_holders,
-                        };
-                        is_same_rule && asks_as_much(new, old)
-                    })
-            };
-            if is_kept(has_no_new_key) {
+            let rule = Rule::of(before, old);
+            if is_kept(rule, kind, after, new_list, has_no_new_key) {
                 continue;
             }
             let holders = before.members().iter().filter(|it| old.by.include(it));
@@ -61,12 +47,36 @@ fn weaker_rules(before: &Charter, after: &Charter) -> Vec<Weakening> {
                 kind,
                 name: old.name.clone(),
                 is_dropped: new_list.iter().all(|new| new.name != old.name),
-                is_new_key: is_kept(has_no_new_person),
+                is_new_key: is_kept(rule, kind, after, new_list, has_no_new_person),
                 holders: holders.map(|member| member.name.clone()).collect(),
             });
         }
     }
     found
+}
+
+/// Returns whether one of the `conditions` of a later charter does the work of an old rule.
+fn is_kept(
+    old: Rule<'_>,
+    kind: ConditionKind,
+    after: &Charter,
+    conditions: &[Condition],
+    has_no_new_holder: fn(Rule<'_>, Rule<'_>) -> bool,
+) -> bool {
+    if loses_a_ref(old.condition, old.charter, after) {
+        return false;
+    }
+    conditions.iter().any(|new| {
+        let has_old_holders = has_no_new_holder(old, Rule::of(after, new));
+        // A check is a test with a name, and more testers do not weaken it.
+        let is_same_rule = match kind {
+            ConditionKind::Check => {
+                new.name == old.condition.name && (new.by == old.condition.by || has_old_holders)
+            }
+            _ => has_old_holders,
+        };
+        is_same_rule && asks_as_much(new, old.condition)
+    })
 }
 
 /// Returns whether a proposed charter takes `override` away from a member.
@@ -201,7 +211,7 @@ fn loses_a_ref(rule: &Condition, before: &Charter, after: &Charter) -> bool {
 }
 
 /// A change of the rules that an audit names (`ledger-spec/accounts.md`, section 8).
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) enum RuleChange {
     /// The quorum, its share of the voters, or the number of tolerated faults is lower.
     Quorum {
@@ -316,15 +326,15 @@ pub(crate) fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<Rul
         }
     }
     changes.extend(rules.into_iter().map(RuleChange::Rule));
-    let is_new_key = |name: &MemberName| {
-        let mut owners = before
-            .members()
-            .iter()
-            .filter(|it| before.may_override(&it.name));
-        owners.any(|it| after.renamed(before, &it.name) == Some(name))
-    };
-    if ends_objections(before, after) || !new_overriders(before, after).all(is_new_key) {
+    if ends_objections(before, after)
+        || !new_overriders(before, after).all(|it| is_new_key_of_owner(before, after, it))
+    {
         changes.push(RuleChange::Policy);
     }
     changes
+}
+
+fn is_new_key_of_owner(before: &Charter, after: &Charter, name: &MemberName) -> bool {
+    let mut members = before.members().iter();
+    members.any(|it| before.may_override(&it.name) && after.renamed(before, &it.name) == Some(name))
 }

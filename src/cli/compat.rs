@@ -14,6 +14,7 @@ use crate::client::evidence::facts::ProposalFacts;
 use crate::client::evidence::findings::model::AuditFinding;
 use crate::client::evidence::register::model::{Counts, ListedDecision, Register};
 use crate::client::evidence::register::table::{ApprovalCount, MergeTable};
+use crate::client::evidence::wording::labels::verdict_label;
 use crate::wording::counted;
 
 /// Returns a report as one HTML page. A [`Report`] has no records of changes, so the page lists the
@@ -23,7 +24,7 @@ pub fn html_page(report: &Report) -> String {
     let lists = lists(report.clone());
     let mut sections = Vec::from_iter(attention::section(&findings, Severity::Note, usize::MAX));
     let authority = authority::of_charters(&lists, &Default::default(), Vec::new());
-    sections.extend(parts::closing(&lists, authority));
+    sections.extend(parts::closing(&lists, authority, &report.not_shown));
 
     let values = report.population.values.iter().map(details::ref_line);
     let mut details = details::tables(&lists, &approvals(report), values.collect());
@@ -48,8 +49,8 @@ fn verdict(report: &Report, findings: &[AuditFinding]) -> Verdict {
     let (role, word) = match verdict {
         // Without the accounts, a plain "Verified" could cover a bypass.
         AuditVerdict::Verified => (Role::Pending, "No violation"),
-        AuditVerdict::Failed => (Role::Bad, verdict.words()),
-        _ => (Role::Pending, verdict.words()),
+        AuditVerdict::Failed => (Role::Bad, verdict_label(verdict)),
+        _ => (Role::Pending, verdict_label(verdict)),
     };
     let sentence = format!(
         "this page lists {} and {}. {} checked.",
@@ -107,7 +108,6 @@ fn lists(report: Report) -> Register {
         charters: report.charters,
         flow: report.flow,
         sample: report.sample,
-        not_shown: report.not_shown,
     }
 }
 

@@ -8,6 +8,7 @@ use super::cause::{Cause, Causes, CommitStatus, Way};
 use super::dates::{announces, date_of};
 use super::decided::causes_of;
 use super::moves::{Between, MoveKind, Moves};
+use super::row::Row;
 use crate::audit::arrivals::DecidedMove;
 use crate::charter::RefName;
 use crate::id::Oid;
@@ -28,11 +29,19 @@ pub(crate) struct Account {
     pub name: RefName,
     pub value: Option<Oid>,
     /// The latest first.
-    pub commits: Vec<(Oid, Cause)>,
+    pub rows: Vec<Row>,
     /// If not, it leaves out the history that earlier accounts have.
     pub is_whole: bool,
     /// Says that the ref was created without a decision, at commits that inherit their status.
     pub creation: Option<Cause>,
+}
+
+impl Account {
+    /// Returns whether anything needs attention that does not come from the account of `first`.
+    fn has_concern_beyond(&self, first: &RefName) -> bool {
+        let mut causes = self.rows.iter().map(|it| &it.cause).chain(&self.creation);
+        causes.any(|it| it.status.needs_attention() && it.origin(&self.name) != first)
+    }
 }
 
 pub(crate) struct Accountant<'a> {
@@ -60,39 +69,94 @@ impl<'a> Accountant<'a> {
         let mut heritage = Causes::new();
         let mut accounts = Vec::new();
         for name in self.books.names() {
-            let last_merge = self.forge.get(&name).and_then(|it| Some(it.last()?.to));
-            let value = self.books.value(&name).or(last_merge);
             let is_whole = must_be_whole(&name);
-            let history = self
-                .ancestry
-                .history(value, |it| !is_whole && heritage.contains_key(&it));
-            let mut own = self.own_causes(&name, value, history.iter().copied().collect());
-            let mut account = Account {
-                name,
-                value,
-                commits: Vec::new(),
-                is_whole,
-                creation: None,
-            };
-            for commit in history {
-                let mut cause = own.remove(&commit).unwrap_or(Cause::UNKNOWN);
-                match heritage.get(&commit) {
-                    Some(inherited) if cause.may_inherit => {
-                        if cause.status == CommitStatus::Bypass {
-                            account.creation = Some(cause);
-                        }
-                        cause = inherited.clone();
-                    }
-                    Some(_) => {}
-                    None => {
-                        heritage.insert(commit, cause.passed_on_by(&account.name));
-                    }
-                }
-                account.commits.push((commit, cause));
+            accounts.push(self.account(name, is_whole, None, &mut heritage));
+        }
+        accounts
+    }
+
+    /// The same, but without the ancestors of the starts, where those cannot need attention
+    /// (`ledger-spec/accounts.md`, section 3).
+    pub fn accounts_since_start(
+        &mut self,
+        must_be_whole: impl Fn(&RefName) -> bool,
+    ) -> Vec<Account> {
+        let names = self.books.names();
+        let Some(first) = names.first() else {
+            return Vec::new();
+        };
+        let mut heritage = Causes::new();
+        let mut accounts = Vec::new();
+        for name in &names {
+            // A start that cannot be read saves nothing.
+            let start = self.books.floor(name, first);
+            let floor = start.and_then(|it| self.ancestry.peel(it).ok());
+            let account = self.account(name.clone(), must_be_whole(name), floor, &mut heritage);
+            let lowest = account.rows.iter().find(|it| Some(it.commit) == floor);
+            // What looks like a bypass of a later ref may inherit from a commit that was left out.
+            if lowest.is_some_and(|it| it.cause.status != CommitStatus::BeforeLedger)
+                || account.has_concern_beyond(first)
+            {
+                return self.accounts(must_be_whole);
             }
             accounts.push(account);
         }
         accounts
+    }
+
+    /// Returns the account of a ref down to `floor`, and adds to `heritage` what it passes on.
+    fn account(
+        &mut self,
+        name: RefName,
+        is_whole: bool,
+        floor: Option<Oid>,
+        heritage: &mut Causes,
+    ) -> Account {
+        let last_merge = self.forge.get(&name).and_then(|it| Some(it.last()?.to));
+        let value = self.books.value(&name).or(last_merge);
+        let history = if is_whole {
+            self.history_down_to(value, floor)
+        } else {
+            let is_last = |it| Some(it) == floor || heritage.contains_key(&it);
+            self.ancestry.history(value, is_last)
+        };
+        let mut own = self.own_causes(&name, value, history.iter().copied().collect());
+        let mut account = Account {
+            name,
+            value,
+            rows: Vec::new(),
+            is_whole,
+            creation: None,
+        };
+        for commit in history {
+            let mut cause = own.remove(&commit).unwrap_or(Cause::UNKNOWN);
+            match heritage.get(&commit) {
+                Some(inherited) if cause.may_inherit => {
+                    if cause.status == CommitStatus::Bypass {
+                        account.creation = Some(cause);
+                    }
+                    cause = inherited.clone();
+                }
+                Some(_) => {}
+                None => {
+                    heritage.insert(commit, cause.passed_on_by(&account.name));
+                }
+            }
+            account.rows.push(Row::new(commit, cause));
+        }
+        account
+    }
+
+    /// Returns the commits of a value, without the ancestors of `floor` if it contains that.
+    fn history_down_to(&mut self, value: Option<Oid>, floor: Option<Oid>) -> Vec<Oid> {
+        if let Some((value, floor)) = value.zip(floor)
+            && matches!(self.ancestry.contains(value, floor), Ok(true))
+            && let Ok((mut commits, _)) = self.ancestry.latest_new(value, Some(floor), usize::MAX)
+        {
+            commits.push(floor);
+            return commits;
+        }
+        self.ancestry.history(value, |_| false)
     }
 
     /// Returns the causes of some commits that a ref contains.

@@ -211,6 +211,22 @@ impl<'a> Books<'a> {
         book.confirmed_new(ancestry, span.root, &seen, commits)
     }
 
+    /// Returns a value whose ancestors are all `before-ledger` in the account of a ref, if its own
+    /// commit is. `first` has the first account. `None` if dates take the place of the start.
+    pub(super) fn floor(&self, name: &RefName, first: &RefName) -> Option<Oid> {
+        let span = self.spans(name).into_iter().find(Span::is_protected)?;
+        if let Mode::Forge(start) = span.mode {
+            return Some(start);
+        }
+        let start = span.start.filter(|it| it.is_timely)?;
+        let may_inherit = name != first && (span.depth > 0 || start.value.is_none());
+        if may_inherit {
+            self.floor(first, first)
+        } else {
+            start.value
+        }
+    }
+
     pub fn protects(&self, name: &RefName) -> bool {
         self.spans(name).last().is_some_and(Span::is_protected)
     }
@@ -293,6 +309,11 @@ impl<'a> Books<'a> {
             let last = book.handover(name).and_then(|it| it.value);
             last.is_some_and(|it| matches!(self.objects.is_ancestor(value, it), Ok(true)))
         })
+    }
+
+    /// An annotated tag stands for its commit, and a value that is gone for itself.
+    pub fn commit_of(&self, value: Oid) -> Oid {
+        self.objects.peel(value).unwrap_or(value)
     }
 
     /// Returns the ledger that has a proposal.

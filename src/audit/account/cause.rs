@@ -101,6 +101,17 @@ impl Cause {
         }
     }
 
+    /// Returns whether a change of the ref itself brought the commit. No other account and no
+    /// earlier ledger can then alter its status.
+    pub fn is_own_change(&self) -> bool {
+        self.way == Way::Decision && !self.may_inherit && self.inherited_from.is_none()
+    }
+
+    /// Returns the ref on which it happened, for a commit in the account of `name`.
+    pub fn origin<'a>(&'a self, name: &'a RefName) -> &'a RefName {
+        self.inherited_from.as_ref().unwrap_or(name)
+    }
+
     /// Returns what other refs inherit from the account of `name`.
     pub(super) fn passed_on_by(&self, name: &RefName) -> Self {
         Self {

@@ -3,6 +3,7 @@
 //!
 //! Each later move shows in the chain of decisions. This one shows only in starts and handovers.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::accountant::Accountant;
@@ -11,7 +12,7 @@ use super::cause::CommitStatus;
 use super::notices::{AcceptedMove, came_before, has_honest_voter};
 use super::starts::StartValue;
 use crate::charter::{Charter, MemberName, RefName};
-use crate::consensus::{Slot, Subject};
+use crate::consensus::{Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Entry, LastDecision};
 use crate::repo::Ancestry;
@@ -30,6 +31,7 @@ pub(crate) struct FirstMove<'a> {
     pub next: Option<EntryId>,
     /// The value from which that decision starts, or else the present one.
     pub found: Option<Oid>,
+    acknowledgement: OnceCell<Acknowledgement>,
 }
 
 /// The members that have accepted a first move.
@@ -65,9 +67,10 @@ impl<'a> FirstMove<'a> {
             book,
             name: name.clone(),
             root: span.root,
-            start: span.start.filter(|_| refuted.is_empty()),
+            start: if refuted.is_empty() { span.start } else { None },
             next,
             found,
+            acknowledgement: OnceCell::new(),
         })
     }
 
@@ -163,15 +166,19 @@ impl<'a> FirstMove<'a> {
     }
 
     /// Returns who has accepted this move.
-    pub fn acknowledgement(&self) -> Acknowledgement {
+    pub fn acknowledgement(&self) -> &Acknowledgement {
+        self.acknowledgement
+            .get_or_init(|| self.read_acknowledgement())
+    }
+
+    fn read_acknowledgement(&self) -> Acknowledgement {
         let tally = self.book.tally;
         let mut notices = AcceptedMove::signed_in(tally);
         notices.retain(|(_, it)| self.is_named_by(it));
         let mut later = None;
         for (id, node) in tally.dag().lineage(tally.charter_in_force()) {
             // Former members must not sign under a charter that has ended.
-            let is_in_time = |entry: &Entry| later.is_none_or(|it| came_before(tally, entry, it));
-            let reasons = reasons_of(notices.iter().filter(|(entry, _)| is_in_time(entry)));
+            let reasons = reasons_of(tally, &notices, later);
             if self.suffice(&node.charter, &reasons) {
                 return Acknowledgement {
                     reasons,
@@ -181,7 +188,7 @@ impl<'a> FirstMove<'a> {
             later = Some(id);
         }
         Acknowledgement {
-            reasons: reasons_of(notices.iter()),
+            reasons: reasons_of(tally, &notices, None),
             counts: false,
         }
     }
@@ -271,10 +278,17 @@ impl<'a> FirstMove<'a> {
     }
 }
 
-fn reasons_of<'a>(
-    notices: impl Iterator<Item = &'a (&'a Entry, AcceptedMove)>,
+/// Returns the reasons of the members that signed `before` a decision. `None` means at any time.
+fn reasons_of(
+    tally: &Tally,
+    notices: &[(&Entry, AcceptedMove)],
+    before: Option<EntryId>,
 ) -> BTreeMap<MemberName, String> {
-    notices
-        .map(|(entry, it)| (entry.member.clone(), it.reason.clone()))
-        .collect()
+    let mut reasons = BTreeMap::new();
+    for (entry, notice) in notices {
+        if before.is_none_or(|it| came_before(tally, entry, it)) {
+            reasons.insert(entry.member.clone(), notice.reason.clone());
+        }
+    }
+    reasons
 }

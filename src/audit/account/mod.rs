@@ -12,6 +12,7 @@ mod first_move;
 mod moves;
 pub(crate) mod notebook;
 pub(crate) mod notices;
+mod row;
 pub(crate) mod sightings;
 pub(crate) mod starts;
 
@@ -19,4 +20,5 @@ pub(crate) use accountant::{Account, Accountant, ForgeMove};
 pub(crate) use books::{Book, Books};
 pub(crate) use cause::{Cause, Causes, CommitStatus, Way};
 pub(crate) use decided::{MIRROR_MERGE, is_mirror_merge, look_up, merged_from_forge};
-pub(crate) use first_move::{Acknowledgement, FirstMove};
+pub(crate) use first_move::FirstMove;
+pub(crate) use row::{Acceptance, EarlierVerdict, Fate, Row};

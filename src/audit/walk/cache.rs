@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::absent::{Absent, may_any_have_arrived};
-use super::findings::Summary;
+use super::model::Summary;
 use super::news::EntriesRead;
 use super::outcome::Walk;
 use super::state::{Sources, State};

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::findings::Merge;
+use super::model::Merge;
 
 /// Chooses among fitting receipts, on a line whose highest position is `last`. Returns the chosen
 /// ones, oldest first.

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::findings::Acknowledgement;
 use super::line::Line;
+use super::model::Acknowledgement;
 use crate::consensus::{Period, Signed, Tally};
 use crate::id::Oid;
 use crate::ledger::Acknowledge;

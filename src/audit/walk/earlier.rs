@@ -1,6 +1,6 @@
 //! Walks the periods of a branch that have ended (`ledger-spec/pull-requests.md`, section 13).
 
-use super::findings::WalkedCommit;
+use super::model::WalkedCommit;
 use super::outcome::{Walk, walk};
 use crate::charter::RefName;
 use crate::consensus::{Period, Subject, Tally};

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::absent::Absent;
 use super::coverage::Coverage;
-use super::findings::{Merge, RewriteCause};
 use super::line::{Line, PositionsRead};
+use super::model::{Merge, RewriteCause};
 use super::rewrite::Losses;
 use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};

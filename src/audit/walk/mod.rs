@@ -10,9 +10,9 @@ mod cache;
 mod choice;
 mod coverage;
 mod earlier;
-mod findings;
 mod handover;
 mod line;
+mod model;
 mod news;
 mod outcome;
 mod receipts;
@@ -22,7 +22,7 @@ mod vetoes;
 
 pub use cache::{WalkCache, cached_summary};
 pub use earlier::{EarlierWalk, earlier_walks};
-pub use findings::{
+pub use model::{
     Acknowledgement, CommitResult, Counts, LostTip, Merge, Obstacle, ReceiptCode, Rewrite,
     RewriteCause, StartingPoint, Summary, WalkedCommit,
 };

@@ -2,7 +2,7 @@
 
 use super::choice::{gap_positions, merge_at};
 use super::coverage::find_cover;
-use super::findings::{
+use super::model::{
     CommitResult, Counts, Merge, Obstacle, ReceiptCode, Rewrite, StartingPoint, Summary,
     WalkedCommit,
 };

@@ -6,8 +6,8 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 use super::absent::{Absent, Reach};
-use super::findings::ReceiptCode;
 use super::line::{Line, PositionsRead};
+use super::model::ReceiptCode;
 use super::vetoes::Vetoes;
 use crate::charter::MemberName;
 use crate::consensus::{Period, Signed, Tally};

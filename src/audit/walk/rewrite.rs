@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::coverage::describe;
-use super::findings::{LostTip, Rewrite, RewriteCause, StartingPoint};
 use super::line::Line;
+use super::model::{LostTip, Rewrite, RewriteCause, StartingPoint};
 use crate::consensus::{Period, Signed, Tally};
 use crate::id::Oid;
 use crate::ledger::{Acknowledge, Tip};

@@ -12,7 +12,7 @@ use crate::client::evidence::acknowledge::{
     AcknowledgeGaps, Acknowledged, Scope, acknowledge, preview,
 };
 use crate::client::evidence::acknowledge_move::{self, AcknowledgeMove, AcknowledgedMove};
-use crate::client::evidence::words;
+use crate::client::evidence::wording::phrases;
 use crate::client::{Code, WriteOptions, Writer, configured_owner};
 use crate::wording::{counted, with_and};
 
@@ -139,7 +139,7 @@ fn move_text(view: &AcknowledgedMove) -> Text {
         view.name.short()
     )];
     lines.extend(
-        words::content_lines(&view.content)
+        phrases::content_lines(&view.content)
             .iter()
             .map(|it| format!("  {it}")),
     );
@@ -199,14 +199,14 @@ fn text_of(view: &Acknowledged) -> Text {
     };
     let mut lines = Vec::new();
     for range in &view.ranges {
-        let mut line = format!("{branch}: {verb} {}", words::range(range));
+        let mut line = format!("{branch}: {verb} {}", phrases::range(range));
         if range.to.is_some() && !range.paths.is_empty() {
             line.push_str(", which ends the standing rule");
         }
         lines.push(Text::from(line));
     }
     if !view.lost.shown.is_empty() {
-        lines.push(Text::from(format!("  {}", words::lost(&view.lost))));
+        lines.push(Text::from(format!("  {}", phrases::lost(&view.lost))));
     }
     lines.extend(Text::left_out(view.gaps.more, "earlier gaps"));
     for gap in &view.gaps.shown {

@@ -14,8 +14,10 @@ use crate::client::evidence::compat::audit::json::ReportWithMerges;
 use crate::client::evidence::compat::audit::report::DecisionRow;
 use crate::client::evidence::examination::AuditVerdict;
 use crate::client::evidence::export::{CharterRecord, Document};
+use crate::client::evidence::findings::kind::FindingKind;
 use crate::client::evidence::register::{Audit, Audited, Scope, audit_with_merges};
 use crate::client::evidence::violation::require_evidence;
+use crate::client::evidence::wording::labels::verdict_label;
 use crate::client::session::published::fetch_published;
 use crate::client::{Error, NextStep, Note, SHOWN};
 
@@ -143,15 +145,14 @@ pub fn run(args: AuditArgs) -> CommandResult {
         answer.next = fetched.sync_first(&repo, answer.next.take())?;
     } else if view
         .examination
-        .violations
-        .iter()
-        .any(|it| view.examination.freshness.may_explain(it))
+        .failures()
+        .any(|(it, _)| it.kind == FindingKind::NotSynced)
     {
         answer.next = Some(NextStep::Sync);
     }
     require_evidence(
         fetched.failure.as_deref(),
-        &answer.view.examination.violations,
+        &answer.view.examination.failure_kinds(),
     )?;
     let view = &answer.view;
     let mut document = file(args.format, view, args.all);
@@ -160,7 +161,7 @@ pub fn run(args: AuditArgs) -> CommandResult {
         Format::Text => terminal::page(&contents(view, SHOWN, args.all)),
         _ => Text::default(),
     };
-    let verdict = view.examination.conclusions.verdict;
+    let verdict = view.examination.verdict();
     let has_no_row = document
         .as_ref()
         .is_some_and(|it| it.lines().nth(1).is_none());
@@ -168,7 +169,10 @@ pub fn run(args: AuditArgs) -> CommandResult {
         && (has_no_row || args.reviewers)
         && verdict != AuditVerdict::Verified
     {
-        answer.notes.push(Note::ToDo(format!("This table has no row for the verdict, which is \"{}\". See: git quorum audit --commits", verdict.words())));
+        answer.notes.push(Note::ToDo(format!(
+            "This table has no row for the verdict, which is \"{}\". See: git quorum audit --commits",
+            verdict_label(verdict)
+        )));
     }
     let answer = answer.map(ReportWithMerges::from);
     if args.format == Format::Json {
@@ -219,12 +223,12 @@ fn named(name: &str, text: String) -> Document {
 
 /// The report as a file. `None` for text and JSON.
 fn file(format: Format, view: &Audited, all: bool) -> Option<String> {
-    let conclusions = &view.examination.conclusions;
+    let examination = &view.examination;
     Some(match format {
         Format::Text | Format::Json => return None,
-        Format::Csv => match (&view.register.reviewers, &conclusions.commits) {
+        Format::Csv => match (&view.register.reviewers, &examination.commits) {
             (Some(reviewers), _) => csv::reviewers(reviewers),
-            (None, Some(commits)) => csv::commits(commits, conclusions),
+            (None, Some(commits)) => csv::commits(commits, examination),
             (None, None) => csv::table(view),
         },
         Format::Md => markdown::page(&contents(view, usize::MAX, all)),

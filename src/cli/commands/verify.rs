@@ -4,8 +4,6 @@ use std::time::Duration;
 
 use crate::cli::reply::reply;
 use crate::cli::report::document::{Block, Section, Severity};
-use crate::client::evidence::words;
-
 use crate::cli::report::parts::{attention, changes, details, verdict};
 use crate::cli::report::terminal;
 use crate::cli::style::Text;
@@ -13,11 +11,14 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::evidence::audited_decision::AuditedDecision;
 use crate::client::evidence::compat::verify::VerifiedWithRecords;
+use crate::client::evidence::compat::violations::violations;
+use crate::client::evidence::derivation::Detail;
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::findings::model::FindingKind;
+use crate::client::evidence::findings::kind::FindingKind;
 use crate::client::evidence::verification::{Checked, Verify, VerifyOptions, check};
 use crate::client::evidence::verify_wait::verify_waiting;
 use crate::client::evidence::violation::require_evidence;
+use crate::client::evidence::wording::handovers::earlier_ledger;
 use crate::client::session::published::{Refresh, fetch_published};
 use crate::client::session::service::has_service;
 use crate::client::{Bounded, NextStep, SHOWN};
@@ -111,6 +112,11 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     let options = VerifyOptions {
         is_strict: args.strict,
         from: args.from,
+        detail: if args.all || shell::is_json() {
+            Detail::Counts
+        } else {
+            Detail::Findings
+        },
         fetched: Refresh {
             has_fetched: fetched.has_fetched || args.wait.is_some(),
             ..fetched
@@ -122,8 +128,7 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     };
     let fetched = options.fetched;
     let found = &answer.view.examination;
-    let violations = &found.violations;
-    require_evidence(fetched.failure.as_deref(), violations)?;
+    require_evidence(fetched.failure.as_deref(), &found.failure_kinds())?;
     if args.wait.is_none() && found.failing_branch().is_some() {
         answer.next = fetched.sync_first(&repo, answer.next.take())?;
     } else if request.at.is_some() && found.has(FindingKind::NotSynced) {
@@ -142,10 +147,9 @@ pub fn run(args: VerifyArgs) -> CommandResult {
 
 /// Why the result is negative.
 fn refusal(found: &Examination, limit: usize) -> String {
-    let violations = Bounded::first(Vec::from_iter(&found.violations), limit);
+    let violations = Bounded::first(violations(found), limit);
     if violations.shown.is_empty() && found.is_pinned {
         let count = found
-            .conclusions
             .findings
             .iter()
             .filter(|it| it.fails_strictly())
@@ -181,9 +185,8 @@ fn verified_text(checked: &Checked, least: Severity, all: bool) -> Text {
     let limit = if all { usize::MAX } else { SHOWN };
     let mut verdict = verdict::of(found, limit);
     let passing = found.earlier.iter().filter(|it| it.passes());
-    verdict.details.extend(passing.map(words::earlier_ledger));
+    verdict.details.extend(passing.map(earlier_ledger));
     if found
-        .conclusions
         .findings
         .iter()
         .any(|it| least < it.severity && it.severity < Severity::Note)
@@ -194,11 +197,7 @@ fn verified_text(checked: &Checked, least: Severity, all: bool) -> Text {
     }
     verdict.details.extend(verdict::not_checked(found));
 
-    let mut sections = Vec::from_iter(attention::section(
-        &found.conclusions.findings,
-        least,
-        limit,
-    ));
+    let mut sections = Vec::from_iter(attention::section(&found.findings, least, limit));
     if all {
         sections.extend(changes::on_each_ref(found, &[], limit));
         let values = Block::Lines(details::values(found));

@@ -1,27 +1,29 @@
 //! Tables with commas (RFC 4180): one row for each decision, commit or reviewer.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 
 use super::parts::commits::remarks;
 use crate::analysis::reviewers::Reviewer;
 use crate::audit::walk::CommitResult;
-use crate::charter::RefName;
 use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
 };
 use crate::cli::texts::{self, defects, records};
 use crate::client::SHOWN;
-use crate::client::evidence::accounts::CommitRow;
-use crate::client::evidence::examination::Conclusions;
+use crate::client::evidence::account_view::ListedCommit;
+use crate::client::evidence::examination::Examination;
 use crate::client::evidence::facts::Signer;
+use crate::client::evidence::findings::index::FindingIndex;
 use crate::client::evidence::findings::model::AuditFinding;
 use crate::client::evidence::merges::commits::{GapView, RequestFact};
-use crate::client::evidence::records::record::{ChangeRecord, Fate, ForgeCommit};
+use crate::client::evidence::records::record::{ChangeRecord, ForgeCommit};
 use crate::client::evidence::records::{ChangeException, KnownDefect};
 use crate::client::evidence::register::Audited;
 use crate::client::evidence::register::model::{ListedDecision, Question};
-use crate::client::evidence::words;
-use crate::id::{EntryId, Oid};
+use crate::client::evidence::wording::findings::summary;
+use crate::client::evidence::wording::labels::{label, verdict_label};
+use crate::client::evidence::wording::phrases;
+use crate::id::Oid;
 use crate::ledger::Verdict;
 use crate::quote;
 use crate::wording::{kind_name, with_commas};
@@ -92,56 +94,6 @@ struct Row {
     sample: [Cell; SAMPLE_COLUMNS.len()],
 }
 
-/// The findings of a report, by the change or the commit that they are about.
-struct FindingIndex<'a> {
-    by_proposal: HashMap<EntryId, Vec<&'a AuditFinding>>,
-    by_commit: HashMap<Oid, Vec<&'a AuditFinding>>,
-}
-
-impl<'a> FindingIndex<'a> {
-    fn of(findings: &'a [AuditFinding]) -> Self {
-        let mut index = Self {
-            by_proposal: HashMap::new(),
-            by_commit: HashMap::new(),
-        };
-        for finding in findings {
-            if let Some(id) = finding.proposal {
-                index.by_proposal.entry(id).or_default().push(finding);
-            }
-            for commit in &finding.commits {
-                index.by_commit.entry(*commit).or_default().push(finding);
-            }
-        }
-        index
-    }
-
-    fn on_commit(&self, commit: Option<Oid>, name: &RefName) -> Cell {
-        let found = commit
-            .and_then(|it| self.by_commit.get(&it))
-            .into_iter()
-            .flatten();
-        joined(
-            found
-                .filter(|it| it.name.as_ref() == Some(name))
-                .map(|it| spelled(it)),
-        )
-    }
-
-    /// Includes the rejected changes that a decision has brought in.
-    fn on_decision(&self, id: EntryId, record: Option<&ChangeRecord>) -> Cell {
-        let verdicts = record.into_iter().flat_map(|it| &it.earlier_verdicts);
-        let brought = verdicts
-            .filter(|it| it.fate == Fate::Unanswered)
-            .map(|it| it.change_id);
-        let ids = BTreeSet::from_iter(brought.chain([id]));
-        let found = ids
-            .iter()
-            .filter_map(|it| self.by_proposal.get(it))
-            .flatten();
-        joined(found.map(|it| spelled(it)))
-    }
-}
-
 /// The first characters that make a spreadsheet compute a cell, also in their wide forms.
 const FORMULA: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
@@ -170,7 +122,7 @@ pub fn table(view: &Audited) -> String {
     let clearances = forge.clearances_by_proposal();
     let merges = forge.merges_by_clearance();
     let by_proposal = examination.changes.by_proposal();
-    let findings = FindingIndex::of(&examination.conclusions.findings);
+    let findings = FindingIndex::of(&examination.findings);
     for row in &register.decisions {
         let id = row.facts.proposal;
         let mut all = Vec::from(cells(row));
@@ -186,7 +138,7 @@ pub fn table(view: &Audited) -> String {
         let sample = [
             optional(row.facts.decision.as_ref().map(|it| &it.time)),
             text(&row.facts.text),
-            findings.on_decision(id, by_proposal.get(&id).copied()),
+            in_words(findings.on_decision(id, by_proposal.get(&id).copied())),
         ];
         rows.push(Row { cells: all, sample });
     }
@@ -194,25 +146,27 @@ pub fn table(view: &Audited) -> String {
         let is_listed = record
             .proposal
             .is_some_and(|id| clearances.contains_key(&id));
-        let result = match &record.forge {
-            Some(ForgeCommit::Gap(_)) => CommitResult::Gap,
-            Some(ForgeCommit::Merge(merge)) if !is_listed => merge.result,
+        let (result, approved_at) = match &record.forge {
+            Some(ForgeCommit::Gap(_)) => (CommitResult::Gap, None),
+            Some(ForgeCommit::Merge(merge)) if !is_listed => {
+                (merge.result, record.decided.as_ref())
+            }
             Some(ForgeCommit::Merge(_)) | None => continue,
         };
         rows.push(Row {
             cells: cells_without_decision(record, result),
             sample: [
-                optional(record.decided.as_ref().filter(|_| record.gap().is_none())),
+                optional(approved_at),
                 text(&record.description),
-                findings.on_commit(record.commit, &record.name),
+                in_words(findings.on_commit(record.commit, &[&record.name])),
             ],
         });
     }
-    with_verdict(&names, rows, &examination.conclusions)
+    with_verdict(&names, rows, examination)
 }
 
 /// One row for each commit of each account.
-pub fn commits(commits: &[CommitRow], conclusions: &Conclusions) -> String {
+pub fn commits(commits: &[ListedCommit], examination: &Examination) -> String {
     let names = [
         "ref",
         "commit",
@@ -227,15 +181,12 @@ pub fn commits(commits: &[CommitRow], conclusions: &Conclusions) -> String {
         "remarks",
         "commit_findings",
     ];
-    let findings = FindingIndex::of(&conclusions.findings);
+    let findings = FindingIndex::of(&examination.findings);
     let rows = commits.iter().map(|it| Row {
         sample: [
             optional(it.approved_at.as_ref()),
             text(&it.description),
-            findings.on_commit(
-                Some(it.head.commit),
-                it.inherited_from.as_ref().unwrap_or(&it.name),
-            ),
+            in_words(findings.on_listed(it)),
         ],
         cells: vec![
             text(&it.name),
@@ -249,10 +200,15 @@ pub fn commits(commits: &[CommitRow], conclusions: &Conclusions) -> String {
             optional(it.proposer.as_ref()),
             text(&with_commas(&it.approved_by)),
             text(&remarks(it).join("; ")),
-            text(&it.findings.join("; ")),
+            joined(
+                findings
+                    .on_listed(it)
+                    .into_iter()
+                    .map(|it| label(it).to_owned()),
+            ),
         ],
     });
-    with_verdict(&names, rows, conclusions)
+    with_verdict(&names, rows, examination)
 }
 
 /// Writes a table with its last columns. Every row has the verdict and the labels of all findings,
@@ -260,10 +216,10 @@ pub fn commits(commits: &[CommitRow], conclusions: &Conclusions) -> String {
 fn with_verdict(
     names: &[&str],
     rows: impl IntoIterator<Item = Row>,
-    conclusions: &Conclusions,
+    examination: &Examination,
 ) -> String {
-    let findings = &conclusions.findings;
-    let labels = Vec::from_iter(BTreeSet::from_iter(findings.iter().map(|it| it.label))).join("; ");
+    let findings = &examination.findings;
+    let labels = Vec::from_iter(BTreeSet::from_iter(findings.iter().map(label))).join("; ");
     let mut all = Vec::from_iter(findings.iter().take(SHOWN).map(spelled));
     // Spreadsheets limit the length of a cell.
     if findings.len() > SHOWN {
@@ -272,13 +228,18 @@ fn with_verdict(
     let mut first = Some(all.join("; "));
     let head = [names, &["verdict", "findings"], &SAMPLE_COLUMNS].concat();
     let mut lines = line(&Vec::from_iter(head.iter().map(text)));
+    let verdict = verdict_label(examination.verdict());
     for Row { mut cells, sample } in rows {
-        cells.push(text(&conclusions.verdict.words()));
+        cells.push(text(&verdict));
         cells.push(Cell::Text(first.take().unwrap_or_else(|| labels.clone())));
         cells.extend(sample);
         lines += &line(&cells);
     }
     lines
+}
+
+fn in_words(findings: Vec<&AuditFinding>) -> Cell {
+    joined(findings.into_iter().map(spelled))
 }
 
 fn spelled(finding: &AuditFinding) -> String {
@@ -288,8 +249,8 @@ fn spelled(finding: &AuditFinding) -> String {
         .map(|it| format!(" ({})", it.short()));
     format!(
         "{}: {}{}",
-        finding.label,
-        finding.text,
+        label(finding),
+        summary(finding),
         commit.unwrap_or_default()
     )
 }
@@ -373,7 +334,7 @@ fn forge_cells(
         optional(outcome.map(|(commit, _)| commit)),
         optional(outcome.map(|(_, result)| texts::merges::result_code(result))),
         optional(gap.map(|it| texts::merges::cause(it.cause, 1))),
-        optional(acknowledged.map(words::acknowledgement)),
+        optional(acknowledged.map(phrases::acknowledgement)),
     ]
 }
 

@@ -4,7 +4,7 @@
 use std::iter::once;
 
 use crate::cli::style::{Role, Text};
-pub use crate::client::evidence::findings::model::Severity;
+pub use crate::client::evidence::findings::kind::Severity;
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote;

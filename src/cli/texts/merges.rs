@@ -4,7 +4,7 @@ use crate::audit::walk::{CommitResult, Counts};
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::merges::cause::GapCause;
 use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
-use crate::client::evidence::words::{NAMED, acknowledgement};
+use crate::client::evidence::wording::phrases::{NAMED, acknowledgement};
 use crate::quote;
 use crate::wording::{and_more, counted};
 

@@ -4,7 +4,6 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::accounts::head_of;
 use super::books::open_books;
 use super::earlier::Predecessor;
 use super::unexplained::MoveContent;
@@ -14,7 +13,7 @@ use crate::charter::{MemberName, RefName, Version};
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::writer::Writer;
-use crate::client::{Answer, Bounded, Code, Error, NextStep, Note, Result, SHOWN, WriteOptions};
+use crate::client::{Answer, Code, Error, NextStep, Note, Result, WriteOptions};
 use crate::id::Oid;
 use crate::quote::shell_word;
 use crate::wording::with_commas;
@@ -60,10 +59,7 @@ impl AcknowledgedMove {
         let objects = session.loaded.objects();
         let content = match first.start {
             Some(_) => MoveContent::of(objects, first.start_value(), first.found),
-            None => MoveContent {
-                commits: Bounded::first(first.commits(), SHOWN).map(|it| head_of(objects, it)),
-                ..MoveContent::default()
-            },
+            None => MoveContent::of_commits(objects, &first.commits()),
         };
         Ok(Self {
             name: first.name.clone(),
@@ -73,7 +69,7 @@ impl AcknowledgedMove {
             quorum: charter.threshold().q,
             unmet: first.unmet_requirements(charter, &signed.reasons),
             is_accepted: signed.counts,
-            accepted_by: signed.reasons.into_keys().collect(),
+            accepted_by: signed.reasons.keys().cloned().collect(),
         })
     }
 
@@ -244,11 +240,12 @@ impl Session {
         let values = self.ref_values(names.iter().map(RefName::as_str))?;
         let known = names
             .iter()
-            .filter_map(|it| Some((it.clone(), *values.get(it.as_str())?)));
+            .filter_map(|it| Some((it.clone(), *values.get(it.as_str())?)))
+            .collect();
         let books = Books {
-            ledgers: vec![self.book(&known.clone().collect())?],
+            ledgers: vec![self.book(&known)?],
             objects: self.loaded.objects(),
-            values: known.collect(),
+            values: known,
         };
         let mut notes = Vec::new();
         for first in names.iter().filter_map(|it| FirstMove::of(&books, it)) {

@@ -7,9 +7,14 @@ use serde::Serialize;
 
 use super::attest_merges::{AttestedMerges, attest_merges};
 use super::certificate::pem;
-use super::register::report_of;
+use super::compat::violations::violations;
+use super::derivation::{Detail, Material, derive};
+use super::examination::Examination;
+use super::merges::report::ForgeReport;
+use super::selection::Selection;
 use super::values::audited_values;
-use super::violation::view_violation;
+use super::violation::verify_with_progress;
+use super::wording::findings;
 use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
 use crate::audit::grounds::grounds;
@@ -19,6 +24,7 @@ use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, write_new};
+use crate::client::session::published::Refresh;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, usual_remote};
 use crate::client::{Code, Context, NextStep, Note};
@@ -96,8 +102,9 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
     if session.loaded.tally.period(&name).is_some() {
         return Err(no_summary(&name));
     }
-    let caveat = caveat(&session, &name, request.level)?.map(Note::ToDo);
-    let view = write_summary(&session, context, request, &key, &name)?;
+    let examination = verified(&session, &name)?;
+    let caveat = caveat(&session, &examination, &name, request.level)?.map(Note::ToDo);
+    let view = write_summary(&session, context, request, &key, &name, examination)?;
     Ok(Answer::yes(view).notes(session.notes).notes(caveat))
 }
 
@@ -111,11 +118,28 @@ pub(crate) fn attest_any(
     let name = choose_ref(&session, Some(&request.name))?;
     let needs_summary =
         request.level > 1 || request.resource.is_some() || request.verifier.is_some();
-    let caveat = caveat(&session, &name, request.level)?;
-    let attestation = match session.loaded.tally.period(&name) {
-        Some(_) if needs_summary => return Err(no_summary(&name)),
-        Some(period) => Attestation::Merges(attest_merges(&session, &period, &key, &request.file)?),
-        None => Attestation::Summary(write_summary(&session, context, request, &key, &name)?),
+    let period = session.loaded.tally.period(&name);
+    if period.is_some() && needs_summary {
+        return Err(no_summary(&name));
+    }
+    let examination = verified(&session, &name)?;
+    let caveat = caveat(&session, &examination, &name, request.level)?;
+    let attestation = match period {
+        Some(period) => Attestation::Merges(attest_merges(
+            &session,
+            &examination,
+            &period,
+            &key,
+            &request.file,
+        )?),
+        None => Attestation::Summary(write_summary(
+            &session,
+            context,
+            request,
+            &key,
+            &name,
+            examination,
+        )?),
     };
     let view = ForReaders {
         attestation,
@@ -135,23 +159,20 @@ fn open(repo: Repo, context: &Context, request: &Attest) -> Result<(Session, Aud
 }
 
 /// Says what speaks against a summary. The statement of a forge branch lists its gaps itself.
-///
-/// # Errors
-/// If the ref fails a verification.
-fn caveat(session: &Session, name: &RefName, level: u8) -> Result<Option<String>> {
+fn caveat(
+    session: &Session,
+    examination: &Examination,
+    name: &RefName,
+    level: u8,
+) -> Result<Option<String>> {
     if session.loaded.tally.period(name).is_some() {
         return Ok(None);
-    }
-    let examination = report_of(session, Some(name))?.examination;
-    if let Some(violation) = examination.violations.first() {
-        let message = violation.text.clone();
-        return Err(Error::new(Code::VerificationFailed, message).next(NextStep::Verify));
     }
     let mut reasons = Vec::new();
     if let Some(worst) = examination.unapproved().next() {
         reasons.push(format!(
             "{} (see `git quorum audit`)",
-            quote::line(&worst.text)
+            quote::line(&findings::summary(worst))
         ));
     }
     reasons.extend(movable_tags(session, level)?);
@@ -191,8 +212,9 @@ fn write_summary(
     request: &Attest,
     key: &AuditorKey,
     name: &RefName,
+    examination: Examination,
 ) -> Result<Attested> {
-    let value = backed_value(session, name)?;
+    let value = present_value(session, examination, name)?;
     let summary = summary_of(session, context, request, key, &value)?;
     let grounds = grounds(&session.loaded.tally, summary.charter, summary.decision);
     let levels = if grounds.overriders.is_empty() {
@@ -234,29 +256,43 @@ fn refuse_member(session: &Session, key: &AuditorKey, path: &Path) -> Result<()>
     Err(Error::new(Code::Key, message).next(NextStep::MakeAuditorKey))
 }
 
-/// Returns the present value of a ref: as the remote shows it, or as it is here without a remote.
+/// Verifies a ref as `verify --backed` does.
 ///
 /// # Errors
-/// If anything in the ledger or about this value would make `verify` fail.
-fn backed_value(session: &Session, name: &RefName) -> Result<RefAudit> {
+/// If anything in the ledger or about this ref fails.
+fn verified(session: &Session, name: &RefName) -> Result<Examination> {
     let kept = session.kept_remotes(&session.loaded.tips)?;
     let mut values = audited_values(session, &[name.to_string()], None, &kept)?;
     // A branch of a clone can hold work that nobody has decided about.
     if values.iter().any(|audit| audit.place != Location::Here) {
         values.retain(|audit| audit.place != Location::Here);
     }
-    let present = session.ref_value(name.as_str())?;
     let policy = Strictness {
         refs_named: true,
         all_backed: true,
     };
-    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    let found = crate::audit::verify(tally, objects, values, policy, |_, _| {});
-    if let Some(violation) = found.violations.first() {
-        let message = view_violation(session, violation).text;
-        return Err(Error::new(Code::VerificationFailed, message).next(NextStep::Verify));
+    // A ref in direct mode can inherit from any branch.
+    let forge = ForgeReport::around(session, Vec::new(), |it| it == name || !values.is_empty())?;
+    let material = Material {
+        verification: &verify_with_progress(session, values, policy),
+        values: session.protected_values()?,
+        fetched: &Refresh::default(),
+        is_at_commit: false,
+        is_earlier: false,
+        detail: Detail::Findings,
+    };
+    let selection = Selection::new(session, [name.clone()].into(), None, None)?;
+    let examination = derive(&selection, &material, forge.forge_branches)?;
+    match violations(&examination).into_iter().next() {
+        Some(first) => Err(Error::new(Code::VerificationFailed, first.text).next(NextStep::Verify)),
+        None => Ok(examination),
     }
-    let mut values = found.refs.into_iter();
+}
+
+/// Returns the present value of a ref: as the remote shows it, or as it is here without a remote.
+fn present_value(session: &Session, examination: Examination, name: &RefName) -> Result<RefAudit> {
+    let present = session.ref_value(name.as_str())?;
+    let mut values = examination.values.into_iter();
     let backed = values.find(|audit| audit.value.is_some() && audit.value == present);
     backed.ok_or_else(|| {
         let message = format!("{name} does not exist, so there is nothing to attest.");

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::violation::problem_of;
+use super::violation::Uncompared;
+use super::wording::violations::{differs, uncompared};
 use crate::audit::grounds::grounds;
 use crate::audit::{DecisionAudit, ObjectCheck};
 use crate::charter::MemberName;
@@ -84,5 +85,18 @@ impl AuditedDecision {
             problem,
             unchecked,
         })
+    }
+}
+
+/// Returns how the commits of a decision differ from what was decided, and why they could not be read.
+pub(super) fn problem_of(
+    tally: &Tally,
+    objects: &Objects,
+    audit: &DecisionAudit,
+) -> (Option<String>, Option<String>) {
+    match (Uncompared::of(tally, objects, audit), &audit.objects) {
+        (Some(why), _) => (None, Some(uncompared(&why))),
+        (None, ObjectCheck::Differs(field)) => (Some(differs(*field)), None),
+        (None, _) => (None, None),
     }
 }

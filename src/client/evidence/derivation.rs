@@ -1,110 +1,85 @@
-//! Builds the examination: the records of changes, the accounts with their incidents, and then the
-//! findings.
+//! The one way from evidence to findings: the records of changes, then the accounts with the facts of
+//! each row, then the incidents, and last the class of each.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use super::accounts::{AccountView, Rows, forge_moves};
+use super::account_view::{AccountView, list_commits};
 use super::books::open_books;
 use super::earlier::{Predecessor, earlier_ledgers};
-use super::examination::{Conclusions, Examination, Extent};
+use super::examination::{Examination, Extent};
 use super::findings::model::AuditFinding;
-use super::findings::refs::{Narrator, of_starts, way_out};
+use super::findings::refs::{Classifier, of_starts};
 use super::findings::{changes, charters, ledger, names};
+use super::forge_moves::forge_moves;
 use super::freshness::Freshness;
-use super::incidents::{Incident, Incidents, Key, Outcome};
+use super::incidents::Incidents;
 use super::merges::branch::BranchView;
 use super::records::reader::read_records;
 use super::records::record::ChangeState;
+use super::row_facts::RowFacts;
 use super::selection::Selection;
 use super::unexplained::unexplained_moves;
-use super::violation::{ViolationKind, ViolationView, view_violation};
+use super::violation::{Failure, ViolationKind};
 use crate::audit::account::starts::Values;
-use crate::audit::account::{Account, Accountant, Books, CommitStatus, FirstMove, Way};
+use crate::audit::account::{Account, Accountant, Books, CommitStatus, Row, Way};
 use crate::audit::{Backing, Location, ObjectCheck, Verification};
+use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::session::published::Refresh;
 use crate::client::session::{Session, usual_remote};
 use crate::consensus::Tally;
 use crate::repo::Ancestry;
 
-/// What a command has checked and walked.
+/// What a command has checked.
 pub(super) struct Material<'a> {
     pub verification: &'a Verification,
     /// The protected refs. The values of the verification and the walks take precedence.
     pub values: Values,
-    pub branches: Vec<BranchView>,
     pub fetched: &'a Refresh,
     /// Whether the caller has named a commit, which need not be on the ref.
     pub is_at_commit: bool,
     /// Whether a successor continues this ledger, so that its keys may be stolen.
     pub is_earlier: bool,
-    pub lists_commits: bool,
+    pub detail: Detail,
 }
 
-pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Result<Examination> {
+/// How much an examination says about the commits. Its findings are always the same.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Detail {
+    /// Nothing more, so it need not read the history from before the ledger.
+    #[default]
+    Findings,
+    /// How many commits have each status.
+    Counts,
+    /// Those numbers, and each commit.
+    Commits,
+}
+
+/// `branches` are the walks of the branches that a forge merges.
+pub(super) fn derive(
+    selection: &Selection<'_>,
+    material: &Material<'_>,
+    branches: Vec<BranchView>,
+) -> Result<Examination> {
     let session = selection.session;
-    let tally = &session.loaded.tally;
     let verification = material.verification;
     let predecessors = Predecessor::all(session)?;
-    let books = open_books(session, &predecessors, present_values(&material))?;
-    let records = read_records(
+    let books = open_books(session, &predecessors, present_values(material, &branches))?;
+    let changes = read_records(
         session,
         &predecessors,
         &books,
         &verification.refs,
-        &material.branches,
+        &branches,
     )?;
     let mut freshness = Freshness::default();
     if !material.fetched.has_fetched {
-        freshness = Freshness::of(
-            session,
-            &verification.refs,
-            &material.branches,
-            &records.records,
-        )?;
+        freshness = Freshness::of(session, &verification.refs, &branches, &changes.records)?;
     }
-
-    let mut accountant = Accountant::new(&books, Ancestry::new(books.objects));
-    accountant.forge = forge_moves(books.objects, &records.records, &freshness)?;
-    let is_synced = knows_all_refs(session)?;
-    for (name, value) in &books.values {
-        if !is_synced
-            || freshness.may_precede(name, *value)
-            || (material.is_at_commit && selection.has_ref(name))
-        {
-            accountant.unsynced.insert(name.clone());
-        }
-    }
-    let mut accounts = accountant.accounts(|name| {
-        selection.names.contains(name)
-            || name.as_str().starts_with("refs/heads/")
-            || (material.lists_commits && selection.has_ref(name))
-    });
-    doubt_false_decisions(tally, verification, &mut accounts);
-
-    let moves = unexplained_moves(session)?;
-    let mut incidents = Incidents::new(&books);
-    moves.iter().for_each(|it| incidents.add_move(it));
-    for account in &accounts {
-        incidents.add_commits(account);
-        // Until its first decision, only the present value shows where a ref has gone.
-        let is_present = is_synced && !accountant.unsynced.contains(&account.name);
-        if let Some(first) = FirstMove::of(&books, &account.name)
-            && (first.next.is_some() || is_present)
-        {
-            incidents.add_first_move(&first);
-        }
-    }
-    incidents.pass_on();
-    if material.is_earlier {
-        incidents.withdraw_proofs();
-    }
-    accounts.retain(|it| selection.has_ref(&it.name));
-
     let mut found = Examination {
         ledger: session.ledger(),
         is_pinned: session.pinned,
-        entries: tally.dag().entries().len(),
+        entries: session.loaded.tally.dag().entries().len(),
         extent: if selection.has_all_times() {
             Extent::All
         } else {
@@ -112,149 +87,216 @@ pub(super) fn examine(selection: &Selection<'_>, material: Material<'_>) -> Resu
         },
         freshness,
         values: verification.refs.clone(),
-        violations: verification
-            .violations
-            .iter()
-            .map(|it| view_violation(session, it))
-            .collect(),
-        branches: material.branches,
-        changes: records,
-        moves,
-        way_out: None,
+        branches,
+        changes,
         faults: verification.faults.clone(),
         earlier: earlier_ledgers(session, &predecessors)?,
-        conclusions: Conclusions::default(),
+        accounts: Vec::new(),
+        commits: None,
+        findings: Vec::new(),
     };
-    if material.is_at_commit {
-        for violation in &mut found.violations {
-            excuse_inner_commit(&books, &accounts, violation);
-        }
-        found
-            .changes
-            .retain(|it| !matches!(it.state, ChangeState::Decided | ChangeState::Missing));
-    }
-    found
-        .violations
-        .extend(found.branches.iter().flat_map(BranchView::violations));
-    if material.lists_commits {
-        let acceptance = |name: &_, cause: &_| incidents.acceptance(name, cause);
-        let rows = Rows::new(selection, &books, &found.changes.records, &acceptance).of(&accounts);
-        found.conclusions.commits = Some(rows);
-    }
-    let of_rejected =
-        changes::take_rejected_commits(&mut found.changes, &accounts, &books, selection)?;
-    narrow(&mut found, selection);
-
-    let tips = attach_violations(&mut incidents, &accounts, &found.violations);
-    incidents.add_forge_copies(session)?;
-    for ledger in predecessors.iter().map(|it| &it.session).chain([session]) {
-        incidents.add_forge_pushes(ledger);
-        for sighted in ledger.sighted()? {
-            if selection.has_sighting(&sighted) {
-                incidents.add_sighting(sighted);
-            }
-        }
-    }
-
-    let mut findings = report_incidents(&mut found, &books, selection, incidents, &tips);
-    if !material.is_at_commit && is_synced {
-        findings.extend(of_starts(&books, &accounts, selection));
-    }
-    if !material.is_earlier {
-        findings.extend(names::of_names(&accounts, selection)?);
-    }
-    findings.extend(ledger::of_faults(&found, selection));
-    findings.extend(ledger::of_handovers(&found, selection));
-    findings.extend(ledger::of_acknowledgements(&found, selection));
-    findings.extend(charters::of_charters(&books, selection));
-    findings.extend(ledger::of_copy(session, material.fetched)?);
-    findings.extend(of_rejected);
-    findings.extend(changes::of_records(&found, verification, selection));
-    Rows::mark(found.conclusions.commits.iter_mut().flatten(), &findings);
-    found.conclusions.accounts = accounts
-        .iter()
-        .map(|it| AccountView::of(it, &books))
-        .collect();
-    found.conclude(findings);
+    let derivation = Derivation {
+        selection,
+        material,
+        books: &books,
+        is_synced: knows_all_refs(session)?,
+    };
+    let ledgers = predecessors.iter().map(|it| &it.session).chain([session]);
+    derivation.complete(&mut found, RowFacts::read(ledgers.collect())?)?;
     Ok(found)
 }
 
-/// Returns for each violation the incident that has led to its value. `None` if it is not about the
-/// value of an account in direct mode.
-fn attach_violations(
-    incidents: &mut Incidents<'_>,
-    accounts: &[Account],
-    violations: &[ViolationView],
-) -> Vec<Option<Key>> {
-    let by_name = BTreeMap::from_iter(accounts.iter().map(|it| (&it.name, it)));
-    let mut keys = Vec::new();
-    for violation in violations {
-        let account = violation.name.as_ref().and_then(|it| by_name.get(it));
-        keys.push(match account {
-            Some(account) if violation.is_about_move_to(account.value) => {
-                Some(incidents.add_tip(account))
-            }
-            _ => None,
-        });
-    }
-    keys
+struct Derivation<'a> {
+    selection: &'a Selection<'a>,
+    material: &'a Material<'a>,
+    books: &'a Books<'a>,
+    /// Whether this repository is the home of the refs, or has synced with it.
+    is_synced: bool,
 }
 
-/// Returns a finding for each violation, and for each other incident of the selection. Adds the proven
-/// ones to the violations.
-fn report_incidents(
-    found: &mut Examination,
-    books: &Books<'_>,
-    selection: &Selection<'_>,
-    mut incidents: Incidents<'_>,
-    tips: &[Option<Key>],
-) -> Vec<AuditFinding> {
-    let narrator = Narrator { books, found };
-    let mut findings = Vec::new();
-    for (violation, key) in narrator.found.violations.iter().zip(tips) {
-        let incident = key.as_ref().and_then(|it| incidents.all.remove(it));
-        findings.extend(narrator.of_violation(violation, incident.as_ref()));
-    }
-    let mut shown = Vec::from_iter(incidents.all);
-    shown.retain(|(key, incident)| is_selected(selection, key, incident));
-    shown.sort_by_cached_key(|(key, _)| {
-        let next = key
-            .next
-            .and_then(|it| selection.moments.of_decision_or_entry(it));
-        (key.next.is_none(), next)
-    });
-    let mut violations = Vec::new();
-    let mut advice = None;
-    for (key, incident) in &shown {
-        findings.push(narrator.of_incident(key, incident));
-        if let Outcome::Proven(way) = incident.outcome {
-            violations.push(narrator.violation_of(key, incident));
-            advice.get_or_insert_with(|| way_out(key, way));
+impl<'a> Derivation<'a> {
+    /// Adds the accounts and the findings to an examination that has its records.
+    fn complete(&self, found: &mut Examination, mut facts: RowFacts<'a>) -> Result<()> {
+        let Self {
+            selection,
+            material,
+            books,
+            ..
+        } = *self;
+        let mut accounts = self.accounts(found, &mut facts)?;
+        let incidents = self.incidents(found, &accounts, &facts)?;
+
+        // The other refs mattered only for what they pass on.
+        accounts.retain(|it| selection.has_ref(&it.name));
+        if material.is_at_commit {
+            found
+                .changes
+                .retain(|it| !matches!(it.state, ChangeState::Decided | ChangeState::Missing));
         }
-    }
-    found.violations.extend(violations);
-    found.way_out = advice;
-    findings
-}
+        if material.detail == Detail::Commits {
+            found.commits = Some(list_commits(&accounts, &found.changes.records, selection));
+        }
+        let is_counted = material.detail != Detail::Findings;
+        found.accounts = Vec::from_iter(
+            accounts
+                .iter()
+                .map(|it| AccountView::of(it, books, is_counted)),
+        );
+        let of_rejected =
+            changes::take_rejected_commits(&mut found.changes, &accounts, books, selection)?;
+        narrow(found, selection);
 
-/// An incident is listed for the ref on which it happened, if that is selected. No period hides one
-/// that is proven and open.
-fn is_selected(selection: &Selection<'_>, key: &Key, incident: &Incident) -> bool {
-    let origin = key.inherited_from.as_ref();
-    if !selection.has_ref(&key.name) || origin.is_some_and(|it| selection.has_ref(it)) {
-        return false;
+        let mut findings = self.of_refs(found, &accounts, &facts, incidents)?;
+        if !material.is_at_commit && self.is_synced {
+            findings.extend(of_starts(books, &accounts, selection));
+        }
+        if !material.is_earlier {
+            findings.extend(names::of_names(&accounts, selection)?);
+        }
+        findings.extend(ledger::of_faults(found, selection));
+        findings.extend(ledger::of_handovers(found, selection));
+        findings.extend(ledger::of_acknowledgements(found, selection));
+        findings.extend(charters::of_charters(books, selection));
+        findings.extend(ledger::of_copy(selection.session, material.fetched)?);
+        findings.extend(of_rejected);
+        findings.extend(changes::of_records(found, material.verification, selection));
+        found.add_findings(findings);
+        Ok(())
     }
-    let oldest = incident.commits.last().copied();
-    matches!(incident.outcome, Outcome::Proven(_))
-        || selection.has_move(
-            oldest.or(incident.moved.as_ref().and_then(|it| it.found)),
-            key.next,
-        )
+
+    /// Returns the accounts of all refs, with the facts of each row.
+    fn accounts(&self, found: &Examination, facts: &mut RowFacts<'a>) -> Result<Vec<Account>> {
+        let Self {
+            selection,
+            material,
+            books,
+            ..
+        } = *self;
+        let mut accountant = Accountant::new(books, Ancestry::new(books.objects));
+        accountant.forge = forge_moves(books.objects, &found.changes.records, &found.freshness)?;
+        let unsynced = books
+            .values
+            .keys()
+            .filter(|it| self.may_be_newer(found, it));
+        accountant.unsynced = unsynced.cloned().collect();
+        let must_be_whole = |name: &RefName| {
+            selection.names.contains(name)
+                || name.as_str().starts_with("refs/heads/")
+                || (material.detail == Detail::Commits && selection.has_ref(name))
+        };
+        let mut accounts = match material.detail {
+            Detail::Findings => accountant.accounts_since_start(must_be_whole),
+            Detail::Counts | Detail::Commits => accountant.accounts(must_be_whole),
+        };
+        let tally = &selection.session.loaded.tally;
+        doubt_false_decisions(tally, material.verification, &mut accounts);
+        // A row inherits only from earlier accounts, whose first moves are read by then.
+        for account in &mut accounts {
+            facts.read_first_move(books, &account.name);
+            for row in &mut account.rows {
+                facts.attach(&account.name, row)?;
+            }
+        }
+        Ok(accounts)
+    }
+
+    /// Returns whether the value of a ref can be newer than this copy of the ledger.
+    fn may_be_newer(&self, found: &Examination, name: &RefName) -> bool {
+        let value = self.books.values.get(name);
+        !self.is_synced
+            || value.is_some_and(|it| found.freshness.may_precede(name, *it))
+            || (self.material.is_at_commit && self.selection.has_ref(name))
+    }
+
+    /// Returns what the accounts, the chains of decisions and the starts show.
+    fn incidents<'f>(
+        &'f self,
+        found: &Examination,
+        accounts: &[Account],
+        facts: &'f RowFacts<'f>,
+    ) -> Result<Incidents<'f>> {
+        let mut incidents = Incidents::new(self.books, facts);
+        for moved in unexplained_moves(self.selection.session)? {
+            incidents.add_move(moved)?;
+        }
+        for account in accounts {
+            incidents.add_commits(account)?;
+        }
+        for first in facts.first_moves.values() {
+            // Until its first decision, only the present value shows where a ref has gone.
+            if first.next.is_some() || !self.may_be_newer(found, &first.name) {
+                incidents.add_first_move(first);
+            }
+        }
+        incidents.pass_on();
+        if self.material.is_earlier {
+            incidents.withdraw_proofs();
+        }
+        Ok(incidents)
+    }
+
+    /// Adds to the incidents what the present values, the forge and the sightings show. Returns the
+    /// findings about the selected refs, those that fail first.
+    fn of_refs(
+        &self,
+        found: &Examination,
+        accounts: &[Account],
+        facts: &RowFacts<'_>,
+        mut incidents: Incidents<'_>,
+    ) -> Result<Vec<AuditFinding>> {
+        let Self {
+            selection,
+            material,
+            books,
+            ..
+        } = *self;
+        let classifier = Classifier {
+            books,
+            found,
+            selection,
+        };
+        let mut findings = Vec::new();
+        for violation in &material.verification.violations {
+            let failure = Failure::of(violation);
+            match violation.place() {
+                Some((name, _)) if !selection.has_ref(name) => {}
+                Some((name, place)) if failure.kind == ViolationKind::NotBacked => {
+                    if material.is_at_commit
+                        && let Some(account) = accounts.first()
+                        && let Some(finding) = classifier.of_inner_commit(account, place)
+                    {
+                        findings.push(finding);
+                    } else {
+                        incidents.add_unbacked(accounts, name, place, failure.value);
+                    }
+                }
+                _ => findings.push(classifier.of_violation(violation)),
+            }
+        }
+        incidents.add_forge_copies(selection.session)?;
+        for ledger in &facts.ledgers {
+            incidents.add_forge_pushes(ledger);
+        }
+        for sighted in &facts.sightings {
+            if selection.has_ref(&sighted.name) && selection.has_sighting(sighted) {
+                incidents.add_sighting(Arc::clone(sighted));
+            }
+        }
+        findings.extend(classifier.of_incidents(incidents));
+        findings.extend(
+            found
+                .branches
+                .iter()
+                .flat_map(|it| classifier.of_branch(it)),
+        );
+        findings.sort_by_key(|it| (!it.fails(), it.name.is_none()));
+        Ok(findings)
+    }
 }
 
 /// Chooses one value for each protected ref. A clone's own branch can hold work that nobody has
 /// proposed, so the values of remotes count, and of those the one with the most to explain.
-fn present_values(material: &Material<'_>) -> Values {
+fn present_values(material: &Material<'_>, branches: &[BranchView]) -> Values {
     let mut values = material.values.clone();
     let mut checked = Vec::from_iter(
         material
@@ -265,8 +307,7 @@ fn present_values(material: &Material<'_>) -> Values {
     );
     checked.sort_by_key(|it| (it.backing == Backing::NotBacked, it.landed, &it.place));
     let direct = checked.iter().map(|it| (&it.name, it.value));
-    let merged = material
-        .branches
+    let merged = branches
         .iter()
         .filter(|it| !it.has_ended)
         .map(|it| (&it.name, it.at.or(it.value)));
@@ -279,7 +320,6 @@ fn present_values(material: &Material<'_>) -> Values {
     values
 }
 
-/// Returns whether this repository is the home of the refs, or has synced with it.
 fn knows_all_refs(session: &Session) -> Result<bool> {
     Ok(match usual_remote(&session.repo)? {
         Some(remote) if !session.repo.is_bare() => {
@@ -294,7 +334,7 @@ fn doubt_false_decisions(tally: &Tally, verification: &Verification, accounts: &
     for decision in &verification.decisions {
         if matches!(decision.objects, ObjectCheck::Differs(_)) {
             let parts = tally.parts_or_itself(decision.proposal);
-            for (_, cause) in accounts.iter_mut().flat_map(|it| &mut it.commits) {
+            for Row { cause, .. } in accounts.iter_mut().flat_map(|it| &mut it.rows) {
                 if cause.way == Way::Decision
                     && cause.decision.is_some_and(|it| parts.contains(&it))
                 {
@@ -305,34 +345,6 @@ fn doubt_false_decisions(tally: &Tally, verification: &Verification, accounts: &
     }
 }
 
-/// Rewords the violation of a commit that a decision has brought, but that is not its last one.
-fn excuse_inner_commit(books: &Books<'_>, accounts: &[Account], violation: &mut ViolationView) {
-    if violation.kind == ViolationKind::NotBacked
-        && let Some((commit, cause)) = accounts.first().and_then(|it| it.commits.first())
-        && cause.status == CommitStatus::Approved
-        && cause.inherited_from.is_none()
-        && let Some(change) = cause.decision
-        && let Some(tally) = books.ledger_with(change)
-        && let decision = tally.deciding_batch(change).unwrap_or(change)
-        && let Some(end) = tally.ref_change(decision).and_then(|it| it.to)
-        && end != *commit
-    {
-        let kind = if tally.parts(decision).is_empty() {
-            "change"
-        } else {
-            "batch"
-        };
-        violation.text = format!(
-            "{} is inside the approved {kind} {}. Only the end of that {kind}, {}, was decided and could be tested.",
-            commit.short(),
-            decision.short(),
-            end.short()
-        );
-        violation.decisions = vec![decision];
-        violation.content = None;
-    }
-}
-
 /// Drops what is about other refs or other times.
 fn narrow(found: &mut Examination, selection: &Selection<'_>) {
     found.values.retain(|it| selection.has_ref(&it.name));
@@ -340,10 +352,4 @@ fn narrow(found: &mut Examination, selection: &Selection<'_>) {
     found
         .changes
         .retain(|it| selection.has_ref(&it.name) && selection.has_time_of(it));
-    found
-        .violations
-        .retain(|it| it.name.as_ref().is_none_or(|name| selection.has_ref(name)));
-    found
-        .moves
-        .retain(|it| selection.has_ref(&it.name) && selection.has_move(it.found, Some(it.before)));
 }

@@ -5,43 +5,65 @@
 //! latest ledger vouches for all earlier ones. Their results never change the verdict on the latest
 //! one, because a broken or lost ledger is a reason to create a successor.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
 use super::consent::Consent;
-use super::fault_view::FaultView;
-use super::unexplained::unexplained_moves;
-use super::violation::{verify_with_progress, view_violation};
+use super::unexplained::{UnexplainedMove, unexplained_moves};
+use super::violation::verify_with_progress;
 use crate::audit::cherry_picks::missing_first_version;
-use crate::audit::{Location, RefAudit, Strictness, audit_ref};
+use crate::audit::{Location, RefAudit, Strictness, Violation, audit_ref};
 use crate::client::session::{Session, find_id};
 use crate::client::{Code, Error, Result};
-use crate::consensus::NotASuccessor;
+use crate::consensus::{Fault, NotASuccessor};
 use crate::id::EntryId;
 use crate::ledger::Succession;
 use crate::store::{LoadError, Trust, load};
-use crate::wording::counted;
 
 /// What a verification of an earlier ledger found.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone)]
 pub(crate) struct EarlierLedger {
-    /// The ledger.
     pub ledger: EntryId,
     /// How many of its decisions were checked.
     pub decisions: usize,
-    /// The values of protected refs at the handover. Branches that a forge merges are left out.
+    /// The values of the refs in direct mode at the handover.
     pub values: Vec<RefAudit>,
-    /// The evidence that this clone lacks, a sentence each.
-    pub missing: Vec<String>,
-    /// Violations, faults of members and moves without a decision, a sentence each.
-    pub findings: Vec<String>,
-    /// Who has signed the handover. `None` if this clone lacks the ledger.
+    pub problems: Vec<EarlierProblem>,
+    /// `None` if this clone lacks the ledger.
     pub handover: Option<Consent>,
+}
+
+/// Why an earlier ledger does not pass.
+#[derive(Debug, Clone)]
+pub(crate) enum EarlierProblem {
+    Absent,
+    Succession(NotASuccessor),
+    Violation(Violation),
+    /// Of so many decisions, only cherry-picks are here.
+    FirstVersionsMissing(usize),
+    Fault(Box<Fault>),
+    Move(Box<UnexplainedMove>),
+}
+
+impl EarlierProblem {
+    /// Returns whether this clone only lacks evidence. That says nothing against anybody.
+    pub fn is_missing_evidence(&self) -> bool {
+        matches!(
+            self,
+            Self::Absent
+                | Self::Succession(NotASuccessor::UnknownDecision(_))
+                | Self::Violation(Violation::DecisionUnreadable { .. })
+                | Self::FirstVersionsMissing(_)
+        )
+    }
 }
 
 impl EarlierLedger {
     pub fn passes(&self) -> bool {
-        self.missing.is_empty() && self.findings.is_empty()
+        self.problems.is_empty()
+    }
+
+    pub fn accuses_nobody(&self) -> bool {
+        self.problems
+            .iter()
+            .all(EarlierProblem::is_missing_evidence)
     }
 
     fn unchecked(ledger: EntryId) -> Self {
@@ -49,8 +71,7 @@ impl EarlierLedger {
             ledger,
             decisions: 0,
             values: Vec::new(),
-            missing: Vec::new(),
-            findings: Vec::new(),
+            problems: Vec::new(),
             handover: None,
         }
     }
@@ -131,45 +152,28 @@ impl Predecessor {
         {
             view.handover = Some(Consent::of(old, &first.charter, &genesis.member));
         }
-        match tally.check_successor(&self.succession, &first.charter) {
-            Ok(()) => {}
-            Err(NotASuccessor::UnknownDecision(id)) => {
-                let text = format!("Its entries end before {}, the handover.", id.short());
-                view.missing.push(text);
+        if let Err(why) = tally.check_successor(&self.succession, &first.charter) {
+            view.problems.push(EarlierProblem::Succession(why));
+            if view.accuses_nobody() {
                 return Ok(view);
-            }
-            Err(NotASuccessor::OtherDecision(name)) => view.findings.push(format!(
-                "Its successor does not continue {name} from the last decision."
-            )),
-            Err(NotASuccessor::QuorumRemains(_) | NotASuccessor::OtherLedger) => {
-                let text = "The rules do not let its successor take its place.";
-                view.findings.push(text.to_owned());
             }
         }
         let found = verify_with_progress(session, self.values(), Strictness::default());
-        for violation in &found.violations {
-            let violation = view_violation(session, violation);
-            if violation.is_missing_evidence() {
-                view.missing.push(violation.text);
-            } else {
-                view.findings.push(violation.text);
-            }
-        }
+        let problems = &mut view.problems;
+        problems.extend(found.violations.into_iter().map(EarlierProblem::Violation));
         let objects = session.loaded.objects();
         let decisions = found.decisions.iter();
-        let lacking = decisions.filter(|it| missing_first_version(tally, objects, it).is_some());
-        let lacking = lacking.count();
+        let lacking = decisions
+            .filter_map(|it| missing_first_version(tally, objects, it))
+            .count();
         if lacking > 0 {
-            let count = counted(lacking, "decision");
-            let text = format!("The commits that reviewers read for {count} are not here.");
-            view.missing.push(text);
+            problems.push(EarlierProblem::FirstVersionsMissing(lacking));
         }
-        let faults = found.faults.iter().map(FaultView::new);
-        view.findings.extend(faults.map(|fault| fault.text));
+        for fault in found.faults {
+            problems.push(EarlierProblem::Fault(Box::new(fault)));
+        }
         for moved in unexplained_moves(session)? {
-            let before = moved.before.short();
-            let text = format!("{} moved without a decision before {before}.", moved.name);
-            view.findings.push(text);
+            problems.push(EarlierProblem::Move(Box::new(moved)));
         }
         view.decisions = found.decisions.len();
         view.values = found.refs;
@@ -187,7 +191,7 @@ pub(super) fn earlier_ledgers(latest: &Session, all: &[Predecessor]) -> Result<V
     }
     if let Some(succession) = later.succession()? {
         let mut absent = EarlierLedger::unchecked(succession.ledger);
-        absent.missing.push("Its entries are not here.".to_owned());
+        absent.problems.push(EarlierProblem::Absent);
         views.push(absent);
     }
     Ok(views)

@@ -3,15 +3,17 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::accounts::{AccountView, CommitRow};
+use super::account_view::{AccountView, ListedCommit};
 use super::earlier::EarlierLedger;
-use super::findings::model::{AuditFinding, FindingKind, Severity};
+use super::findings::kind::{FindingKind, Severity};
+use super::findings::model::{AuditFinding, Basis};
 use super::freshness::Freshness;
+use super::incidents::{Incident, Key};
 use super::merges::branch::BranchView;
 use super::records::history::Records;
 use super::records::record::ChangeRecord;
 use super::unexplained::UnexplainedMove;
-use super::violation::{ViolationKind, ViolationView};
+use super::violation::{Failure, ViolationKind};
 use crate::audit::{Backing, Location, RefAudit};
 use crate::consensus::Fault;
 use crate::id::EntryId;
@@ -28,13 +30,13 @@ pub(crate) struct Examination {
     /// The periods of the branches that a forge merges.
     pub branches: Vec<BranchView>,
     pub changes: Records,
-    pub violations: Vec<ViolationView>,
-    pub moves: Vec<UnexplainedMove>,
-    /// How to end the first violation that only starts or a handover show.
-    pub way_out: Option<String>,
     pub faults: Vec<Fault>,
     pub earlier: Vec<EarlierLedger>,
-    pub conclusions: Conclusions,
+    pub accounts: Vec<AccountView>,
+    /// `None` unless the commits were asked for.
+    pub commits: Option<Vec<ListedCommit>>,
+    /// The most serious first. The verdict and the exit status follow from them alone.
+    pub findings: Vec<AuditFinding>,
 }
 
 /// Which changes have a record.
@@ -44,25 +46,8 @@ pub(crate) enum Extent {
     Period,
 }
 
-/// What the JSON of both `verify` and `audit` has.
-#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
-pub(crate) struct Conclusions {
-    /// The answer, which follows from the findings.
-    pub verdict: AuditVerdict,
-    /// All that a reader must know, the most serious first.
-    pub findings: Vec<AuditFinding>,
-    /// The refs that are or were protected.
-    pub accounts: Vec<AccountView>,
-    /// Whether the limit of `verify` has cut these lists, or the commits of a finding. Absent if not.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_cut: bool,
-    /// A row for each commit of each account. Absent without `audit --commits`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub commits: Option<Vec<CommitRow>>,
-}
-
 /// The answer of `verify` and `audit`.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum AuditVerdict {
     /// Everything after the start is approved, and nothing needs attention.
@@ -74,7 +59,6 @@ pub(crate) enum AuditVerdict {
     /// The refs pass, but nothing says that this is the right ledger.
     Unconfirmed,
     /// Evidence is missing.
-    #[default]
     NotVerified,
     /// A ref does not hold what was decided.
     Failed,
@@ -83,7 +67,7 @@ pub(crate) enum AuditVerdict {
 impl AuditVerdict {
     /// `findings` has the most serious one first.
     pub fn of(findings: &[AuditFinding], is_pinned: bool, has_changes: bool) -> Self {
-        match findings.iter().find(|it| it.fails) {
+        match findings.iter().find(|it| it.fails()) {
             Some(worst) if worst.severity == Severity::Breach => Self::Failed,
             Some(_) => Self::NotVerified,
             None if !is_pinned => Self::Unconfirmed,
@@ -92,40 +76,17 @@ impl AuditVerdict {
             None => Self::Verified,
         }
     }
-
-    pub fn words(self) -> &'static str {
-        match self {
-            Self::Verified => "Verified",
-            Self::WithExceptions => "Verified, with exceptions",
-            Self::NothingVerified => "Nothing verified",
-            Self::Unconfirmed => "Unconfirmed",
-            Self::NotVerified => "Not verified",
-            Self::Failed => "FAILED",
-        }
-    }
-}
-
-impl Conclusions {
-    /// Keeps the first `limit` items of each list.
-    pub fn first(mut self, limit: usize) -> Self {
-        self.is_cut = self.findings.len().max(self.accounts.len()) > limit;
-        self.findings.truncate(limit);
-        self.accounts.truncate(limit);
-        for finding in &mut self.findings {
-            self.is_cut |= finding.commits.len() > limit;
-            finding.commits.truncate(limit);
-        }
-        self
-    }
 }
 
 impl Examination {
-    /// Sets the findings, and the verdict that follows from them.
-    pub(super) fn conclude(&mut self, mut findings: Vec<AuditFinding>) {
-        findings.sort_by_key(|it| it.severity);
+    pub(super) fn add_findings(&mut self, findings: impl IntoIterator<Item = AuditFinding>) {
+        self.findings.extend(findings);
+        self.findings.sort_by_key(|it| it.severity);
+    }
+
+    pub fn verdict(&self) -> AuditVerdict {
         let has_changes = self.arrived().next().is_some();
-        self.conclusions.verdict = AuditVerdict::of(&findings, self.is_pinned, has_changes);
-        self.conclusions.findings = findings;
+        AuditVerdict::of(&self.findings, self.is_pinned, has_changes)
     }
 
     /// Returns the changes that are known to have come into their refs.
@@ -138,8 +99,7 @@ impl Examination {
 
     /// Returns the findings that say that a ref has or had commits without a known approval.
     pub fn unapproved(&self) -> impl Iterator<Item = &AuditFinding> {
-        self.conclusions
-            .findings
+        self.findings
             .iter()
             .filter(|it| it.kind.is_about_unapproved_commits())
     }
@@ -162,35 +122,39 @@ impl Examination {
     }
 
     pub fn has(&self, kind: FindingKind) -> bool {
-        self.conclusions.findings.iter().any(|it| it.kind == kind)
+        self.findings.iter().any(|it| it.kind == kind)
     }
 
-    pub fn kind_of(&self, violation: &ViolationView) -> FindingKind {
-        violation_kind(violation, &self.freshness)
-    }
-
-    /// Returns the forge branch that a violation is about.
-    pub fn branch_of(&self, violation: &ViolationView) -> Option<&BranchView> {
-        self.branches
+    /// Returns the findings that fail a verification, the most serious first.
+    pub fn failures(&self) -> impl Iterator<Item = (&AuditFinding, Failure)> {
+        self.findings
             .iter()
-            .find(|it| !it.has_ended && violation.name.as_ref() == Some(&it.name))
+            .filter_map(|it| Some((it, it.failure?)))
+    }
+
+    pub fn failure_kinds(&self) -> Vec<ViolationKind> {
+        self.failures().map(|(_, it)| it.kind).collect()
+    }
+
+    pub fn fails(&self) -> bool {
+        self.failures().next().is_some()
+    }
+
+    pub fn incidents(&self) -> impl Iterator<Item = (&Key, &Incident)> {
+        self.findings.iter().filter_map(|it| match &it.basis {
+            Basis::Incident(key, incident, _) => Some((key, &**incident)),
+            _ => None,
+        })
+    }
+
+    /// Returns the moves that a later decision has ratified or undone, ref by ref.
+    pub fn settled_moves(&self) -> Vec<UnexplainedMove> {
+        let mut moves = Vec::from_iter(self.incidents().filter_map(|(_, it)| it.moved.clone()));
+        moves.sort_by(|a, b| a.name.cmp(&b.name));
+        moves
     }
 
     pub fn failing_branch(&self) -> Option<&BranchView> {
         self.branches.iter().find(|it| !it.has_ended && !it.passes)
-    }
-}
-
-pub(super) fn violation_kind(violation: &ViolationView, freshness: &Freshness) -> FindingKind {
-    match violation.kind {
-        ViolationKind::NotBacked if violation.is_inside_decision() => FindingKind::InsideChange,
-        ViolationKind::NotBacked if freshness.may_explain(violation) => FindingKind::NotSynced,
-        ViolationKind::NothingDecided
-        | ViolationKind::NothingLanded
-        | ViolationKind::DecisionUnreadable => FindingKind::Missing,
-        ViolationKind::NotBacked
-        | ViolationKind::SetBack
-        | ViolationKind::DecisionDiffers
-        | ViolationKind::AgreementBroken => FindingKind::Violation,
     }
 }

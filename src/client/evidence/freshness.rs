@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 use super::merges::branch::BranchView;
 use super::merges::cause::GapCause;
 use super::records::record::ChangeRecord;
-use super::violation::{ViolationKind, ViolationView};
 use crate::audit::{Location, RefAudit};
 use crate::charter::RefName;
 use crate::client::Result;
@@ -87,13 +86,6 @@ impl Freshness {
     /// Returns whether a value can be newer than this copy.
     pub fn may_precede(&self, name: &RefName, value: Oid) -> bool {
         self.values.contains(&(name.clone(), value))
-    }
-
-    /// Returns whether newer entries could end a violation.
-    pub fn may_explain(&self, violation: &ViolationView) -> bool {
-        let value = violation.name.clone().zip(violation.value);
-        violation.kind == ViolationKind::NotBacked
-            && value.is_some_and(|it| self.values.contains(&it))
     }
 
     /// Returns whether newer entries could turn a gap into a merge.

@@ -1,17 +1,19 @@
 //! What refs hold or held without a decision, as typed facts (`ledger-spec/accounts.md`, section 4).
 //!
-//! An *incident* is one event on one ref. The account, the chain of decisions, the starts and the
-//! sightings each show a side of it. They all name it by the decision that follows it, so each
-//! attaches its facts to the same value.
+//! An *incident* is one event on one ref. The account, the present values, the chain of decisions,
+//! the starts and the sightings each show a side of it. They all name it by the decision that
+//! follows it, so each attaches its facts to the same value.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use super::accounts::Acceptance;
+use super::row_facts::{RowFacts, acknowledged};
 use super::unexplained::UnexplainedMove;
 use crate::audit::account::sightings::Sighted;
 use crate::audit::account::starts::StartValue;
 use crate::audit::account::{
-    Account, Books, Cause, CommitStatus, FirstMove, Way, is_mirror_merge, merged_from_forge,
+    Acceptance, Account, Books, Cause, CommitStatus, FirstMove, Row, Way, is_mirror_merge,
+    merged_from_forge,
 };
 use crate::audit::{Backing, Location, audit_ref};
 use crate::charter::RefName;
@@ -22,7 +24,7 @@ use crate::repo::Ancestry;
 
 /// What kind of event an incident is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Nature {
+pub(crate) enum Nature {
     /// The ref was moved, created or deleted without a decision.
     Bypass,
     /// Commits reached the forge's copy of a branch past its panel.
@@ -33,12 +35,12 @@ pub(super) enum Nature {
     Unprotected { is_end_known: bool },
     /// Commits or entries are missing.
     Unknown,
-    /// Only sightings show it. The number tells those of one ref apart.
-    Sighted(usize),
+    /// A copy of the ref has this value, which is neither decided nor that of the account.
+    OtherValue(Option<Oid>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Key {
+pub(crate) struct Key {
     pub name: RefName,
     /// The decision that follows it, or the change that deals with it. `None` if there is none yet.
     pub next: Option<EntryId>,
@@ -59,8 +61,8 @@ impl Key {
 
     /// Returns the key of the move that has left a ref where it is.
     fn at_tip(account: &Account) -> Self {
-        match account.commits.first() {
-            Some((_, cause)) if cause.status == CommitStatus::Unknown => {
+        match account.rows.first() {
+            Some(Row { cause, .. }) if cause.status == CommitStatus::Unknown => {
                 Self::of(&account.name, cause)
             }
             _ => Self::new(&account.name, None, Nature::Bypass),
@@ -87,7 +89,7 @@ impl Key {
 
 /// What the evidence shows of one event.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Incident {
+pub(crate) struct Incident {
     /// The commits that it brought and that the ref still has, the latest first.
     pub commits: Vec<Oid>,
     /// The value to which it led. `None` for a deletion, or if only its commits are known.
@@ -102,16 +104,18 @@ pub(super) struct Incident {
     pub moved: Option<UnexplainedMove>,
     /// The remote-tracking branch that has it, if it happened on a copy that nobody asked about.
     pub copy: Option<String>,
-    pub sightings: Vec<Sighted>,
+    pub sightings: Vec<Arc<Sighted>>,
     pub outcome: Outcome,
 }
 
 /// What has become of an incident.
 #[derive(Debug, Clone, Default)]
-pub(super) enum Outcome {
+pub(crate) enum Outcome {
     /// Nobody has dealt with it, and the evidence is not enough to fail a verification.
     #[default]
     Open,
+    /// The ref is still at its value in these places, and the decisions lead to another one.
+    Unbacked(Vec<Location>),
     /// Nobody has dealt with it, and a decision, a handover or a confirmed start proves it.
     Proven(WayOut),
     Accepted(Acceptance),
@@ -121,7 +125,7 @@ pub(super) enum Outcome {
 
 /// How the members deal with a proven incident, unless they put the ref back.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum WayOut {
+pub(crate) enum WayOut {
     /// A decision starts at the present value. The value that was decided last is known.
     Ratify,
     Acknowledge,
@@ -130,76 +134,87 @@ pub(super) enum WayOut {
 /// The incidents of all refs.
 pub(super) struct Incidents<'a> {
     books: &'a Books<'a>,
+    facts: &'a RowFacts<'a>,
     pub all: BTreeMap<Key, Incident>,
+    /// The sightings that are the only trace of what they saw.
+    pub lone_sightings: Vec<Arc<Sighted>>,
 }
 
 impl<'a> Incidents<'a> {
-    pub fn new(books: &'a Books<'a>) -> Self {
+    pub fn new(books: &'a Books<'a>, facts: &'a RowFacts<'a>) -> Self {
         Self {
             books,
+            facts,
             all: BTreeMap::new(),
+            lone_sightings: Vec::new(),
         }
     }
 
     /// Attaches the commits of an account that are neither approved nor older than its start.
-    pub fn add_commits(&mut self, account: &Account) {
-        for (commit, cause) in &account.commits {
+    pub fn add_commits(&mut self, account: &Account) -> Result<()> {
+        for row in &account.rows {
+            let cause = &row.cause;
             // Gaps, and decisions whose commits differ, have findings as changes.
             let has_record = cause.inherited_from.is_none()
                 && matches!(cause.way, Way::Forge(_) | Way::Decision);
             if cause.status.needs_attention() && !has_record {
-                self.attach(&account.name, cause).commits.push(*commit);
+                let incident = self.attach(&account.name, cause, row.accepted.clone());
+                incident.commits.push(row.commit);
             }
         }
         if let Some(cause) = &account.creation {
-            let incident = self.attach(&account.name, cause);
+            let accepted = self.facts.acceptance(&account.name, cause)?;
+            let incident = self.attach(&account.name, cause, accepted);
             incident.is_creation = true;
             incident.value = account.value;
         }
+        Ok(())
     }
 
-    fn attach(&mut self, name: &RefName, cause: &Cause) -> &mut Incident {
-        let books = self.books;
-        let incident = self
-            .all
-            .entry(Key::of(name, cause))
-            .or_insert_with(|| Incident {
-                outcome: Acceptance::of(books, name, cause)
-                    .map_or(Outcome::Open, Outcome::Accepted),
-                ..Incident::default()
-            });
+    fn attach(
+        &mut self,
+        name: &RefName,
+        cause: &Cause,
+        accepted: Option<Acceptance>,
+    ) -> &mut Incident {
+        let incident = self.all.entry(Key::of(name, cause)).or_default();
         incident.is_certain |= cause.way != Way::ByDate;
+        if let Some(acceptance) = accepted {
+            incident.outcome = Outcome::Accepted(acceptance);
+        }
         incident
     }
 
-    /// Returns who has accepted the incident behind a commit. `None` if nobody has.
-    pub fn acceptance(&self, name: &RefName, cause: &Cause) -> Option<Acceptance> {
-        match &self.all.get(&Key::of(name, cause))?.outcome {
-            Outcome::Accepted(acceptance) => Some(acceptance.clone()),
-            _ => None,
+    /// Attaches a present value of a ref that no decision backs.
+    pub fn add_unbacked(
+        &mut self,
+        accounts: &[Account],
+        name: &RefName,
+        place: &Location,
+        value: Option<Oid>,
+    ) {
+        let key = match accounts.iter().find(|it| it.name == *name) {
+            Some(account) if account.value == value => Key::at_tip(account),
+            _ => Key::new(name, None, Nature::OtherValue(value)),
+        };
+        let incident = self.all.entry(key).or_default();
+        incident.value = value;
+        match &mut incident.outcome {
+            Outcome::Unbacked(places) => places.push(place.clone()),
+            outcome => *outcome = Outcome::Unbacked(vec![place.clone()]),
         }
     }
 
-    /// Attaches the value of an account that no decision backs, and returns the key of that move.
-    pub fn add_tip(&mut self, account: &Account) -> Key {
-        let key = Key::at_tip(account);
-        self.all.entry(key.clone()).or_default().value = account.value;
-        key
-    }
-
     /// Attaches a move that the next decision has ratified or undone.
-    pub fn add_move(&mut self, moved: &UnexplainedMove) {
-        let tally = self.books.ledger_with(moved.before);
-        let acceptance = tally.and_then(|it| Acceptance::in_decision(it, moved.before));
+    pub fn add_move(&mut self, moved: UnexplainedMove) -> Result<()> {
+        let accepted = self.facts.acceptance_in(moved.before)?;
         let key = Key::new(&moved.name, Some(moved.before), Nature::Bypass);
         let incident = self.all.entry(key).or_default();
         incident.value = moved.found;
         incident.is_certain = true;
-        incident.moved = Some(moved.clone());
-        incident.outcome = match acceptance {
-            Some(acceptance) if !moved.is_undone => Outcome::Accepted(acceptance),
-            _ => Outcome::Undone,
-        };
+        incident.moved = Some(moved);
+        incident.outcome = accepted.map_or(Outcome::Undone, Outcome::Accepted);
+        Ok(())
     }
 
     /// Attaches what starts and handovers show, and judges what they prove. Call it after the commits
@@ -230,7 +245,7 @@ impl<'a> Incidents<'a> {
         // A later decision can have removed what the move brought.
         let is_gone =
             first.next.is_some() && !has_commits && !incident.is_creation && first.brings_commits();
-        if let Some(acceptance) = Acceptance::by_notices(first.acknowledgement()) {
+        if let Some(acceptance) = acknowledged(first) {
             incident.outcome = Outcome::Accepted(acceptance);
         } else if !has_commits && (first.is_undone() || is_gone) {
             incident.outcome = Outcome::Undone;
@@ -321,18 +336,17 @@ impl<'a> Incidents<'a> {
     }
 
     /// Attaches sightings to the incident that they saw. Otherwise they are its only trace.
-    pub fn add_sighting(&mut self, sighted: Sighted) {
+    pub fn add_sighting(&mut self, sighted: Arc<Sighted>) {
         let seen = Vec::from_iter(sighted.values.iter().flatten().copied());
-        let key = self
-            .with_commits(&sighted.name, &seen)
-            .unwrap_or_else(|| Key::new(&sighted.name, None, Nature::Sighted(self.all.len())));
-        self.all.entry(key).or_default().sightings.push(sighted);
+        match self.with_commits(&sighted.name, &seen) {
+            Some(key) => self.all.entry(key).or_default().sightings.push(sighted),
+            None => self.lone_sightings.push(sighted),
+        }
     }
 
     /// Finds the bypass or the push that has all these commits. Without any, it finds a deletion.
     fn with_commits(&self, name: &RefName, commits: &[Oid]) -> Option<Key> {
-        // An annotated tag stands for its commit, and a value that is gone for itself.
-        let peeled = |value: &Oid| self.books.objects.peel(*value).unwrap_or(*value);
+        let peeled = |value: &Oid| self.books.commit_of(*value);
         let own = self.all.range(Key::new(name, None, Nature::Bypass)..);
         for (key, incident) in own.take_while(|(key, _)| key.name == *name) {
             let value = incident.value.as_ref().map(peeled);

@@ -1,6 +1,6 @@
 //! What the ledger proves: verification, audits, certificates and faults.
 
-pub(crate) mod accounts;
+pub(crate) mod account_view;
 pub(crate) mod acknowledge;
 pub(crate) mod acknowledge_move;
 pub mod amendments;
@@ -13,7 +13,7 @@ pub mod checkpoint;
 pub mod compare;
 pub(crate) mod compat;
 pub(crate) mod consent;
-mod derivation;
+pub(crate) mod derivation;
 pub(crate) mod earlier;
 pub(crate) mod examination;
 pub(crate) mod explanation;
@@ -22,14 +22,16 @@ pub(crate) mod facts;
 pub mod fault_view;
 pub mod faults;
 pub(crate) mod findings;
+mod forge_moves;
 pub(crate) mod freshness;
-mod incidents;
+pub(crate) mod incidents;
 pub mod log;
 pub(crate) mod merges;
 mod period;
 pub mod proof;
 pub mod records;
 pub(crate) mod register;
+mod row_facts;
 mod selection;
 pub mod spot_checks;
 pub mod unexplained;
@@ -37,7 +39,7 @@ mod values;
 pub(crate) mod verification;
 pub(crate) mod verify_wait;
 pub(crate) mod violation;
-pub(crate) mod words;
+pub(crate) mod wording;
 
 pub use compat::{audit, decision_record, verify, why};
 

@@ -59,7 +59,17 @@ pub struct UndecidedCommit {
 }
 
 impl UndecidedCommit {
-    pub(super) fn read(objects: &Objects, commit: Oid) -> std::result::Result<Self, RepoError> {
+    /// A commit that cannot be read is still listed, with the reason in place of its title.
+    pub(super) fn of(objects: &Objects, commit: Oid) -> Self {
+        Self::read(objects, commit).unwrap_or_else(|why| Self {
+            commit,
+            author: String::new(),
+            time: String::new(),
+            title: why.to_string(),
+        })
+    }
+
+    fn read(objects: &Objects, commit: Oid) -> std::result::Result<Self, RepoError> {
         let head = objects.commit_head(commit)?;
         let time = match objects.commit_time(commit) {
             Err(RepoError::Malformed { .. }) => String::new(),
@@ -75,6 +85,15 @@ impl UndecidedCommit {
 }
 
 impl MoveContent {
+    /// Returns the content of a move whose start is not known, which has no files.
+    pub(super) fn of_commits(objects: &Objects, commits: &[Oid]) -> Self {
+        let named = Bounded::first(commits.to_vec(), SHOWN);
+        Self {
+            commits: named.map(|it| UndecidedCommit::of(objects, it)),
+            ..Self::default()
+        }
+    }
+
     pub(super) fn of(objects: &Objects, decided: Option<Oid>, found: Option<Oid>) -> Self {
         let commits = new_commits(objects, decided, found);
         let paths = objects.changed_paths(decided, found);

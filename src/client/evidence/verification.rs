@@ -1,14 +1,16 @@
 //! `verify`: examines the values that a caller names, and finds the result and the next step.
 
 use super::audited_decision::AuditedDecision;
-use super::derivation::{Material, examine};
+use super::derivation::{Detail, Material, derive};
 use super::examination::Examination;
-use super::findings::model::FindingKind;
+use super::findings::kind::FindingKind;
+use super::incidents::Outcome;
 use super::merges::branch::{BranchView, walk_afresh};
 use super::merges::report::ForgeReport;
 use super::selection::Selection;
 use super::values::{audited_values, back_by_earlier_decisions, ref_of_remote, resolve};
-use super::violation::{last_decided, note_on_published_copy, verify_with_progress};
+use super::violation::{ViolationKind, last_decided, note_on_published_copy, verify_with_progress};
+use super::wording::incidents::way_out;
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::{Backing, Location, Strictness, Verification, Violation};
 use crate::charter::RefName;
@@ -49,6 +51,7 @@ pub(crate) struct VerifyOptions {
     /// The date or the entry before which exceptions do not count.
     pub from: Option<String>,
     pub fetched: Refresh,
+    pub detail: Detail,
 }
 
 /// An examination, with the details of the ledger that `verify` lists.
@@ -96,13 +99,12 @@ pub(crate) fn check(
     let material = Material {
         verification: &found,
         values: session.protected_values()?,
-        branches: forge.forge_branches,
         fetched: &options.fetched,
         is_at_commit: request.at.is_some(),
         is_earlier: false,
-        lists_commits: false,
+        detail: options.detail,
     };
-    let examination = examine(&selection, material)?;
+    let examination = derive(&selection, &material, forge.forge_branches)?;
 
     let (code, next) = outcome(&session, &examination, &found, policy, options)?;
     let mut notes = session.notes_on_forge()?;
@@ -139,13 +141,11 @@ fn outcome(
     policy: Strictness,
     options: &VerifyOptions,
 ) -> Result<(Option<Code>, Option<NextStep>)> {
-    let findings = &examination.conclusions.findings;
+    let findings = &examination.findings;
     let branch = examination.failing_branch();
-    if findings.iter().any(|it| it.fails) {
-        let is_only_behind = branch.is_none()
-            && examination.way_out.is_none()
-            && found.violations.iter().all(is_behind);
-        let code = if is_only_behind {
+    if examination.fails() {
+        let mut failures = examination.failures();
+        let code = if failures.all(|(_, it)| it.kind == ViolationKind::NothingLanded) {
             Code::NotLanded
         } else {
             Code::VerificationFailed
@@ -156,8 +156,8 @@ fn outcome(
                     .to_owned(),
             ),
             Some(branch) if found.violations.is_empty() => branch.next_after_verification(),
-            _ => match &examination.way_out {
-                Some(way_out) => NextStep::Do(way_out.clone()),
+            _ => match first_way_out(examination) {
+                Some(way_out) => NextStep::Do(way_out),
                 None => next_after(session, found),
             },
         };
@@ -187,22 +187,20 @@ fn advice(
     examination: &Examination,
     found: &Verification,
 ) -> Result<Vec<Note>> {
-    let violations = &examination.violations;
     let mut notes = Vec::new();
     if request.genesis.is_some()
         && pinned_ledger(&session.repo)?.is_none()
         && !examination.has(FindingKind::InsideChange)
     {
         notes.extend(note_on_published_copy(
-            violations,
+            &examination.failure_kinds(),
             examination.lacks_decisions(),
         ));
     }
     for bypass in session.bypasses()? {
-        if violations
-            .iter()
-            .any(|it| it.name.as_ref() == Some(&bypass.name) && it.value == bypass.found)
-        {
+        if examination.failures().any(|(it, failure)| {
+            it.name.as_ref() == Some(&bypass.name) && failure.value == bypass.found
+        }) {
             notes.push(Note::Bypassed(bypass));
         }
     }
@@ -251,15 +249,14 @@ fn verify_forge_branches(session: &Session, request: &Verify) -> Result<Vec<Bran
     Ok(branches)
 }
 
-/// Whether a violation is only that no decision has landed at a place.
-fn is_behind(violation: &Violation) -> bool {
-    matches!(
-        violation,
-        Violation::NotBacked {
-            backing: Backing::NothingLanded,
-            ..
-        }
-    )
+/// Says how to end the first incident that only starts or a handover prove.
+fn first_way_out(examination: &Examination) -> Option<String> {
+    examination
+        .incidents()
+        .find_map(|(key, incident)| match incident.outcome {
+            Outcome::Proven(way) => Some(way_out(key, way)),
+            _ => None,
+        })
 }
 
 /// Returns the first named branch of this clone that has not followed its remote, and the value that

@@ -1,21 +1,20 @@
-//! Finds why a repository does not hold what was decided, and describes each reason.
+//! The ways in which a verification fails, and when missing evidence can explain them.
+
+use std::sync::Arc;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::unexplained::MoveContent;
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::{
-    Backing, DecisionAudit, Location, ObjectCheck, RefAudit, Strictness, Verification, Violation,
+    Backing, DecisionAudit, ObjectCheck, RefAudit, Strictness, Verification, Violation,
 };
 use crate::charter::RefName;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Note, Result};
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
-use crate::repo::Objects;
-use crate::store::{BindingError, BoundField};
-use crate::wording::broken_slot;
+use crate::repo::{Objects, RepoError};
 
 /// What kind of violation was found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -37,43 +36,54 @@ pub enum ViolationKind {
     AgreementBroken,
 }
 
-/// One reason why a repository does not hold what was decided.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct ViolationView {
-    /// What kind of violation it is.
+/// How a finding fails a verification.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Failure {
     pub kind: ViolationKind,
-    /// The ref whose value is not backed.
-    #[serde(rename = "ref", skip_serializing_if = "Option::is_none")]
-    pub name: Option<RefName>,
-    /// Where the value was found.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub place: Option<String>,
-    /// The value. Absent if the ref is absent.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The value of the ref. `None` if it is absent, or if the failure is about decisions.
     pub value: Option<Oid>,
-    /// The decisions that it is about.
-    pub decisions: Vec<EntryId>,
-    /// The violation in a sentence.
-    pub text: String,
-    /// How a value that no decision backs differs from the one decided last.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub content: Option<MoveContent>,
 }
 
-impl ViolationView {
-    /// Returns whether the value is an approved commit at which no decision ends.
-    pub(crate) fn is_inside_decision(&self) -> bool {
-        self.kind == ViolationKind::NotBacked && !self.decisions.is_empty()
+impl Failure {
+    pub fn not_backed(value: Option<Oid>) -> Self {
+        Self {
+            kind: ViolationKind::NotBacked,
+            value,
+        }
     }
 
-    /// Returns whether it says that no decision backs this value of its ref.
-    pub(super) fn is_about_move_to(&self, value: Option<Oid>) -> bool {
-        self.kind == ViolationKind::NotBacked && self.content.is_some() && self.value == value
+    pub fn of(violation: &Violation) -> Self {
+        let (kind, value) = match *violation {
+            Violation::NotBacked { backing, value, .. } => match backing {
+                Backing::NothingDecided => (ViolationKind::NothingDecided, value),
+                Backing::NothingLanded => (ViolationKind::NothingLanded, value),
+                _ => (ViolationKind::NotBacked, value),
+            },
+            Violation::SetBack { value, .. } => (ViolationKind::SetBack, value),
+            Violation::DecisionDiffers { .. } => (ViolationKind::DecisionDiffers, None),
+            Violation::DecisionUnreadable { .. } => (ViolationKind::DecisionUnreadable, None),
+            Violation::AgreementBroken(_) => (ViolationKind::AgreementBroken, None),
+        };
+        Self { kind, value }
     }
+}
 
-    /// Returns whether this clone only lacks evidence. That says nothing against anybody.
-    pub(crate) fn is_missing_evidence(&self) -> bool {
-        self.kind == ViolationKind::DecisionUnreadable
+/// Why a decision could not be compared with its commits.
+#[derive(Debug, Clone)]
+pub(crate) enum Uncompared {
+    /// Only a cherry-pick of this change is here.
+    FirstVersion(EntryId),
+    Unreadable(Arc<RepoError>),
+}
+
+impl Uncompared {
+    /// Returns `None` if it was compared.
+    pub fn of(tally: &Tally, objects: &Objects, audit: &DecisionAudit) -> Option<Self> {
+        match (missing_first_version(tally, objects, audit), &audit.objects) {
+            (Some(change), _) => Some(Self::FirstVersion(change)),
+            (None, ObjectCheck::Unreadable(why)) => Some(Self::Unreadable(Arc::clone(why))),
+            (None, _) => None,
+        }
     }
 }
 
@@ -90,107 +100,6 @@ pub(super) fn verify_with_progress(
     })
 }
 
-pub(super) fn view_violation(session: &Session, violation: &Violation) -> ViolationView {
-    match violation {
-        Violation::NotBacked {
-            name,
-            place,
-            value,
-            backing,
-        } => {
-            let shown = value.map_or("absent".to_owned(), |oid| oid.to_string());
-            let (kind, why) = match backing {
-                Backing::NothingDecided => (
-                    ViolationKind::NothingDecided,
-                    "and nothing was decided about it yet",
-                ),
-                Backing::NothingLanded => (
-                    ViolationKind::NothingLanded,
-                    "where its decisions start: none has landed there",
-                ),
-                Backing::Backed
-                | Backing::NotBacked
-                | Backing::Older
-                | Backing::AgreementBroken => (ViolationKind::NotBacked, "which no decision backs"),
-            };
-            let objects = session.loaded.objects();
-            let content = match kind {
-                ViolationKind::NotBacked => Some(MoveContent::of(
-                    objects,
-                    last_decided(session, name),
-                    *value,
-                )),
-                _ => None,
-            };
-            ViolationView {
-                kind,
-                name: Some(name.clone()),
-                place: Some(place.to_string()),
-                value: *value,
-                decisions: Vec::new(),
-                text: format!("{name} ({place}) is {shown}, {why}."),
-                content,
-            }
-        }
-        Violation::SetBack {
-            name,
-            place,
-            value,
-            from,
-        } => {
-            let short = from.short();
-            let why = match place {
-                Location::Here => format!(
-                    "decision {short} seems to have landed here: its commit is here, and its \
-                     proposal ref is gone"
-                ),
-                _ => format!("{place} had shown decision {short}"),
-            };
-            ViolationView {
-                kind: ViolationKind::SetBack,
-                name: Some(name.clone()),
-                place: Some(place.to_string()),
-                value: *value,
-                decisions: vec![*from],
-                text: format!("{name} ({place}) was moved back to an older value: {why}."),
-                content: None,
-            }
-        }
-        Violation::DecisionDiffers { proposal, field } => {
-            let text = format!("decision {}: {}", proposal.short(), differs(*field));
-            about_decisions(ViolationKind::DecisionDiffers, vec![*proposal], text)
-        }
-        Violation::DecisionUnreadable { proposal, why } => {
-            let id = proposal.short();
-            let text =
-                format!("decision {id} cannot be checked, because evidence is missing: {why}");
-            about_decisions(ViolationKind::DecisionUnreadable, vec![*proposal], text)
-        }
-        Violation::AgreementBroken(slot) => about_decisions(
-            ViolationKind::AgreementBroken,
-            slot.decisions.clone(),
-            broken_slot(slot),
-        ),
-    }
-}
-
-/// A violation that concerns decisions, and no value of a ref.
-fn about_decisions(kind: ViolationKind, decisions: Vec<EntryId>, text: String) -> ViolationView {
-    ViolationView {
-        kind,
-        name: None,
-        place: None,
-        value: None,
-        decisions,
-        text,
-        content: None,
-    }
-}
-
-pub(super) fn differs(field: BoundField) -> String {
-    BindingError::Differs(field).to_string()
-}
-
 /// Returns the value of a ref that was decided last. `None` after a deletion, and without decisions.
 pub(super) fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
     let tally = &session.loaded.tally;
@@ -200,19 +109,17 @@ pub(super) fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
 
 /// Fails if the fetch of a ledger has failed, and missing entries would explain all violations. A
 /// report would then accuse somebody without evidence.
-pub(crate) fn require_evidence(failure: Option<&str>, violations: &[ViolationView]) -> Result<()> {
+pub(crate) fn require_evidence(failure: Option<&str>, violations: &[ViolationKind]) -> Result<()> {
     let Some(why) = failure else {
         return Ok(());
     };
-    let mut is_unbacked = false;
-    for violation in violations {
-        if violation.kind == ViolationKind::NotBacked {
-            is_unbacked = true;
-        } else if !violation.is_missing_evidence() {
-            return Ok(());
-        }
-    }
-    if !is_unbacked {
+    let is_explained = |it: &_| {
+        matches!(
+            it,
+            ViolationKind::NotBacked | ViolationKind::DecisionUnreadable
+        )
+    };
+    if !violations.contains(&ViolationKind::NotBacked) || !violations.iter().all(is_explained) {
         return Ok(());
     }
     let message = format!(
@@ -227,13 +134,10 @@ pub(crate) fn require_evidence(failure: Option<&str>, violations: &[ViolationVie
 /// Tells an auditor what a value without a decision can mean. A copy of a ledger cannot show that it
 /// is complete.
 pub(super) fn note_on_published_copy(
-    violations: &[ViolationView],
+    violations: &[ViolationKind],
     lacks_decisions: bool,
 ) -> Option<Note> {
-    let is_unbacked = violations
-        .iter()
-        .any(|it| it.kind == ViolationKind::NotBacked);
-    let text = if is_unbacked {
+    let text = if violations.contains(&ViolationKind::NotBacked) {
         "This copy of the ledger may only lack the newest entries. Ask a member whether the \
          ledger is still published, before you conclude that somebody bypassed it."
     } else if lacks_decisions {
@@ -245,39 +149,12 @@ pub(super) fn note_on_published_copy(
     Some(Note::ToDo(text.to_owned()))
 }
 
-/// Returns how the commits of a decision differ from what was decided, and why they could not be read.
-pub(crate) fn problem_of(
-    tally: &Tally,
-    objects: &Objects,
-    audit: &DecisionAudit,
-) -> (Option<String>, Option<String>) {
-    if let Some(change) = missing_first_version(tally, objects, audit) {
-        let why = format!(
-            "the commit that was proposed as {} is not here, only its cherry-pick",
-            change.short()
-        );
-        return (None, Some(why));
-    }
-    match &audit.objects {
-        ObjectCheck::Same => (None, None),
-        ObjectCheck::Differs(field) => (Some(differs(*field)), None),
-        ObjectCheck::Unreadable(why) => (None, Some(why.to_string())),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn violations(kinds: &[ViolationKind]) -> Vec<ViolationView> {
-        let views = kinds
-            .iter()
-            .map(|kind| about_decisions(*kind, Vec::new(), String::new()));
-        views.collect()
-    }
-
     fn note(kinds: &[ViolationKind], lacks_decisions: bool) -> Option<String> {
-        let note = note_on_published_copy(&violations(kinds), lacks_decisions);
+        let note = note_on_published_copy(kinds, lacks_decisions);
         note.map(|note| format!("{note:?}"))
     }
 
@@ -291,12 +168,12 @@ mod tests {
 
     #[test]
     fn a_failed_fetch_explains_an_unbacked_value_and_hides_no_other_violation() {
-        let unbacked = violations(&[ViolationKind::NotBacked]);
+        let unbacked = [ViolationKind::NotBacked];
         let error = require_evidence(Some("away"), &unbacked).unwrap_err();
         assert_eq!(error.code, Code::IncompleteClone);
         assert!(require_evidence(None, &unbacked).is_ok());
         assert!(require_evidence(Some("away"), &[]).is_ok());
-        let proven = violations(&[ViolationKind::NotBacked, ViolationKind::AgreementBroken]);
+        let proven = [ViolationKind::NotBacked, ViolationKind::AgreementBroken];
         assert!(require_evidence(Some("away"), &proven).is_ok());
     }
 

@@ -49,11 +49,19 @@ pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {
 pub(crate) fn choose_audited_ref(session: &Session, asked: &str) -> Result<RefName> {
     let (_, charter) = session.charter()?;
     let tally = &session.loaded.tally;
-    let known = full_names(session, asked)
-        .iter()
-        .filter_map(|text| text.parse().ok())
+    let texts = full_names(session, asked);
+    let mut names = texts.iter().filter_map(|text| text.parse::<RefName>().ok());
+    let was_protected = |name: &RefName| {
+        let mut lineage = tally.dag().lineage(tally.charter_in_force());
+        lineage.any(|(_, node)| node.charter.protects(name))
+    };
+    let known = names
+        .clone()
         .find(|name| charter.protects(name) || tally.proposed_refs().any(|it| it == name));
-    known.map_or_else(|| choose_ref(session, Some(asked)), Ok)
+    match known.or_else(|| names.find(was_protected)) {
+        Some(name) => Ok(name),
+        None => choose_ref(session, Some(asked)),
+    }
 }
 
 /// Returns the refs that a name can mean, the likeliest first.

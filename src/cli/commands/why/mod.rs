@@ -137,7 +137,7 @@ fn is_only_old(found: &Explanation) -> bool {
 
 /// Returns whether a sync could turn a negative result into a positive one.
 fn may_be_new(found: &Explanation) -> bool {
-    let is_outside = found.sources.iter().any(|it| it.cause.is_none());
+    let is_outside = found.sources.iter().any(|it| it.row.is_none());
     (is_outside && found.freshness.may_be_old)
         || found.records.iter().any(|it| found.freshness.may_lack(it))
 }

@@ -11,7 +11,8 @@ use crate::cli::texts::{decision_record, defects, merges, records};
 use crate::client::evidence::explanation::model::{Explanation, Source};
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::{ChangeRecord, ChangeState, CheckOutcome};
-use crate::client::evidence::words;
+use crate::client::evidence::wording::phrases;
+use crate::client::evidence::wording::rows::remarks_on_source;
 use crate::client::{Bounded, SHOWN, Session};
 use crate::quote;
 use crate::wording::{counted, with_and};
@@ -148,7 +149,7 @@ impl<'a> Story<'a> {
         if self.all || !is_summed_up {
             for origin in &group.origins {
                 details.extend(self.commit(origin, group));
-                details.extend(origin.remarks.iter().filter_map(words::remark));
+                details.extend(remarks_on_source(origin, &[]));
             }
         }
         details.extend(
@@ -248,7 +249,7 @@ impl<'a> Story<'a> {
         let name = record.name.short();
         let outcome = match record.state {
             ChangeState::Landed | ChangeState::Merged => {
-                format!("came into {name} as {}", words::commit(record))
+                format!("came into {name} as {}", phrases::commit(record))
             }
             ChangeState::Gap => format!("came into {name} WITHOUT APPROVAL"),
             ChangeState::Missing | ChangeState::Decided => {
@@ -299,7 +300,7 @@ impl<'a> Story<'a> {
             &self.found.known_defects,
             None,
         ));
-        lines.extend(record.earlier_verdicts.iter().map(words::earlier_verdict));
+        lines.extend(record.earlier_verdicts.iter().map(phrases::earlier_verdict));
         lines.extend(records::plain_facts(record));
         let mut forge = Vec::from_iter(
             record
@@ -347,7 +348,7 @@ impl<'a> Story<'a> {
         if self.found.forge.iter().any(is_intermediate) {
             line += "; reviewed only as a part of the whole request";
         }
-        if let Some(cause) = &origin.cause
+        if let Some(cause) = origin.cause()
             && let Some(id) = cause.decision.map(|id| self.session.change_id(id).short())
         {
             match cause.status {
@@ -365,8 +366,8 @@ impl<'a> Story<'a> {
 fn change(record: &ChangeRecord) -> String {
     format!(
         "{} on {}, from {}",
-        words::quoted_title(record),
-        words::day(&record.time),
+        phrases::quoted_title(record),
+        phrases::day(&record.time),
         records::author(record)
     )
 }

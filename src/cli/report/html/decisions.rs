@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::inline::{Anchors, cell, said};
 use crate::cli::report::document::{Decision, Emphasis};
-use crate::client::evidence::words::day;
+use crate::client::evidence::wording::phrases::day;
 use crate::consensus::Subject;
 use crate::quote;
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 
 use crate::cli::report::document::{Decision, Decisions, Emphasis};
-use crate::client::evidence::words::day;
+use crate::client::evidence::wording::phrases::day;
 use crate::client::{parse_date, rfc3339};
 use crate::consensus::Subject;
 use crate::quote;

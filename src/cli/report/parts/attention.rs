@@ -4,6 +4,8 @@ use crate::cli::report::document::{Block, Cell, Item, Link, Section, Severity};
 use crate::cli::texts::{defects, records};
 use crate::client::Bounded;
 use crate::client::evidence::findings::model::AuditFinding;
+use crate::client::evidence::wording::findings;
+use crate::client::evidence::wording::labels::label;
 
 /// Lists the first `limit` findings that are at least as serious as `least`.
 pub fn section(findings: &[AuditFinding], least: Severity, limit: usize) -> Option<Section> {
@@ -17,19 +19,19 @@ pub fn section(findings: &[AuditFinding], least: Severity, limit: usize) -> Opti
 
 fn item(finding: &AuditFinding) -> Item {
     let mut details = Vec::new();
-    if let Some(record) = &finding.record {
-        details = records::irregularities(record, &record.known_defects, Some(finding.label));
+    if let Some(record) = finding.record() {
+        details = records::irregularities(record, &record.known_defects, Some(label(finding)));
         details.extend(defects::lines(&record.known_defects));
         if record.is_tested_by_author {
             details.push("its author counted as a tester, in a batch".to_owned());
         }
     }
-    details.extend_from_slice(&finding.details);
+    details.extend(findings::details(finding));
     Item {
         severity: finding.severity,
-        label: finding.label,
+        label: label(finding),
         subject: Cell {
-            text: finding.text.clone(),
+            text: findings::summary(finding),
             link: finding.proposal.map(Link::Decision),
         },
         details,

@@ -9,7 +9,8 @@ use crate::client::evidence::register::Audited;
 use crate::client::evidence::register::charters::Overriders;
 use crate::client::evidence::register::model::{CharterPeriod, ListedDecision, Register};
 use crate::client::evidence::register::panels::PanelCounts;
-use crate::client::evidence::words::{self, day};
+use crate::client::evidence::wording::handovers::earlier_ledger;
+use crate::client::evidence::wording::phrases::day;
 use crate::wording::{counted, kind_name, with_and, with_commas};
 
 pub fn section(view: &Audited) -> Option<Section> {
@@ -26,7 +27,7 @@ pub fn section(view: &Audited) -> Option<Section> {
             .earlier
             .iter()
             .filter(|it| it.passes())
-            .map(words::earlier_ledger),
+            .map(earlier_ledger),
     );
     of_charters(&view.register, &view.overriders, lines)
 }

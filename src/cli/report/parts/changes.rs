@@ -3,14 +3,16 @@
 use std::collections::{BTreeMap, HashSet};
 
 use super::commits;
+use crate::audit::account::Fate;
 use crate::cli::report::document::{Block, Cell, Link, Row, Section, Table};
 use crate::cli::texts::records;
 use crate::client::Bounded;
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::findings::model::concern;
-use crate::client::evidence::records::record::{ChangeRecord, Fate};
+use crate::client::evidence::findings::kind::FindingKind;
+use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::evidence::register::model::{Exception, Question};
-use crate::client::evidence::words;
+use crate::client::evidence::wording::labels::change_label;
+use crate::client::evidence::wording::phrases;
 use crate::wording::{counted, with_commas};
 
 const COLUMNS: [&str; 9] = [
@@ -40,11 +42,7 @@ pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usiz
     for record in &examined.changes.records {
         by_ref.entry(&record.name).or_default().push(record);
     }
-    let counted_accounts = examined
-        .conclusions
-        .accounts
-        .iter()
-        .filter(|it| it.counts.is_some());
+    let counted_accounts = examined.accounts.iter().filter(|it| it.counts.is_some());
     let accounts = BTreeMap::from_iter(counted_accounts.map(|it| (&it.name, it)));
     for name in accounts.keys() {
         by_ref.entry(name).or_default();
@@ -82,8 +80,9 @@ pub fn on_each_ref(examined: &Examination, exceptions: &[Exception], limit: usiz
         if !counts.is_empty() {
             summary.push(format!("In all, {}.", counts.join("; ")));
         }
-        let Bounded { shown, more } =
-            cut(all, limit, |it| it.is_outvoted() || concern(it).is_some());
+        let Bounded { shown, more } = cut(all, limit, |it| {
+            it.is_outvoted() || FindingKind::of_change(it).is_some()
+        });
         let table = Table::new(&COLUMNS, shown.iter().map(|it| row(examined, it)).collect());
         let blocks = vec![
             Block::Table(table),
@@ -119,9 +118,9 @@ fn cut<T>(items: Vec<T>, limit: usize, must_stay: impl Fn(&T) -> bool) -> Bounde
 
 fn row(examined: &Examination, record: &ChangeRecord) -> Row {
     let mut notes = Vec::new();
-    let attention = match concern(record) {
+    let attention = match FindingKind::of_change(record) {
         _ if examined.freshness.may_lack(record) => "NOT SYNCED",
-        Some((_, label)) => label,
+        Some(kind) => change_label(kind, record),
         None => {
             notes = records::rejections(record, &[]);
             ""
@@ -131,12 +130,12 @@ fn row(examined: &Examination, record: &ChangeRecord) -> Row {
         .earlier_verdicts
         .iter()
         .filter(|it| it.fate == Fate::Outvoted);
-    notes.extend(outvoted.map(words::earlier_verdict));
+    notes.extend(outvoted.map(phrases::earlier_verdict));
     notes.extend(records::plain_facts(record));
     let cells = [
-        words::day(&record.time).to_owned().into(),
+        phrases::day(&record.time).to_owned().into(),
         Cell {
-            text: words::commit(record),
+            text: phrases::commit(record),
             link: record.proposal.map(Link::Decision),
         },
         title(record),
@@ -167,7 +166,7 @@ fn approved_by(record: &ChangeRecord) -> String {
 
 fn title(record: &ChangeRecord) -> Cell {
     Cell {
-        text: words::title(record),
+        text: phrases::title(record),
         link: record
             .request
             .as_ref()
@@ -180,7 +179,7 @@ fn title(record: &ChangeRecord) -> Cell {
 pub fn outside(heading: &str, changes: &[ChangeRecord], limit: usize) -> Option<Section> {
     let Bounded { shown, more } = Bounded::last(Vec::from_iter(changes), limit).map(|record| {
         let cells = [
-            words::day(&record.time).to_owned().into(),
+            phrases::day(&record.time).to_owned().into(),
             record
                 .change_id
                 .map_or(String::new(), |id| id.short())

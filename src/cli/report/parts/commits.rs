@@ -2,9 +2,12 @@
 
 use crate::audit::account::CommitStatus;
 use crate::cli::report::document::{Block, Row, Section, Table};
-use crate::client::evidence::accounts::{AccountView, CommitRow};
-use crate::client::evidence::examination::Conclusions;
-use crate::client::evidence::words::{OPEN, acceptance, day, inherited};
+use crate::client::evidence::account_view::{AccountView, ListedCommit};
+use crate::client::evidence::examination::Examination;
+use crate::client::evidence::findings::index::FindingIndex;
+use crate::client::evidence::wording::labels::label;
+use crate::client::evidence::wording::phrases::{OPEN, day};
+use crate::client::evidence::wording::rows;
 use crate::wording::{counted, with_commas};
 
 /// Returns `None` for an account without counts or without commits.
@@ -43,15 +46,16 @@ fn status_words(status: CommitStatus) -> &'static str {
 }
 
 /// Returns a table for each ref, if the commits were asked for.
-pub fn tables(conclusions: &Conclusions) -> Vec<Section> {
-    let mut by_ref = conclusions
+pub fn tables(examined: &Examination) -> Vec<Section> {
+    let mut by_ref = examined
         .commits
         .as_deref()
         .unwrap_or_default()
         .chunk_by(|a, b| a.name == b.name)
         .peekable();
+    let index = FindingIndex::of(&examined.findings);
     let mut sections = Vec::new();
-    for account in &conclusions.accounts {
+    for account in &examined.accounts {
         let Some(rows) =
             by_ref.next_if(|rows| rows.first().is_some_and(|it| it.name == account.name))
         else {
@@ -75,7 +79,10 @@ pub fn tables(conclusions: &Conclusions) -> Vec<Section> {
         }
         let blocks = vec![
             Block::Lines(lines),
-            Block::Table(Table::new(&head, rows.iter().map(row).collect())),
+            Block::Table(Table::new(
+                &head,
+                rows.iter().map(|it| row(it, &index)).collect(),
+            )),
         ];
         sections.extend(Section::of(
             format!("Commits of {}", account.name.short()),
@@ -85,8 +92,9 @@ pub fn tables(conclusions: &Conclusions) -> Vec<Section> {
     sections
 }
 
-fn row(commit: &CommitRow) -> Row {
-    let mut notes = Vec::from_iter(commit.findings.iter().map(|it| format!("see above: {it}")));
+fn row(commit: &ListedCommit, index: &FindingIndex<'_>) -> Row {
+    let labels = index.on_listed(commit).into_iter().map(label);
+    let mut notes = Vec::from_iter(labels.map(|it| format!("see above: {it}")));
     notes.extend(remarks(commit));
     let change = match commit.change_id {
         Some(id) if commit.is_carried => format!("{} (part)", id.short()),
@@ -108,16 +116,10 @@ fn row(commit: &CommitRow) -> Row {
 }
 
 /// Says what qualifies the status of a commit.
-pub fn remarks(commit: &CommitRow) -> Vec<String> {
-    let mut lines = Vec::from_iter(commit.inherited_from.iter().map(inherited));
-
-    if commit.is_by_date {
-        lines.push("by date only".to_owned());
-    }
-    match &commit.accepted {
-        Some(accepted) => lines.push(acceptance(accepted)),
-        None if commit.status == CommitStatus::Bypass => lines.push(OPEN.to_owned()),
-        None => {}
+pub fn remarks(commit: &ListedCommit) -> Vec<String> {
+    let mut lines = rows::remarks(&commit.row, &commit.earlier_verdicts);
+    if commit.status == CommitStatus::Bypass && commit.accepted.is_none() {
+        lines.push(OPEN.to_owned());
     }
     lines
 }

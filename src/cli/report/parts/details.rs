@@ -8,7 +8,7 @@ use crate::cli::texts::{flow, merges};
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::register::model::{Counts, Delays, Register, SubjectCount};
 use crate::client::evidence::register::table::MergeTable;
-use crate::client::evidence::words;
+use crate::client::evidence::wording::phrases;
 use crate::consensus::Subject;
 use crate::wording::{counted, with_commas};
 
@@ -119,7 +119,7 @@ fn exceptions(register: &Register) -> Option<Section> {
 fn undecided(register: &Register, table: &MergeTable) -> Option<Section> {
     let rows = register.undecided.iter().map(|it| {
         Row::new([
-            words::day(&it.proposed).to_owned(),
+            phrases::day(&it.proposed).to_owned(),
             it.proposal.short(),
             it.title.clone(),
             table.author_of(it).to_owned(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::charter::MemberName;
 use crate::cli::report::document::{Block, Row, Section, Table};
 use crate::client::evidence::register::model::{CharterMember, CharterPeriod};
-use crate::client::evidence::words::day;
+use crate::client::evidence::wording::phrases::day;
 use crate::wording::kind_name;
 
 /// A member, and the consecutive charters that list it with the same properties.

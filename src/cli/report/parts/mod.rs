@@ -16,7 +16,8 @@ use crate::client::SHOWN;
 use crate::client::evidence::records::ChangeRecord;
 use crate::client::evidence::register::Audited;
 use crate::client::evidence::register::model::Register;
-use crate::client::evidence::words::day;
+use crate::client::evidence::wording::limits::not_shown;
+use crate::client::evidence::wording::phrases::day;
 use crate::id::EntryId;
 use crate::wording::counted;
 
@@ -28,7 +29,7 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
         ..
     } = view;
     let mut verdict = verdict::of(examined, limit);
-    let attention = attention::section(&examined.conclusions.findings, Severity::Exception, limit);
+    let attention = attention::section(&examined.findings, Severity::Exception, limit);
     if attention.is_none() && !examined.changes.records.is_empty() {
         verdict
             .details
@@ -43,8 +44,8 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
     verdict.details.extend(verdict::not_checked(examined));
 
     let mut sections = Vec::from_iter(attention);
-    sections.extend(match examined.conclusions.commits {
-        Some(_) => commits::tables(&examined.conclusions),
+    sections.extend(match examined.commits {
+        Some(_) => commits::tables(examined),
         None => changes::on_each_ref(examined, &register.exceptions, limit),
     });
     sections.extend(changes::outside(
@@ -57,7 +58,8 @@ pub fn audit(view: &Audited, limit: usize) -> Document {
         &examined.changes.rejected,
         limit,
     ));
-    sections.extend(closing(register, authority::section(view)));
+    let limits = not_shown(register, examined);
+    sections.extend(closing(register, authority::section(view), &limits));
     Document {
         title: match view
             .repository
@@ -89,8 +91,12 @@ pub fn detailed(view: &Audited) -> Document {
 }
 
 /// Returns the sections that follow the changes.
-pub fn closing(register: &Register, authority: Option<Section>) -> impl Iterator<Item = Section> {
-    let limits = Block::Lines(register.not_shown.iter().map(ToString::to_string).collect());
+pub fn closing(
+    register: &Register,
+    authority: Option<Section>,
+    not_shown: &[&str],
+) -> impl Iterator<Item = Section> {
+    let limits = Block::Lines(not_shown.iter().map(ToString::to_string).collect());
     let sections = [
         decisions::sample(register),
         reviewers::section(register),
@@ -103,7 +109,7 @@ pub fn closing(register: &Register, authority: Option<Section>) -> impl Iterator
 /// Returns the measures of the reviewers, after the verdict and any breach of the rules.
 pub fn only_reviewers(view: &Audited) -> Document {
     let mut sections = Vec::from_iter(attention::section(
-        &view.examination.conclusions.findings,
+        &view.examination.findings,
         Severity::Unknown,
         SHOWN,
     ));

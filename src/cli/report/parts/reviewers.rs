@@ -3,8 +3,8 @@
 use super::details::duration;
 use crate::analysis::reviewers::Reviewer;
 use crate::cli::report::document::{Block, Row, Section, Table};
-use crate::client::evidence::register::REVIEWERS_NOT_SHOWN;
 use crate::client::evidence::register::model::Register;
+use crate::client::evidence::wording::limits::REVIEWERS_NOT_SHOWN;
 
 /// The names of the columns.
 const HEAD: [&str; 12] = [

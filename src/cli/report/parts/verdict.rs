@@ -9,10 +9,13 @@ use crate::cli::style::Role;
 use crate::cli::texts::records::stand_ins;
 use crate::client::Bounded;
 use crate::client::evidence::examination::{AuditVerdict, Examination, Extent};
-use crate::client::evidence::findings::model::FindingKind;
+use crate::client::evidence::findings::kind::FindingKind;
+use crate::client::evidence::findings::model::{AuditFinding, Basis};
 use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::records::ChangeState;
-use crate::client::evidence::violation::{ViolationKind, ViolationView};
+use crate::client::evidence::violation::{Failure, ViolationKind};
+use crate::client::evidence::wording::findings::summary;
+use crate::client::evidence::wording::labels::{label, verdict_label};
 use crate::quote;
 use crate::wording::{counted, with_and, with_commas};
 
@@ -24,15 +27,11 @@ pub fn of(examined: &Examination, limit: usize) -> Verdict {
     let entries = counted(examined.entries, "signed entry");
     let mut sentence = format!("{}. {entries} checked.", approvals(examined));
     let mut details = Vec::new();
-    let worst = examined
-        .violations
-        .iter()
-        .min_by_key(|it| examined.kind_of(it) != FindingKind::Violation);
-    if let Some(violation) = worst {
+    if let Some((worst, how)) = examined.failures().next() {
         details.push(format!("According to the ledger, {sentence}"));
-        sentence = failure(examined, violation);
+        sentence = failure(examined, worst, how);
     }
-    let verdict = examined.conclusions.verdict;
+    let verdict = examined.verdict();
     let role = match verdict {
         AuditVerdict::Verified => Role::Good,
         AuditVerdict::Failed => Role::Bad,
@@ -69,7 +68,6 @@ pub fn of(examined: &Examination, limit: usize) -> Verdict {
         ));
     }
     let notes = examined
-        .conclusions
         .findings
         .iter()
         .filter(|it| it.severity == Severity::Note);
@@ -77,14 +75,14 @@ pub fn of(examined: &Examination, limit: usize) -> Verdict {
     details.extend(
         shown
             .iter()
-            .map(|it| format!("{}: {}.", it.label, it.text.trim_end_matches('.'))),
+            .map(|it| format!("{}: {}.", label(it), summary(it).trim_end_matches('.'))),
     );
     if more > 0 {
         details.push(format!("… and {more} more, which --all lists."));
     }
     Verdict {
         role,
-        word: verdict.words(),
+        word: verdict_label(verdict),
         sentence,
         details,
     }
@@ -104,10 +102,9 @@ fn approvals(examined: &Examination) -> String {
         .count();
     // What came in past the gate has no record, so these would not be all changes.
     let is_complete = !examined
-        .conclusions
         .findings
         .iter()
-        .any(|it| it.fails || it.kind.is_about_unapproved_commits());
+        .any(|it| it.fails() || it.kind.is_about_unapproved_commits());
     let share = match total {
         0 => return format!("no approved change has landed on {place}"),
         _ if approved < total => format!("{approved} of {}", counted(total, "change")),
@@ -126,19 +123,14 @@ fn refs(examined: &Examination) -> String {
         all.extend(examined.values.iter().map(|it| (&it.name, it.value)));
         all.extend(examined.branches.iter().map(|it| (&it.name, it.value)));
     }
-    for account in examined
-        .conclusions
-        .accounts
-        .iter()
-        .filter(|it| it.is_protected)
-    {
+    for account in examined.accounts.iter().filter(|it| it.is_protected) {
         all.entry(&account.name)
             .and_modify(|value| *value = account.value);
     }
     match all.len() {
         0 => "a protected ref".to_owned(),
         1..=REFS_NAMED => with_and(all.iter().map(|(name, value)| match value {
-            Some(value) if examined.violations.is_empty() => {
+            Some(value) if !examined.fails() => {
                 format!("{} ({})", name.short(), value.short())
             }
             _ => name.short().to_owned(),
@@ -147,20 +139,20 @@ fn refs(examined: &Examination) -> String {
     }
 }
 
-fn failure(examined: &Examination, violation: &ViolationView) -> String {
-    let name = violation.name.as_ref().map_or("a ref", RefName::short);
-    match violation.kind {
-        ViolationKind::NotBacked => match violation.value {
+fn failure(examined: &Examination, finding: &AuditFinding, how: Failure) -> String {
+    let name = finding.name.as_ref().map_or("a ref", RefName::short);
+    match how.kind {
+        ViolationKind::NotBacked => match how.value {
             None => format!("{name} is gone, and no quorum approved its deletion."),
-            Some(value) if violation.is_inside_decision() => format!(
+            Some(value) if finding.kind == FindingKind::InsideChange => format!(
                 "{} is approved, but no decision ends there. That accuses nobody.",
                 value.short()
             ),
-            Some(value) if examined.freshness.may_explain(violation) => format!(
+            Some(value) if finding.kind == FindingKind::NotSynced => format!(
                 "this copy of the ledger may be old, and does not cover {name} at {}.",
                 value.short()
             ),
-            Some(_) if has_new_commits(examined, violation) => {
+            Some(_) if has_new_commits(examined, finding) => {
                 format!("{name} has commits that no quorum approved.")
             }
             Some(value) => format!(
@@ -182,27 +174,24 @@ fn failure(examined: &Examination, violation: &ViolationView) -> String {
 }
 
 /// A commit that the caller names with `--at` need not be on the ref at all.
-fn has_new_commits(examined: &Examination, violation: &ViolationView) -> bool {
-    if let Some(branch) = examined.branch_of(violation) {
-        return branch.at.is_none();
+fn has_new_commits(examined: &Examination, finding: &AuditFinding) -> bool {
+    match &finding.basis {
+        Basis::Incident(.., content) => {
+            !examined.is_about_named_value() && !content.commits.shown.is_empty()
+        }
+        _ => examined.branches.iter().all(|it| it.at.is_none()),
     }
-    !examined.is_about_named_value()
-        && violation
-            .content
-            .as_ref()
-            .is_some_and(|it| !it.commits.shown.is_empty())
 }
 
 /// Counts the findings by their labels, and the known defects.
 fn concerns(examined: &Examination) -> Option<String> {
     let mut counts: BTreeMap<_, usize> = BTreeMap::new();
     for item in examined
-        .conclusions
         .findings
         .iter()
         .filter(|it| it.severity != Severity::Note)
     {
-        *counts.entry((item.severity, item.label)).or_default() += 1;
+        *counts.entry((item.severity, label(item))).or_default() += 1;
     }
     if counts.is_empty() {
         return None;
@@ -249,7 +238,7 @@ pub fn not_checked(examined: &Examination) -> Option<String> {
     for value in &examined.values {
         if value.backing == Backing::NothingDecided {
             undecided.insert(&value.name);
-        } else if value.backing == Backing::NotBacked && examined.violations.is_empty() {
+        } else if value.backing == Backing::NotBacked && !examined.fails() {
             own.insert(&value.name);
         }
     }
@@ -270,7 +259,7 @@ pub fn not_checked(examined: &Examination) -> Option<String> {
         ));
     }
     let mut without_start = BTreeSet::new();
-    for account in &examined.conclusions.accounts {
+    for account in &examined.accounts {
         if account.start.is_some()
             && account.start_recorded_by.is_none()
             && decided.contains(&account.name)
@@ -284,11 +273,7 @@ pub fn not_checked(examined: &Examination) -> Option<String> {
             names(without_start)
         ));
     }
-    let ended = examined
-        .conclusions
-        .accounts
-        .iter()
-        .filter(|it| !it.is_protected);
+    let ended = examined.accounts.iter().filter(|it| !it.is_protected);
     let ended = BTreeSet::from_iter(ended.map(|it| &it.name));
     if !ended.is_empty() {
         omitted.push(format!("{} since the end of its protection", names(ended)));

@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::request_versions::{SignedReview, rejections_of_version};
+use crate::audit::grounds::is_change_decided;
 use crate::client::changes::state::successor::earlier_versions;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
@@ -126,7 +127,7 @@ impl<'a> RejectionSearch<'a> {
         }
         // A new ref has the whole history, with every change that landed against a rejection.
         if change.from.is_none() {
-            found.retain(|old| !is_decided(tally, *old));
+            found.retain(|old| !is_change_decided(tally, *old));
         }
         Ok(found)
     }
@@ -238,8 +239,4 @@ fn is_tag_or_deletion(change: &RefProposal) -> bool {
 /// The files of any other proposal are a whole project, and no edit.
 fn edits_a_branch(change: &RefProposal) -> bool {
     change.from.is_some() && !is_tag_or_deletion(change)
-}
-
-fn is_decided(tally: &Tally, first: EntryId) -> bool {
-    tally.versions(first).any(|it| tally.is_decided(it)) || tally.deciding_batch(first).is_some()
 }

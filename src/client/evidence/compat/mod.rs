@@ -2,6 +2,8 @@
 //! examination or an explanation, and neither those nor the renderers import this module.
 
 pub mod audit;
+pub(crate) mod conclusions;
 pub mod decision_record;
 pub mod verify;
+pub(crate) mod violations;
 pub mod why;

@@ -6,17 +6,19 @@ use std::mem::take;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::conclusions::{Conclusions, EarlierLedgerView};
+pub use super::violations::ViolationView;
+use super::violations::violations;
 use crate::audit::RefAudit;
 pub use crate::client::evidence::audited_decision::AuditedDecision;
-use crate::client::evidence::earlier::EarlierLedger;
-use crate::client::evidence::examination::Conclusions;
+use crate::client::evidence::derivation::Detail;
 use crate::client::evidence::fault_view::{FaultView, evidence_of, first_faults};
 use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::evidence::unexplained::UnexplainedMove;
 pub use crate::client::evidence::verification::Verify;
 use crate::client::evidence::verification::{Checked, VerifyOptions, check};
-pub use crate::client::evidence::violation::{ViolationKind, ViolationView};
+pub use crate::client::evidence::violation::ViolationKind;
 use crate::client::{Answer, Bounded, Context, Result};
 use crate::consensus::Evidence;
 use crate::id::{EntryId, Oid};
@@ -64,7 +66,7 @@ pub struct VerifiedWithRecords {
     /// The ledgers that this one continues, the latest first. They do not change the result. Absent
     /// if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) earlier_ledgers: Vec<EarlierLedger>,
+    pub(crate) earlier_ledgers: Vec<EarlierLedgerView>,
     /// Every change that the verified values have, whatever the limit. The JSON of `audit` has them.
     #[serde(skip)]
     pub records: Vec<ChangeRecord>,
@@ -104,7 +106,8 @@ impl From<&LaneProblem> for LaneProblemView {
 /// [`ViolationKind::NotBacked`], or [`ViolationKind::DecisionUnreadable`] if missing commits explain
 /// them all. A rewrite is a violation of the kind [`ViolationKind::SetBack`].
 pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<Verified>> {
-    Ok(verify_with_records(repo, context, request)?.map(|view| view.verified))
+    let answer = check(repo, context, request, &VerifyOptions::default())?;
+    Ok(answer.map(|checked| VerifiedWithRecords::of(checked, request.limit).verified))
 }
 
 /// The same as [`verify`], with the record of each change.
@@ -113,13 +116,20 @@ pub fn verify_with_records(
     context: &Context,
     request: &Verify,
 ) -> Result<Answer<VerifiedWithRecords>> {
-    let answer = check(repo, context, request, &VerifyOptions::default())?;
+    let options = VerifyOptions {
+        detail: Detail::Counts,
+        ..VerifyOptions::default()
+    };
+    let answer = check(repo, context, request, &options)?;
     Ok(answer.map(|checked| VerifiedWithRecords::of(checked, request.limit)))
 }
 
 impl VerifiedWithRecords {
     pub(crate) fn of(checked: Checked, limit: usize) -> Self {
         let found = checked.examination;
+        let conclusions = Conclusions::of(&found).first(limit);
+        let violations = Bounded::first(violations(&found), limit);
+        let unexplained = Bounded::last(found.settled_moves(), limit);
         let mut forge_branches = found.branches;
         forge_branches.retain(|it| !it.has_ended);
         let walked = BTreeSet::from_iter(forge_branches.iter().flat_map(commits_of));
@@ -138,8 +148,8 @@ impl VerifiedWithRecords {
             decisions: checked.decisions,
             evidence: evidence_of(&found.faults, limit),
             faults: first_faults(&found.faults, limit),
-            violations: Bounded::first(found.violations, limit),
-            unexplained: Bounded::last(found.moves, limit),
+            violations,
+            unexplained,
             entries: found.entries,
             charter: checked.charter,
             lane_problems: Bounded::first(
@@ -150,9 +160,9 @@ impl VerifiedWithRecords {
         Self {
             verified,
             forge_branches,
-            earlier_ledgers: found.earlier,
+            earlier_ledgers: found.earlier.iter().map(EarlierLedgerView::of).collect(),
             records,
-            conclusions: found.conclusions.first(limit),
+            conclusions,
         }
     }
 }

@@ -14,7 +14,7 @@ pub use crate::client::evidence::explanation::model::{LineRange, Why};
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::defects::KnownDefect;
 use crate::client::evidence::records::record::ChangeRecord;
-use crate::client::evidence::words;
+use crate::client::evidence::wording::rows::remarks_on_source;
 use crate::client::questions::design_list::DesignDecisionView;
 use crate::client::session::Session;
 use crate::client::{Answer, Bounded, Result, SHOWN};
@@ -147,12 +147,8 @@ impl WhyWithRecords {
 
 /// Returns what stands beside the status of a commit, with the earlier rejections of its change.
 fn remarks_on(found: &Explanation, source: &Source) -> Vec<String> {
-    let earlier = found
-        .record_of(source)
-        .into_iter()
-        .flat_map(|it| &it.earlier_verdicts);
-    let own = source.remarks.iter().filter_map(words::remark);
-    own.chain(earlier.map(words::earlier_verdict)).collect()
+    let record = found.record_of(source);
+    remarks_on_source(source, record.map_or(&[], |it| &it.earlier_verdicts))
 }
 
 /// How something came into the protected ref.
@@ -197,7 +193,7 @@ pub struct Origin {
 }
 
 fn origin(source: Source) -> Origin {
-    let decision = source.cause.as_ref().and_then(|it| it.decision);
+    let decision = source.cause().and_then(|it| it.decision);
     let state = match source.status() {
         None => OriginState::NotInRef,
         Some(CommitStatus::Approved) => OriginState::Decided,

@@ -3,7 +3,6 @@
 mod lines;
 pub(crate) mod model;
 mod query;
-mod remarks;
 mod trace;
 
 use std::collections::BTreeSet;
@@ -18,7 +17,7 @@ use super::records::earlier_verdicts::Judge;
 use super::records::record::{ChangeRecord, ChangeState};
 use super::records::recorder::Recorder;
 use super::records::search::Search;
-use crate::audit::account::CommitStatus;
+use crate::audit::account::{CommitStatus, Row};
 use crate::audit::{RefHistory, known_values};
 use crate::charter::{RefName, RefPattern};
 use crate::client::session::ref_choice::choose_audited_ref;
@@ -52,17 +51,9 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
     let (name, value) = asked_ref(session, request)?;
     let mut tracer = Tracer::new(session, &name, value)?;
     let mut notes = Vec::new();
-    let or_other_branch = |error: Error| {
-        // A hint that cannot be made must not hide the error.
-        if error.code != Code::NotFound || !session.protects_several_branches().unwrap_or(false) {
-            return error;
-        }
-        error.next(NextStep::WhyOnRef {
-            asked: request.asked.clone(),
-            name: "BRANCH".to_owned(),
-        })
-    };
-    let found = match parse_query(session, request, value).map_err(or_other_branch)? {
+    let query = parse_query(session, request, value)
+        .map_err(|error| or_other_branch(session, request, error))?;
+    let found = match query {
         Query::Commit(commit) => explain_commit(&mut tracer, commit)?,
         Query::Tag(tag, value) => Explanation {
             local_tag: differing_local_tag(session, &tag, value)?,
@@ -77,7 +68,8 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
             }
         }
         Query::File(path, ranges) => {
-            let lines = Lines::new(session, value, &path, &ranges).map_err(or_other_branch)?;
+            let lines = Lines::new(session, value, &path, &ranges)
+                .map_err(|error| or_other_branch(session, request, error))?;
             let found = explain_lines(&mut tracer, &lines)?;
             for (commit, earlier) in lines
                 .ignored_commits(&found.sources)
@@ -131,6 +123,18 @@ fn explain_in_ref(session: &Session, request: &Why) -> Result<Answer<Explanation
     Ok(answer.next(next).notes(notes))
 }
 
+/// Adds to an error that what was not found may be on another protected branch.
+fn or_other_branch(session: &Session, request: &Why, error: Error) -> Error {
+    // A hint that cannot be made must not hide the error.
+    if error.code != Code::NotFound || !session.protects_several_branches().unwrap_or(false) {
+        return error;
+    }
+    error.next(NextStep::WhyOnRef {
+        asked: request.asked.clone(),
+        name: "BRANCH".to_owned(),
+    })
+}
+
 fn explain_commit(tracer: &mut Tracer<'_>, commit: Oid) -> Result<Explanation> {
     let source = tracer.source_of(commit)?;
     with_records(tracer, vec![source])
@@ -145,7 +149,7 @@ fn explain_tag(branch: &mut Tracer<'_>, tag: &RefName, value: Oid) -> Result<Exp
         return explain_commit(branch, commit);
     };
     let mut source = Source {
-        cause: Some(cause),
+        row: Some(Row::new(commit, cause)),
         ..Source::of(Some(commit))
     };
     source.remarks.push(Remark::Tagged {
@@ -174,7 +178,9 @@ fn explain_lines(tracer: &mut Tracer<'_>, lines: &Lines<'_>) -> Result<Explanati
         .flat_map(|it| it.commit.iter().chain(it.earlier.keys()));
     let causes = tracer.causes(commits.copied().collect(), history.into_ancestry())?;
     for source in &mut sources {
-        source.cause = source.commit.and_then(|it| causes.get(&it)).cloned();
+        source.row = source
+            .commit
+            .and_then(|it| Some(Row::new(it, causes.get(&it)?.clone())));
         for (commit, path) in &source.earlier {
             let status = causes
                 .get(commit)
@@ -218,7 +224,7 @@ fn with_records(tracer: &Tracer<'_>, mut sources: Vec<Source>) -> Result<Explana
         ..
     } = *tracer;
     let objects = session.loaded.objects();
-    remarks::add_remarks(tracer, &mut sources)?;
+    tracer.attach_facts(&mut sources)?;
     let mut forge = Vec::new();
     for source in &mut sources {
         if let Some(commit) = source.commit {
@@ -320,7 +326,7 @@ fn suggest_other_branch(
     request: &Why,
     found: &Explanation,
 ) -> Result<Option<NextStep>> {
-    let Some(missing) = found.sources.iter().find(|it| it.cause.is_none()) else {
+    let Some(missing) = found.sources.iter().find(|it| it.row.is_none()) else {
         return Ok(None);
     };
     if !session.protects_several_branches()? {

@@ -5,17 +5,14 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::account::sightings::Sighted;
-use crate::audit::account::{Cause, CommitStatus, Way};
+use crate::audit::account::{Cause, CommitStatus, Row, Way};
 use crate::charter::RefName;
 use crate::client::Bounded;
-use crate::client::evidence::accounts::Acceptance;
 use crate::client::evidence::facts::ProposalFacts;
 use crate::client::evidence::freshness::Freshness;
 use crate::client::evidence::merges::origins::ForgeOrigin;
 use crate::client::evidence::records::defects::KnownDefect;
 use crate::client::evidence::records::record::ChangeRecord;
-use crate::client::evidence::records::record::EarlierVerdict;
 use crate::client::questions::design_list::DesignDecisionView;
 use crate::id::{EntryId, Oid};
 use crate::repo::CommitHead;
@@ -69,7 +66,7 @@ pub(crate) struct Source {
     pub commit: Option<Oid>,
     pub head: CommitHead,
     /// `None` if it never came into the ref, and is not decided for it.
-    pub cause: Option<Cause>,
+    pub row: Option<Row>,
     /// Whether the ref has neither the commit nor a copy that a tool or a forge made of it.
     pub is_outside: bool,
     /// The lines that it changed last. Empty if it only renamed the file, or removed lines.
@@ -84,16 +81,9 @@ pub(crate) struct Source {
     pub remarks: Vec<Remark>,
 }
 
-/// What a reader must know about a commit, beside its status.
+/// How a commit relates to what was asked about.
 #[derive(Debug, Clone)]
 pub(crate) enum Remark {
-    /// It came in without a decision in this way.
-    CameBy(Way),
-    InheritedFrom(RefName),
-    Accepted(Acceptance),
-    Sighted(Sighted),
-    /// The ref does not have it by a decision, and a member had rejected it.
-    Rejected(EarlierVerdict),
     /// It has moved or copied lines that another commit wrote.
     Moved {
         path: String,
@@ -126,14 +116,17 @@ impl Source {
         }
     }
 
+    pub fn cause(&self) -> Option<&Cause> {
+        Some(&self.row.as_ref()?.cause)
+    }
+
     pub fn status(&self) -> Option<CommitStatus> {
-        Some(self.cause.as_ref()?.status)
+        Some(self.cause()?.status)
     }
 
     /// Returns the approved change that brought it.
     pub fn change(&self) -> Option<EntryId> {
-        self.cause
-            .as_ref()
+        self.cause()
             .filter(|it| it.status == CommitStatus::Approved)?
             .decision
     }
@@ -153,7 +146,7 @@ impl Source {
 impl Explanation {
     /// Returns the change or the gap that brought a commit.
     pub fn record_of(&self, source: &Source) -> Option<&ChangeRecord> {
-        if let Way::Forge(carrier) = source.cause.as_ref()?.way {
+        if let Way::Forge(carrier) = source.cause()?.way {
             return self.records.iter().find(|it| it.commit == Some(carrier));
         }
         let change = source.change()?;

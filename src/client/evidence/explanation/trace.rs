@@ -1,18 +1,20 @@
 //! Looks commits up in the account of a ref, and reads no more of the history than they need.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::model::Source;
-use crate::audit::account::{Accountant, Cause, Causes, CommitStatus, Way, look_up};
+use crate::audit::account::starts::Values;
+use crate::audit::account::{Accountant, Cause, Causes, CommitStatus, Row, Way, look_up};
 use crate::audit::cherry_picks::cherry_picks;
 use crate::audit::{Arrival, RefHistory, arrivals, decisions_about};
 use crate::charter::RefName;
 use crate::client::Result;
-use crate::client::evidence::accounts::{Acceptance, status_of_gap};
 use crate::client::evidence::books::open_books;
 use crate::client::evidence::earlier::Predecessor;
+use crate::client::evidence::forge_moves::status_of_gap;
 use crate::client::evidence::merges::origins::{ForgeOrigin, Periods};
 use crate::client::evidence::records::rejected::proposed_commit;
+use crate::client::evidence::row_facts::RowFacts;
 use crate::client::session::Session;
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
@@ -25,8 +27,6 @@ pub(super) struct Tracer<'a> {
     pub periods: Periods<'a>,
     /// The merges and gaps that were found so far.
     pub forge: Vec<ForgeOrigin>,
-    /// The commits among those found so far that members have acknowledged.
-    pub acknowledged: BTreeMap<Oid, Acceptance>,
     /// Empty until a commit is older than this ledger.
     predecessors: Vec<Predecessor>,
 }
@@ -39,7 +39,6 @@ impl<'a> Tracer<'a> {
             value,
             periods: Periods::of(session, name, Some(value))?,
             forge: Vec::new(),
-            acknowledged: BTreeMap::new(),
             predecessors: Vec::new(),
         })
     }
@@ -79,22 +78,13 @@ impl<'a> Tracer<'a> {
         if others.is_empty() {
             return Ok(causes);
         }
-        let mut values = session.protected_values()?;
-        values.insert(self.name.clone(), self.value);
+        let values = self.values()?;
         let books = open_books(session, &[], values.clone())?;
         let mut found = Accountant::new(&books, ancestry).causes(self.name, others.clone());
-        if found.values().any(|it| it.way != Way::Decision) && session.succession()?.is_some() {
+        if !found.values().all(Cause::is_own_change) && session.succession()?.is_some() {
             self.predecessors = Predecessor::all(session)?;
             let books = open_books(session, &self.predecessors, values)?;
             found = Accountant::new(&books, Ancestry::new(books.objects)).causes(self.name, others);
-        }
-        let mut acceptances = BTreeMap::new();
-        for (commit, cause) in &found {
-            let acceptance = acceptances
-                .entry(cause)
-                .or_insert_with(|| Acceptance::of(&books, self.name, cause));
-            self.acknowledged
-                .extend(acceptance.clone().map(|it| (*commit, it)));
         }
         // The accountant was given no walks, so a forge branch must speak for what it passes on.
         for other in BTreeSet::from_iter(found.values().filter_map(|it| it.inherited_from.clone()))
@@ -110,6 +100,31 @@ impl<'a> Tracer<'a> {
         }
         causes.extend(found);
         Ok(causes)
+    }
+
+    /// Gives the rows of some sources the facts that they have in an audit.
+    pub fn attach_facts(&self, sources: &mut [Source]) -> Result<()> {
+        let causes = sources.iter().filter_map(Source::cause);
+        let bypasses = causes.filter(|it| it.status == CommitStatus::Bypass);
+        let bypassed = BTreeSet::from_iter(bypasses.map(|it| it.origin(self.name).clone()));
+        let books;
+        let mut facts = RowFacts::read(self.ledgers().collect())?;
+        if !bypassed.is_empty() {
+            books = open_books(self.session, &self.predecessors, self.values()?)?;
+            for name in &bypassed {
+                facts.read_first_move(&books, name);
+            }
+        }
+        for row in sources.iter_mut().filter_map(|it| it.row.as_mut()) {
+            facts.attach(self.name, row)?;
+        }
+        Ok(())
+    }
+
+    fn values(&self) -> Result<Values> {
+        let mut values = self.session.protected_values()?;
+        values.insert(self.name.clone(), self.value);
+        Ok(values)
     }
 
     fn add_merge(&mut self, origin: ForgeOrigin) -> Cause {
@@ -140,18 +155,18 @@ impl<'a> Tracer<'a> {
         let objects = self.session.loaded.objects();
         let mut ancestry = Ancestry::new(objects);
         let mut source = Source::of(Some(commit));
-        if look_up(tally, &mut ancestry, self.name, self.value, commit).is_some()
+        let cause = if look_up(tally, &mut ancestry, self.name, self.value, commit).is_some()
             || ancestry.contains(self.value, commit)?
         {
-            source.cause = self.causes([commit].into(), ancestry)?.remove(&commit);
+            self.causes([commit].into(), ancestry)?.remove(&commit)
         } else if let Some(origin) = self.periods.origin_of_head(commit) {
-            source.cause = Some(self.add_merge(origin));
+            Some(self.add_merge(origin))
         } else if let Some((id, pick)) = decided_cherry_pick(tally, objects, self.name, commit) {
             source.cherry_pick = Some(pick);
-            source.cause = Some(approved_in(id));
+            Some(approved_in(id))
         } else {
             source.is_outside = true;
-            source.cause = match arrivals(RefHistory::new(tally, objects, self.name), [commit])
+            match arrivals(RefHistory::new(tally, objects, self.name), [commit])
                 .found
                 .remove(&commit)
             {
@@ -162,8 +177,9 @@ impl<'a> Tracer<'a> {
                     Some(Cause::new(CommitStatus::Bypass, Way::Undecided, Some(id)))
                 }
                 Some(Arrival::OlderThan(_)) | None => None,
-            };
-        }
+            }
+        };
+        source.row = cause.map(|it| Row::new(commit, it));
         Ok(source)
     }
 

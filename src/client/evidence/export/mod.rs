@@ -10,8 +10,10 @@ use serde::Serialize;
 
 use super::certificate::certificate_text;
 use super::compat::audit::report::Report;
+use super::compat::conclusions::FindingView;
+use super::compat::violations::violations;
 use super::examination::AuditVerdict;
-use super::findings::model::{AuditFinding, Severity};
+use super::findings::kind::Severity;
 use super::merges::report::ForgeReport;
 use super::register::model::{CharterPeriod, Question, Register};
 use super::register::{Audited, report_of};
@@ -94,7 +96,7 @@ pub(crate) struct ExportSummary {
     /// The findings about commits without a known approval, besides violations. Absent if there are
     /// none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub unapproved: Vec<AuditFinding>,
+    pub unapproved: Vec<FindingView>,
 }
 
 /// The file that lists the exported refs and the digests of all other files.
@@ -105,11 +107,11 @@ struct Manifest<'a> {
     refs: &'a BTreeMap<String, Oid>,
     files: &'a BTreeMap<String, FileDigest>,
     /// The findings about commits without a known approval.
-    unapproved: &'a [AuditFinding],
+    unapproved: &'a [FindingView],
     /// The verdict of the report, with all findings that are no notes. Certificates alone do not show
     /// most of them, so `verify.sh` repeats them.
     verdict: AuditVerdict,
-    findings: Vec<&'a AuditFinding>,
+    findings: Vec<FindingView>,
 }
 
 /// Writes everything that this clone knows of its ledger to a new directory. Checks every signature
@@ -137,7 +139,7 @@ pub(crate) fn export_with_merges(
     check_whole(&repo)?;
     let mut folder = NewDirectory::begin(directory)?;
     let session = Session::open_afresh(repo, context, None)?;
-    let audited = report_of(&session, None)?;
+    let audited = report_of(&session)?;
     let register = &audited.register;
     let mut refs = refs_of(&session, register)?;
     add_forge_refs(&session, &audited.forge, &mut refs)?;
@@ -158,19 +160,20 @@ pub(crate) fn export_with_merges(
     })?;
     folder.write("README.txt", README.as_bytes())?;
     folder.write("verify.sh", VERIFY.as_bytes())?;
-    let unapproved = Vec::from_iter(audited.examination.unapproved().cloned());
-    let conclusions = &audited.examination.conclusions;
+    let examination = &audited.examination;
+    let unapproved = Vec::from_iter(examination.unapproved().map(FindingView::of));
     let contents = Manifest {
         about: "git-quorum evidence v1",
         ledger: session.ledger(),
         refs: &refs,
         files: folder.files(),
         unapproved: &unapproved,
-        verdict: conclusions.verdict,
-        findings: conclusions
+        verdict: examination.verdict(),
+        findings: examination
             .findings
             .iter()
             .filter(|it| it.severity != Severity::Note)
+            .map(FindingView::of)
             .collect(),
     };
     let mut manifest = serde_json::to_string_pretty(&contents)
@@ -188,8 +191,8 @@ pub(crate) fn export_with_merges(
         manifest: Digest::of(manifest.as_bytes()),
         files: folder.files().len(),
         decisions: register.decisions.len(),
-        violations: audited.examination.violations.len(),
-        unexplained: audited.examination.moves.len(),
+        violations: violations(examination).len(),
+        unexplained: examination.settled_moves().len(),
     };
     folder.finish()?;
     let next = NextStep::CheckEvidence {

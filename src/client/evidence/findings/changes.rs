@@ -2,125 +2,92 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use crate::audit::account::dates::date_of;
-use crate::audit::account::{Account, Books, CommitStatus};
-use crate::audit::{Verification, decisions_about};
+use super::kind::FindingKind;
+use super::model::{AuditFinding, Basis, DecisionHead};
+use crate::audit::account::{Account, Books, CommitStatus, Fate};
+use crate::audit::{Verification, Violation, decisions_about};
 use crate::client::Result;
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::findings::model::{AuditFinding, FindingKind, concern};
-use crate::client::evidence::records::earlier_verdicts::of_undecided_commit;
+use crate::client::evidence::merges::branch::BranchProblem;
 use crate::client::evidence::records::history::Records;
-use crate::client::evidence::records::record::{ChangeRecord, ChangeState, Fate};
+use crate::client::evidence::records::record::{ChangeRecord, ChangeState};
 use crate::client::evidence::records::recorder::Recorder;
 use crate::client::evidence::selection::Selection;
-use crate::client::evidence::violation::problem_of;
-use crate::client::evidence::words;
+use crate::client::evidence::violation::Uncompared;
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::time::rfc3339;
-use crate::wording::counted;
 
 pub(crate) fn of_records(
     found: &Examination,
     verification: &Verification,
     selection: &Selection<'_>,
 ) -> Vec<AuditFinding> {
-    let mut failing = BTreeSet::new();
+    let tally = &selection.session.loaded.tally;
+    let mut failures = BTreeMap::new();
     for branch in found.branches.iter().filter(|it| !it.has_ended) {
-        failing.extend(
-            branch
-                .open_gaps
-                .shown
-                .iter()
-                .map(|gap| (&branch.name, gap.commit)),
-        );
+        let failure = branch.failure(&BranchProblem::OpenGaps(branch.counts.open_gaps));
+        for gap in &branch.open_gaps.shown {
+            failures.insert((&branch.name, Some(gap.commit)), failure);
+        }
     }
+    let mut uncompared = uncompared(verification, selection);
     let mut findings = Vec::new();
     for record in &found.changes.records {
         if !found.freshness.may_lack(record)
-            && let Some((kind, label)) = concern(record)
+            && let Some(kind) = FindingKind::of_change(record)
         {
             let acknowledged = record.gap().and_then(|it| it.acknowledged.as_ref());
+            let why = record.proposal.and_then(|id| uncompared.remove(&id));
+            let basis = Basis::Change(Box::new(record.clone()), why);
             findings.push(AuditFinding {
-                label,
-                fails: record
-                    .commit
-                    .is_some_and(|it| failing.contains(&(&record.name, it))),
+                failure: failures.get(&(&record.name, record.commit)).copied(),
                 is_old: acknowledged.is_some_and(|it| !selection.has_entry(it.entry)),
-                ..of_change(kind, record)
+                proposal: record.proposal,
+                commits: Vec::from_iter(record.commit),
+                ..AuditFinding::on(kind, &record.name, basis)
             });
         }
     }
-    add_uncompared(&mut findings, found, verification, selection);
+    for id in verification.decisions.iter().map(|it| it.proposal) {
+        if let Some(why) = uncompared.remove(&id)
+            && let Some(change) = tally.ref_change(id)
+            && selection.has_ref(&change.name)
+            && let Some(head) = DecisionHead::of(tally, id)
+        {
+            let basis = Basis::Uncompared(head, why);
+            findings.push(AuditFinding {
+                proposal: Some(id),
+                ..AuditFinding::on(FindingKind::NotCompared, &change.name, basis)
+            });
+        }
+    }
     findings.extend(of_waiting(&found.changes.waiting));
     findings
 }
 
-fn of_change(kind: FindingKind, record: &ChangeRecord) -> AuditFinding {
-    let text = format!(
-        "{} by {}, {}, {} on {}",
-        words::quoted_title(record),
-        record.author,
-        words::day(&record.time),
-        words::commit(record),
-        record.name.short()
-    );
-    AuditFinding {
-        proposal: record.proposal,
-        commits: Vec::from_iter(record.commit),
-        record: Some(Box::new(record.clone())),
-        ..AuditFinding::on(kind, &record.name, text)
-    }
-}
-
-/// Returns `None` if the ledger lacks the proposal.
-pub(super) fn of_decision(kind: FindingKind, tally: &Tally, id: EntryId) -> Option<AuditFinding> {
-    let proposal = tally.proposal(id)?;
-    let date = rfc3339(date_of(tally, id)?);
-    let text = format!(
-        "{} by {}, {}",
-        words::in_quotes(tally.content(proposal).title()),
-        proposal.author,
-        words::day(&date)
-    );
-    Some(AuditFinding {
-        name: proposal.slot.subject.ref_name().cloned(),
-        proposal: Some(id),
-        ..AuditFinding::new(kind, text)
-    })
-}
-
-fn add_uncompared(
-    findings: &mut Vec<AuditFinding>,
-    found: &Examination,
+/// Returns the decisions of the period whose commits should be here, although no ref needs them.
+fn uncompared(
     verification: &Verification,
     selection: &Selection<'_>,
-) {
+) -> HashMap<EntryId, Uncompared> {
     let loaded = &selection.session.loaded;
-    let violating = BTreeSet::from_iter(found.violations.iter().flat_map(|it| &it.decisions));
-    let retired = retired_decisions(&loaded.tally);
-    // After a rewrite, thousands of decisions can lack their commits.
-    let mut places = HashMap::new();
-    for (place, finding) in findings.iter().enumerate() {
-        places.entry(finding.proposal).or_insert(place);
-    }
+    let mut excluded = retired_decisions(&loaded.tally);
+    excluded.extend(
+        verification
+            .violations
+            .iter()
+            .flat_map(Violation::decisions),
+    );
+    let mut found = HashMap::new();
     for decision in &verification.decisions {
-        let id = decision.proposal;
-        if let (_, Some(why)) = problem_of(&loaded.tally, loaded.objects(), decision)
-            && !violating.contains(&id)
-            && !retired.contains(&id)
-            && selection.has_entry(id)
-            && let Some(own) = of_decision(FindingKind::NotCompared, &loaded.tally, id)
-            && own.name.as_ref().is_none_or(|it| selection.has_ref(it))
+        if let Some(why) = Uncompared::of(&loaded.tally, loaded.objects(), decision)
+            && !excluded.contains(&decision.proposal)
+            && selection.has_entry(decision.proposal)
         {
-            let detail = format!("not compared with its commits: {why}");
-            let place = *places.entry(Some(id)).or_insert(findings.len());
-            match findings.get_mut(place) {
-                Some(same) => same.details.push(detail),
-                None => findings.push(own.with_details([detail])),
-            }
+            found.insert(decision.proposal, why);
         }
     }
+    found
 }
 
 /// Returns the decisions about refs that a quorum has deleted since. No ref keeps their commits.
@@ -139,14 +106,9 @@ fn of_waiting(waiting: &[ChangeRecord]) -> impl Iterator<Item = AuditFinding> {
     for record in waiting {
         *counts.entry(&record.name).or_default() += 1;
     }
-    counts.into_iter().map(|(name, count)| {
-        let text = format!(
-            "{} lacks {}. Either that has yet to land, or the ref was moved back",
-            name.short(),
-            counted(count, "later approved change")
-        );
-        AuditFinding::on(FindingKind::NotLanded, name, text)
-    })
+    counts
+        .into_iter()
+        .map(|(name, count)| AuditFinding::on(FindingKind::NotLanded, name, Basis::Waiting(count)))
 }
 
 /// Returns a finding for each rejected change that came in without an answer. Takes all that came in
@@ -160,15 +122,11 @@ pub(crate) fn take_rejected_commits(
     let mut came_in = BTreeSet::new();
     let mut unanswered = BTreeMap::new();
     // After a reset, a ref can hold only a part of a change.
-    let causes = accounts
-        .iter()
-        .flat_map(|it| &it.commits)
-        .map(|(_, cause)| cause);
-    let held = HashSet::<_>::from_iter(
-        causes
-            .filter(|it| it.status == CommitStatus::Approved)
-            .map(|it| it.decision),
-    );
+    let rows = accounts.iter().flat_map(|it| &it.rows);
+    let approved = rows
+        .clone()
+        .filter(|it| it.cause.status == CommitStatus::Approved);
+    let held: HashSet<_> = approved.map(|it| it.cause.decision).collect();
     for record in changes
         .records
         .iter()
@@ -184,15 +142,11 @@ pub(crate) fn take_rejected_commits(
             }
         }
     }
-    for account in accounts {
-        for (commit, cause) in &account.commits {
-            for book in &books.ledgers {
-                for verdict in of_undecided_commit(book.tally, &account.name, *commit, cause) {
-                    came_in.insert(verdict.change_id);
-                    if selection.has_move(Some(*commit), cause.decision) {
-                        unanswered.entry(verdict.change_id).or_insert(None);
-                    }
-                }
+    for row in rows {
+        for verdict in &row.rejections {
+            came_in.insert(verdict.change_id);
+            if selection.has_move(Some(row.commit), row.cause.decision) {
+                unanswered.entry(verdict.change_id).or_insert(None);
             }
         }
     }
@@ -200,14 +154,14 @@ pub(crate) fn take_rejected_commits(
     for (id, carrier) in unanswered {
         findings.extend(of_rejected(books, id, carrier)?);
     }
-    findings.sort_by_cached_key(|it| it.record.as_ref().map(|record| record.time.clone()));
+    findings.sort_by_cached_key(|it| it.record().map(|record| record.time.clone()));
     changes
         .rejected
         .retain(|it| it.change_id.is_none_or(|id| !came_in.contains(&id)));
     Ok(findings)
 }
 
-/// Describes a rejected change, with the approved one that has brought it in, if any did.
+/// Returns `None` if no ledger has the rejected change.
 fn of_rejected(
     books: &Books<'_>,
     id: EntryId,
@@ -221,18 +175,20 @@ fn of_rejected(
     };
     let recorder = Recorder::new(tally, books.objects, &change.name, None);
     let record = recorder.of_proposal(id, ChangeState::Rejected)?;
-    let mut finding = of_change(FindingKind::RejectedCommit, &record);
-    if let Some(carrier) = carrier {
-        let title = words::quoted_title(carrier);
-        finding
-            .details
-            .push(format!("it came in with {title} by {}", carrier.author));
-        // The ref may have only the same edits, in another commit.
-        if let Some((own, landed)) = record.commit.zip(carrier.commit)
-            && !matches!(books.objects.is_ancestor(own, landed), Ok(true))
-        {
-            finding.commits = vec![landed];
-        }
+    let mut commit = record.commit;
+    // The ref may have only the same edits, in another commit.
+    if let Some((own, landed)) = commit.zip(carrier.and_then(|it| it.commit))
+        && !matches!(books.objects.is_ancestor(own, landed), Ok(true))
+    {
+        commit = Some(landed);
     }
-    Ok(Some(finding))
+    let basis = Basis::RejectedChange {
+        rejected: Box::new(record),
+        carrier: carrier.cloned().map(Box::new),
+    };
+    Ok(Some(AuditFinding {
+        proposal: Some(id),
+        commits: Vec::from_iter(commit),
+        ..AuditFinding::on(FindingKind::RejectedCommit, &change.name, basis)
+    }))
 }

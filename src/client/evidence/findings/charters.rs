@@ -1,12 +1,11 @@
 //! The findings about changes of the rules (`ledger-spec/accounts.md`, section 8).
 
-use super::changes::of_decision;
-use super::model::{AuditFinding, FindingKind};
+use super::kind::FindingKind;
+use super::model::{AuditFinding, Basis, DecisionHead};
 use crate::audit::account::Books;
 use crate::audit::weakening::{RuleChange, rule_changes, rule_changes_between};
 use crate::client::evidence::selection::Selection;
 use crate::consensus::Tally;
-use crate::wording::with_and;
 
 pub(crate) fn of_charters(books: &Books<'_>, selection: &Selection<'_>) -> Vec<AuditFinding> {
     let mut findings = Vec::new();
@@ -20,8 +19,12 @@ pub(crate) fn of_charters(books: &Books<'_>, selection: &Selection<'_>) -> Vec<A
             let changes = rule_changes(tally, id);
             if let Some(kind) = kind_of(&changes)
                 && selection.has_entry(id)
+                && let Some(head) = DecisionHead::of(tally, id)
             {
-                findings.extend(of_decision(kind, tally, id).map(|it| quoting(it, &changes)));
+                findings.push(AuditFinding {
+                    proposal: Some(id),
+                    ..AuditFinding::new(kind, Basis::Charter(head, changes))
+                });
             }
         }
     }
@@ -34,10 +37,10 @@ fn of_first_charter(earlier: &Tally, successor: &Tally) -> Option<AuditFinding> 
     let before = earlier.dag().charter(earlier.charter_in_force())?;
     let after = successor.dag().charter(ledger)?;
     let changes = rule_changes_between(&before.charter, &after.charter);
-    let text = format!("at the handover to ledger {}", ledger.short());
-    Some(quoting(
-        AuditFinding::new(kind_of(&changes)?, text),
-        &changes,
+    let kind = kind_of(&changes)?;
+    Some(AuditFinding::new(
+        kind,
+        Basis::FirstCharter(ledger, changes),
     ))
 }
 
@@ -49,56 +52,5 @@ fn kind_of(changes: &[RuleChange]) -> Option<FindingKind> {
         None
     } else {
         Some(FindingKind::RulesChanged)
-    }
-}
-
-/// Adds the changes to a finding. A report gives a note only one line.
-fn quoting(mut finding: AuditFinding, changes: &[RuleChange]) -> AuditFinding {
-    let phrases = Vec::from_iter(changes.iter().map(phrase));
-    if finding.kind == FindingKind::RulesChanged {
-        finding.text += &format!(": {}", phrases.join("; "));
-        return finding;
-    }
-    finding.with_details(phrases)
-}
-
-fn phrase(change: &RuleChange) -> String {
-    match change {
-        RuleChange::Quorum { old, new } => format!(
-            "the quorum goes from {} of {} to {} of {}",
-            old.q, old.n, new.q, new.n
-        ),
-        RuleChange::NewKeys { voters, .. } => format!(
-            "new voters or keys are a quorum by themselves: {}",
-            with_and(voters)
-        ),
-        RuleChange::OwnApprovalCounts => {
-            "approvals from the author's own fault domain now count".to_owned()
-        }
-        RuleChange::ConcentratedDomains => {
-            "one fault domain may now hold more votes than may fail".to_owned()
-        }
-        RuleChange::SplitDomain => {
-            "members of one fault domain now count as independent".to_owned()
-        }
-        RuleChange::MoreMerges => {
-            "more merges now keep their approvals without a new review".to_owned()
-        }
-        RuleChange::Unprotects(pattern) => format!("{pattern} is no longer protected"),
-        RuleChange::Rule(rule) if rule.is_new_key => {
-            format!("a holder of the rule \"{}\" has a new key", rule.name)
-        }
-        RuleChange::Rule(rule) => format!(
-            "easier to meet than before, or dropped: the rule \"{}\"",
-            rule.name
-        ),
-        RuleChange::Command { check, old, new } => match new {
-            Some(new) => format!("the check \"{check}\" runs `{new}` in place of `{old}`"),
-            None => format!("the check \"{check}\" no longer runs `{old}`"),
-        },
-        RuleChange::NoAnswer(rule) => {
-            format!("the rule \"{rule}\" no longer asks for a decided answer")
-        }
-        RuleChange::Policy => "gives a member override, or ends objections".to_owned(),
     }
 }

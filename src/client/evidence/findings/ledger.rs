@@ -1,63 +1,18 @@
-//! The findings about violations, members, earlier ledgers, and this copy of the ledger.
+//! The findings about members, owners' acknowledgements, earlier ledgers, and this copy of the ledger.
 
+use super::kind::{FindingKind, Severity};
+use super::model::{AuditFinding, Basis};
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::fault_view::FaultView;
-use crate::client::evidence::findings::model::{AuditFinding, FindingKind, Severity};
 use crate::client::evidence::merges::commits::AcknowledgementView;
 use crate::client::evidence::selection::Selection;
-use crate::client::evidence::violation::{ViolationKind, ViolationView};
-use crate::client::evidence::words;
 use crate::client::session::Session;
 use crate::client::session::published::Refresh;
-use crate::client::{Note, Result, SHOWN, describe_lane_event};
+use crate::client::{Bounded, Note, Result};
 use crate::consensus::Fault;
-use crate::quote::without_credentials;
 use crate::store::{LaneEvent, lane_regressions};
-use crate::wording::{fault_kind, fault_rule};
-
-/// Returns `None` if the violation only sums up gaps, which have findings of their own.
-pub(super) fn of_violation(found: &Examination, violation: &ViolationView) -> Option<AuditFinding> {
-    let kind = found.kind_of(violation);
-    let mut finding = AuditFinding {
-        fails: true,
-        name: violation.name.clone(),
-        commits: Vec::from_iter(violation.value),
-        ..AuditFinding::new(kind, violation.text.clone())
-    };
-    if kind == FindingKind::NotSynced
-        && let Some(name) = &violation.name
-    {
-        finding.text = format!(
-            "run `git quorum sync` before you judge {}, because `git pull` does not fetch the ledger",
-            name.short()
-        );
-        return Some(finding);
-    }
-    if let Some(branch) = found.branch_of(violation) {
-        let is_listed = |commit| {
-            found
-                .arrived()
-                .any(|it| it.name == branch.name && it.commit == Some(commit))
-        };
-        if violation.kind == ViolationKind::NotBacked
-            && branch.open_gaps.shown.iter().any(|it| is_listed(it.commit))
-        {
-            return None;
-        }
-        let lost = branch.rewrite.iter().filter(|it| !it.lost.shown.is_empty());
-        finding.details.extend(lost.map(|it| words::lost(&it.lost)));
-    }
-    Some(finding.with_details(violation.content.iter().flat_map(words::content_lines)))
-}
 
 pub(crate) fn of_fault(fault: &Fault) -> AuditFinding {
-    let proof = format!(
-        "fault {}, {} ({}); for the proof: git quorum faults",
-        fault.id.short(),
-        fault_kind(fault.kind),
-        fault_rule(fault)
-    );
-    AuditFinding::new(FindingKind::Fault, FaultView::new(fault).text).with_details([proof])
+    AuditFinding::new(FindingKind::Fault, Basis::Fault(Box::new(fault.clone())))
 }
 
 pub(crate) fn of_faults(found: &Examination, selection: &Selection<'_>) -> Vec<AuditFinding> {
@@ -84,21 +39,13 @@ pub(crate) fn of_faults(found: &Examination, selection: &Selection<'_>) -> Vec<A
 pub(crate) fn of_handovers(found: &Examination, selection: &Selection<'_>) -> Vec<AuditFinding> {
     let mut findings = Vec::new();
     for ledger in found.earlier.iter().filter(|it| !it.passes()) {
-        let mut finding = AuditFinding::new(FindingKind::Handover, words::earlier_ledger(ledger));
+        let mut finding =
+            AuditFinding::new(FindingKind::Handover, Basis::EarlierLedger(ledger.clone()));
         finding.is_old = !selection.has_entry(ledger.ledger);
-        if ledger.findings.is_empty() {
+        if ledger.accuses_nobody() {
             finding.severity = Severity::Unknown;
         }
-        findings.push(
-            finding.with_details(
-                ledger
-                    .findings
-                    .iter()
-                    .chain(&ledger.missing)
-                    .take(SHOWN)
-                    .cloned(),
-            ),
-        );
+        findings.push(finding);
     }
     findings
 }
@@ -110,24 +57,21 @@ pub(crate) fn of_acknowledgements(
 ) -> Vec<AuditFinding> {
     let mut findings = Vec::new();
     for branch in &found.branches {
-        let about = |kind, it: &AcknowledgementView| {
-            let text = format!("on {}, {}", branch.name.short(), words::acknowledgement(it));
-            AuditFinding {
-                is_old: !selection.has_entry(it.entry),
-                ..AuditFinding::on(kind, &branch.name, text)
-            }
+        let about = |kind, it: &AcknowledgementView, lost| AuditFinding {
+            is_old: !selection.has_entry(it.entry),
+            ..AuditFinding::on(kind, &branch.name, Basis::Acknowledgement(it.clone(), lost))
         };
         for point in &branch.starting_points {
-            let lost = (!point.lost.shown.is_empty()).then(|| words::lost(&point.lost));
-            findings
-                .push(about(FindingKind::StartingPoint, &point.acknowledgement).with_details(lost));
+            let lost = point.lost.clone();
+            findings.push(about(
+                FindingKind::StartingPoint,
+                &point.acknowledgement,
+                lost,
+            ));
         }
-        findings.extend(
-            branch
-                .standing_rules
-                .iter()
-                .map(|it| about(FindingKind::StandingRule, it)),
-        );
+        for rule in &branch.standing_rules {
+            findings.push(about(FindingKind::StandingRule, rule, Bounded::default()));
+        }
     }
     findings
 }
@@ -150,58 +94,35 @@ pub(crate) fn of_copy(session: &Session, fetched: &Refresh) -> Result<Vec<AuditF
     let mut findings = Vec::new();
     let mut damage = Vec::new();
     for note in notes {
-        let caveat = match note {
-            // The comparison of the ref with its decisions reports this one.
-            Note::Remote {
-                event: LaneEvent::RefWentBack { .. },
-                ..
-            } => continue,
-            Note::Remote {
-                remote,
-                event: event @ LaneEvent::Misleading { .. },
-            } => {
-                let text = without_credentials(&describe_lane_event(&event, &remote));
-                findings.push(AuditFinding::new(FindingKind::Shadow, text));
-                continue;
-            }
-            Note::Remote {
-                remote,
-                event: event @ LaneEvent::AfterRemoval { .. },
-            } => describe_lane_event(&event, &remote),
-            Note::Remote { remote, event } => {
-                damage.push(without_credentials(&describe_lane_event(&event, &remote)));
-                continue;
-            }
-            Note::BadLane { name, reject } => {
-                damage.push(format!("{name}: {reject}"));
-                continue;
-            }
-            Note::ReplaceRefs | Note::Grafts => {
-                "this clone replaces or grafts commits, so its `git log` is not what was checked"
-                    .to_owned()
-            }
-            Note::ToDo(text) => text,
-            _ => continue,
-        };
-        findings.push(AuditFinding::new(
-            FindingKind::Caveat,
-            without_credentials(&caveat),
-        ));
+        match kind_of(&note) {
+            Some(FindingKind::LedgerDamaged) => damage.push(note),
+            Some(kind) => findings.push(AuditFinding::new(kind, Basis::Note(Box::new(note)))),
+            None => {}
+        }
     }
     if !damage.is_empty() {
-        let text = "entries are lost, invalid or out of reach, so later decisions may be missing"
-            .to_owned();
-        findings.push(
-            AuditFinding::new(FindingKind::LedgerDamaged, text)
-                .with_details(damage.into_iter().take(SHOWN)),
-        );
+        let basis = Basis::Damage(damage);
+        findings.push(AuditFinding::new(FindingKind::LedgerDamaged, basis));
     }
     if let Some(why) = &fetched.failure {
-        let text = format!("this result rests on an earlier copy of the ledger: {why}");
-        findings.push(AuditFinding::new(
-            FindingKind::NotSynced,
-            without_credentials(&text),
-        ));
+        let basis = Basis::FailedFetch(why.clone());
+        findings.push(AuditFinding::new(FindingKind::NotSynced, basis));
     }
     Ok(findings)
+}
+
+/// Returns `None` if a note does not bear on the result.
+fn kind_of(note: &Note) -> Option<FindingKind> {
+    match note {
+        Note::Remote { event, .. } => match event {
+            // The comparison of the ref with its decisions reports this one.
+            LaneEvent::RefWentBack { .. } => None,
+            LaneEvent::Misleading { .. } => Some(FindingKind::Shadow),
+            LaneEvent::AfterRemoval { .. } => Some(FindingKind::Caveat),
+            _ => Some(FindingKind::LedgerDamaged),
+        },
+        Note::BadLane { .. } => Some(FindingKind::LedgerDamaged),
+        Note::ReplaceRefs | Note::Grafts | Note::ToDo(_) => Some(FindingKind::Caveat),
+        _ => None,
+    }
 }

@@ -1,8 +1,10 @@
-//! Turns the facts of an examination into findings, each with its class and its words. Nothing else
-//! decides what needs attention.
+//! Turns the facts of an examination into findings, each with its class. Nothing else decides what
+//! needs attention. Their words are in `wording/`.
 
 pub(super) mod changes;
 pub(super) mod charters;
+pub(crate) mod index;
+pub(crate) mod kind;
 pub(super) mod ledger;
 pub(crate) mod model;
 pub(super) mod names;

@@ -1,220 +1,159 @@
-//! Something that a reader of `verify` or `audit` must know.
+//! Something that a reader of `verify` or `audit` must know, as typed facts.
 
-use schemars::JsonSchema;
-use serde::Serialize;
+use std::sync::Arc;
 
-use crate::charter::RefName;
-use crate::client::evidence::merges::cause::GapCause;
-use crate::client::evidence::records::record::{ChangeRecord, ChangeState, Weight};
+use super::kind::{FindingKind, Severity};
+use crate::audit::account::dates::date_of;
+use crate::audit::account::sightings::Sighted;
+use crate::audit::account::starts::StartValue;
+use crate::audit::weakening::RuleChange;
+use crate::audit::{Location, Violation};
+use crate::charter::{MemberName, RefName, RefPattern};
+use crate::client::evidence::earlier::EarlierLedger;
+use crate::client::evidence::incidents::{Incident, Key};
+use crate::client::evidence::merges::branch::BranchProblem;
+use crate::client::evidence::merges::commits::AcknowledgementView;
+use crate::client::evidence::records::record::ChangeRecord;
+use crate::client::evidence::unexplained::MoveContent;
+use crate::client::evidence::violation::{Failure, Uncompared};
+use crate::client::{Bounded, Note};
+use crate::consensus::{Fault, Tally};
 use crate::id::{EntryId, Oid};
 
-/// Something that a reader must know. Its texts are untrusted.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone)]
 pub(crate) struct AuditFinding {
-    /// The stable code.
     pub kind: FindingKind,
-    /// How serious it is.
     pub severity: Severity,
-    /// The heading under which every format lists it.
-    pub label: &'static str,
-    /// Whether `verify` fails because of it, even without `--strict`.
-    pub fails: bool,
-    /// Whether it was settled outside the period, so that `--strict` ignores it. Absent if not.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// `None` unless `verify` fails because of it, even without `--strict`.
+    pub failure: Option<Failure>,
+    /// Whether it was settled outside the period, so that `--strict` ignores it.
     pub is_old: bool,
-    /// The ref. `None` if it is about the ledger or a member.
-    #[serde(rename = "ref")]
+    /// `None` if it is about the ledger or a member.
     pub name: Option<RefName>,
     /// The proposal that it is about, or the decision that followed it.
     pub proposal: Option<EntryId>,
-    /// The commits that it is about.
     pub commits: Vec<Oid>,
-    /// What was found, in one line.
-    pub text: String,
-    /// Further lines.
-    pub details: Vec<String>,
-    /// The change whose record has the remaining details.
-    #[serde(skip)]
-    pub record: Option<Box<ChangeRecord>>,
+    pub basis: Basis,
 }
 
-/// How serious a finding is. The most serious comes first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Severity {
-    /// Somebody went around the rules.
-    Breach,
-    /// This clone lacks evidence. That accuses nobody.
-    Unknown,
-    /// The rules allow it, but a reader should know.
-    Exception,
-    /// It changes neither the verdict nor the exit status.
-    Note,
+/// What a finding rests on.
+#[derive(Debug, Clone)]
+pub(crate) enum Basis {
+    /// An event without a decision, and what it brought.
+    Incident(Key, Box<Incident>, MoveContent),
+    /// Sightings that are the only trace of such an event.
+    Sighting {
+        sighted: Arc<Sighted>,
+        content: MoveContent,
+        /// `None` for a deletion, or if the present value was not checked.
+        is_on_ref: Option<bool>,
+    },
+    /// Any violation but a value that no decision backs, which is an incident.
+    Violation(Violation),
+    /// The commit that was asked about is approved, but its decision ends at a later one.
+    InsideDecision {
+        place: Location,
+        commit: Oid,
+        decision: EntryId,
+        end: Oid,
+        is_batch: bool,
+    },
+    Branch(Location, BranchProblem),
+    /// What an owner has accepted for a whole branch, and the values that the branch had lost.
+    Acknowledgement(AcknowledgementView, Bounded<Oid>),
+    /// The start that counts, and a member that saw another value.
+    OtherStart(StartValue, MemberName, Option<Oid>),
+    /// The refs of these patterns no longer match the digests of their start.
+    ChangedOldRefs(Vec<RefPattern>),
+    Change(Box<ChangeRecord>, Option<Uncompared>),
+    Uncompared(DecisionHead, Uncompared),
+    RejectedChange {
+        rejected: Box<ChangeRecord>,
+        /// The approved change that has brought it in, if any did.
+        carrier: Option<Box<ChangeRecord>>,
+    },
+    /// So many decided changes have yet to land.
+    Waiting(usize),
+    Charter(DecisionHead, Vec<RuleChange>),
+    /// The first charter of this successor.
+    FirstCharter(EntryId, Vec<RuleChange>),
+    Fault(Box<Fault>),
+    EarlierLedger(EarlierLedger),
+    /// The full name of the ref that Git prefers.
+    Shadow(String),
+    /// The full name of the branch.
+    DefaultBranch(String),
+    /// Nothing has the ref that was asked about.
+    UnknownRef,
+    /// What a fetch or this clone has noted.
+    Note(Box<Note>),
+    /// The notes about lost or invalid entries.
+    Damage(Vec<Note>),
+    /// The error of the fetch.
+    FailedFetch(String),
+    /// The counts of decisions do not add up.
+    Miscount,
+    /// The text and the details that a caller's `Report` has. No command makes this.
+    Reported(String, Vec<String>),
 }
 
-/// What was found. Later versions can add kinds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum FindingKind {
-    /// A ref does not hold what was decided.
-    Violation,
-    /// A ref was moved, created or deleted without a decision.
-    Bypass,
-    /// A commit reached a forge branch without a clearance.
-    OpenGap,
-    /// Members saw a value that no decision explained.
-    Sighting,
-    /// Commits reached the forge's copy of a branch past its panel.
-    ForgePush,
-    /// A member's own signatures prove a fault.
-    Fault,
-    /// An earlier ledger is incomplete, or has findings.
-    Handover,
-    /// Only their dates say that commits came in without a decision.
-    BypassByDate,
-    /// Commits or entries are missing.
-    Missing,
-    /// This copy of the ledger may be old.
-    NotSynced,
-    /// A copy of the ledger has lost entries, or has invalid ones.
-    LedgerDamaged,
-    /// The commit that was asked about is approved, but no decision ends there.
-    InsideChange,
-    /// Commits came in while no charter protected their ref.
-    Unprotected,
-    /// A ref contains the commit of a rejected change.
-    RejectedCommit,
-    /// An owner has accepted a gap.
-    AcknowledgedGap,
-    /// An owner has accepted the whole history up to a commit.
-    StartingPoint,
-    /// An owner accepts future gaps.
-    StandingRule,
-    /// A ref lacks a decision that can no longer land.
-    LeftOut,
-    /// A change has an exception or a known defect, which the label names.
-    Exception,
-    /// The commits of a decision are not here.
-    NotCompared,
-    /// A charter protects less than the one before it.
-    RulesWeakened,
-    /// Git takes another ref for a protected one.
-    Shadow,
-    /// New clones check out a branch that is not protected.
-    DefaultBranch,
-    /// A charter follows the team or its tools, and protects as much as the one before it.
-    RulesChanged,
-    /// A ref lacks a later decision, which can still land.
-    NotLanded,
-    /// Too few members say so.
-    Claim,
-    /// Something about this clone or its remote limits the result.
-    Caveat,
+/// What names a decision to a reader.
+#[derive(Debug, Clone)]
+pub(crate) struct DecisionHead {
+    /// Untrusted.
+    pub title: String,
+    pub author: MemberName,
+    /// In seconds since 1970.
+    pub date: u64,
 }
 
-impl FindingKind {
-    /// Returns whether a ref has or had commits that are not known to be approved.
-    pub fn is_about_unapproved_commits(self) -> bool {
-        matches!(
-            self,
-            Self::Bypass
-                | Self::BypassByDate
-                | Self::ForgePush
-                | Self::Sighting
-                | Self::Unprotected
-                | Self::Missing
-        )
-    }
-
-    fn severity_and_label(self) -> (Severity, &'static str) {
-        match self {
-            Self::Violation => (Severity::Breach, "VIOLATION"),
-            Self::Bypass => (Severity::Breach, "MOVED WITHOUT A DECISION"),
-            Self::OpenGap => (Severity::Breach, "OPEN GAP"),
-            Self::Sighting => (Severity::Breach, "SEEN WITHOUT A DECISION"),
-            Self::ForgePush => (Severity::Breach, "PUSHED TO THE FORGE"),
-            Self::Fault => (Severity::Breach, "FAULTY MEMBER"),
-            Self::Handover => (Severity::Breach, "HANDOVER"),
-            Self::BypassByDate => (Severity::Unknown, "NO APPROVAL ON RECORD"),
-            Self::Missing => (Severity::Unknown, "MISSING"),
-            Self::NotSynced => (Severity::Unknown, "NOT SYNCED"),
-            Self::LedgerDamaged => (Severity::Unknown, "LEDGER DAMAGED"),
-            Self::InsideChange => (Severity::Unknown, "Inside a decision"),
-            Self::Unprotected => (Severity::Exception, "Unprotected"),
-            Self::RejectedCommit => (Severity::Exception, "Rejected, but came in"),
-            Self::AcknowledgedGap => (Severity::Exception, "Acknowledged gap"),
-            Self::StartingPoint => (Severity::Exception, "Starting point"),
-            Self::StandingRule => (Severity::Exception, "Standing rule"),
-            Self::LeftOut => (Severity::Exception, "Approved, but left out"),
-            Self::Exception => (Severity::Exception, "Exception"),
-            Self::NotCompared => (Severity::Exception, "Not compared"),
-            Self::RulesWeakened => (Severity::Exception, "Rules weakened"),
-            Self::Shadow => (Severity::Exception, "Shadowed ref"),
-            Self::DefaultBranch => (Severity::Exception, "Default branch"),
-            Self::RulesChanged => (Severity::Note, "Rules changed"),
-            Self::NotLanded => (Severity::Note, "Not landed"),
-            Self::Claim => (Severity::Note, "Unconfirmed claim"),
-            Self::Caveat => (Severity::Note, "Note"),
-        }
+impl DecisionHead {
+    /// Returns `None` if the ledger lacks the proposal.
+    pub fn of(tally: &Tally, id: EntryId) -> Option<Self> {
+        let proposal = tally.proposal(id)?;
+        Some(Self {
+            title: tally.content(proposal).title().to_owned(),
+            author: proposal.author.clone(),
+            date: date_of(tally, id)?,
+        })
     }
 }
 
 impl AuditFinding {
-    pub(crate) fn new(kind: FindingKind, text: String) -> Self {
-        let (severity, label) = kind.severity_and_label();
+    pub fn new(kind: FindingKind, basis: Basis) -> Self {
         Self {
             kind,
-            severity,
-            label,
-            fails: false,
+            severity: kind.severity(),
+            failure: None,
             is_old: false,
             name: None,
             proposal: None,
             commits: Vec::new(),
-            text,
-            details: Vec::new(),
-            record: None,
+            basis,
         }
     }
 
-    pub(crate) fn on(kind: FindingKind, name: &RefName, text: String) -> Self {
+    pub fn on(kind: FindingKind, name: &RefName, basis: Basis) -> Self {
         Self {
             name: Some(name.clone()),
-            ..Self::new(kind, text)
+            ..Self::new(kind, basis)
         }
     }
 
-    pub(crate) fn with_details(mut self, details: impl IntoIterator<Item = String>) -> Self {
-        self.details.extend(details);
-        self
+    pub fn fails(&self) -> bool {
+        self.failure.is_some()
     }
 
     pub fn fails_strictly(&self) -> bool {
         self.severity != Severity::Note && !self.is_old
     }
-}
 
-/// Names the most serious thing about a change. Returns `None` if it needs no attention.
-pub(crate) fn concern(record: &ChangeRecord) -> Option<(FindingKind, &'static str)> {
-    let kind = match (record.gap(), record.state) {
-        (Some(gap), _) if gap.acknowledged.is_some() => FindingKind::AcknowledgedGap,
-        (Some(gap), _) if gap.cause == GapCause::MissingObjects => FindingKind::Missing,
-        (Some(_), _) => FindingKind::OpenGap,
-        (None, ChangeState::Missing) => FindingKind::LeftOut,
-        (None, ChangeState::Unknown) => return Some((FindingKind::Missing, "LANDING UNKNOWN")),
-        (None, _) => {
-            let label = match record
-                .exceptions
-                .iter()
-                .find(|it| it.weight == Weight::Attention)
-            {
-                Some(exception) => exception.kind.label(),
-                None if !record.known_defects.is_empty() => "Known defect",
-                None if record.is_tested_by_author => "Tested by its author",
-                None => return None,
-            };
-            return Some((FindingKind::Exception, label));
+    /// Returns the record of the change that it is about.
+    pub fn record(&self) -> Option<&ChangeRecord> {
+        match &self.basis {
+            Basis::Change(record, _) => Some(record),
+            Basis::RejectedChange { rejected, .. } => Some(rejected),
+            _ => None,
         }
-    };
-    Some((kind, kind.severity_and_label().1))
+    }
 }

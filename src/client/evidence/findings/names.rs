@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use super::model::{AuditFinding, FindingKind};
+use super::kind::FindingKind;
+use super::model::{AuditFinding, Basis};
 use crate::audit::account::Account;
-use crate::charter::RefName;
 use crate::client::Result;
 use crate::client::evidence::selection::Selection;
 use crate::client::session::{Session, usual_remote};
@@ -23,8 +23,11 @@ pub(in crate::client::evidence) fn of_names(
     // A pattern can cover a mistyped name.
     for name in &selection.names {
         if accounts.iter().all(|it| it.name != *name) {
-            let text = format!("neither the ledger nor its repository has {name}");
-            findings.push(AuditFinding::on(FindingKind::Missing, name, text));
+            findings.push(AuditFinding::on(
+                FindingKind::Missing,
+                name,
+                Basis::UnknownRef,
+            ));
         }
     }
     Ok(findings)
@@ -54,10 +57,9 @@ fn of_shadows(
     // Thousands of branches can be protected, so their names do not go into the listing.
     for (shadow, value) in session.repo.list(&["refs/"])? {
         if let Some(name) = shadowed.get(&shadow) {
-            let text = format!("Git takes {shadow} for the protected {name}; delete it");
             findings.push(AuditFinding {
                 commits: vec![value],
-                ..AuditFinding::on(FindingKind::Shadow, name, text)
+                ..AuditFinding::on(FindingKind::Shadow, name, Basis::Shadow(shadow))
             });
         }
     }
@@ -92,9 +94,8 @@ fn of_default_branch(session: &Session, remote: Option<&str>) -> Result<Option<A
     if crate::gate::is_protected(session.charter()?.1, &branch) {
         return Ok(None);
     }
-    let text = format!(
-        "new clones check out {}, which is not protected",
-        RefName::shorten(&branch)
-    );
-    Ok(Some(AuditFinding::new(FindingKind::DefaultBranch, text)))
+    Ok(Some(AuditFinding::new(
+        FindingKind::DefaultBranch,
+        Basis::DefaultBranch(branch),
+    )))
 }

@@ -1,256 +1,208 @@
-//! The findings about what refs hold or held without a decision: one for each incident.
+//! The findings about what refs hold or held: one for each incident, and for each other violation.
 
-use super::ledger::of_violation;
-use super::model::{AuditFinding, FindingKind};
+use std::sync::Arc;
+
+use super::kind::FindingKind;
+use super::model::{AuditFinding, Basis};
 use crate::audit::account::sightings::Sighted;
-use crate::audit::account::{Account, Books};
+use crate::audit::account::{Account, Books, CommitStatus, Row};
+use crate::audit::{Location, Violation};
 use crate::charter::RefName;
-use crate::client::Bounded;
-use crate::client::evidence::accounts::head_of;
 use crate::client::evidence::examination::Examination;
-use crate::client::evidence::incidents::{Incident, Key, Nature, Outcome, WayOut};
+use crate::client::evidence::incidents::{Incident, Incidents, Key, Nature, Outcome};
+use crate::client::evidence::merges::branch::BranchView;
 use crate::client::evidence::selection::Selection;
-use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
-use crate::client::evidence::violation::{ViolationKind, ViolationView};
-use crate::client::evidence::words;
-use crate::id::Oid;
-use crate::quote::shell_word;
-use crate::wording::{counted, with_and};
+use crate::client::evidence::unexplained::MoveContent;
+use crate::client::evidence::violation::{Failure, ViolationKind, last_decided};
 
-pub(crate) fn of_move(moved: &UnexplainedMove) -> AuditFinding {
-    AuditFinding {
-        proposal: Some(moved.before),
-        commits: Vec::from_iter(moved.found),
-        details: words::content_lines(&moved.content),
-        ..AuditFinding::on(FindingKind::Bypass, &moved.name, words::outcome(moved))
-    }
-}
-
-/// Describes incidents.
-pub(in crate::client::evidence) struct Narrator<'a> {
+/// Gives violations and incidents their classes.
+pub(in crate::client::evidence) struct Classifier<'a> {
     pub books: &'a Books<'a>,
     pub found: &'a Examination,
+    pub selection: &'a Selection<'a>,
 }
 
-impl Narrator<'_> {
-    /// Returns the finding of a violation, with what is known about the move behind it.
-    pub fn of_violation(
-        &self,
-        violation: &ViolationView,
-        incident: Option<&Incident>,
-    ) -> Option<AuditFinding> {
-        let mut finding = of_violation(self.found, violation)?;
-        if let Some(incident) = incident {
-            if !incident.commits.is_empty() {
-                finding.commits.clone_from(&incident.commits);
+impl Classifier<'_> {
+    pub fn of_violation(&self, violation: &Violation) -> AuditFinding {
+        let name = violation.place().map(|(name, _)| name);
+        let basis = Basis::Violation(violation.clone());
+        self.failing(name, Failure::of(violation), basis)
+    }
+
+    /// Returns `None` unless a decision has brought the value of an account, and ends elsewhere.
+    pub fn of_inner_commit(&self, account: &Account, place: &Location) -> Option<AuditFinding> {
+        let Row { commit, cause, .. } = account.rows.first()?;
+        let change = cause.decision?;
+        let tally = self.books.ledger_with(change)?;
+        let decision = tally.deciding_batch(change).unwrap_or(change);
+        let end = tally.ref_change(decision)?.to?;
+        if cause.status != CommitStatus::Approved
+            || cause.inherited_from.is_some()
+            || end == *commit
+        {
+            return None;
+        }
+        let basis = Basis::InsideDecision {
+            place: place.clone(),
+            commit: *commit,
+            decision,
+            end,
+            is_batch: !tally.parts(decision).is_empty(),
+        };
+        Some(AuditFinding {
+            failure: Some(Failure::not_backed(account.value)),
+            commits: Vec::from_iter(account.value),
+            ..AuditFinding::on(FindingKind::InsideChange, &account.name, basis)
+        })
+    }
+
+    /// Returns the problems of a forge branch. Its open gaps have findings as changes, unless this
+    /// copy of the ledger may be too old to judge them.
+    pub fn of_branch(&self, branch: &BranchView) -> Vec<AuditFinding> {
+        let mut records = self.found.arrived().filter(|it| it.name == branch.name);
+        let gaps = &branch.open_gaps.shown;
+        let has_judged_gap = records.any(|it| gaps.iter().any(|gap| it.commit == Some(gap.commit)));
+        let mut findings = Vec::new();
+        for problem in branch.problems() {
+            let failure = branch.failure(&problem);
+            if failure.kind != ViolationKind::NotBacked || !has_judged_gap {
+                let basis = Basis::Branch(branch.place.clone(), problem);
+                findings.push(self.failing(Some(&branch.name), failure, basis));
             }
-            finding.details.extend(signed_sightings(incident));
         }
-        Some(finding)
+        findings
     }
 
-    pub fn of_incident(&self, key: &Key, incident: &Incident) -> AuditFinding {
-        if let (Nature::Sighted(_), [sighted]) = (key.nature, incident.sightings.as_slice()) {
-            return self.of_sighting(sighted);
-        }
-        let mut finding = match &incident.moved {
-            Some(moved) => of_move(moved),
-            None => AuditFinding {
-                proposal: key.next,
-                commits: Vec::from_iter(incident.value),
-                details: self.commit_lines(&incident.commits),
-                ..AuditFinding::on(kind_of(key, incident), &key.name, sentence(key, incident))
-            },
-        };
-        if !incident.commits.is_empty() {
-            finding.commits.clone_from(&incident.commits);
-        }
-        finding.fails = matches!(incident.outcome, Outcome::Proven(_));
-        finding
-            .details
-            .extend(key.inherited_from.iter().map(words::inherited));
-        finding.details.extend(outcome_lines(key, incident));
-        finding.details.extend(signed_sightings(incident));
-        finding
+    /// Returns a finding for each incident of the selection: those about present values, and then the
+    /// others in the order in which they happened.
+    pub fn of_incidents(&self, incidents: Incidents<'_>) -> Vec<AuditFinding> {
+        let mut shown = Vec::from_iter(incidents.all);
+        shown.retain(|(key, incident)| self.is_selected(key, incident));
+        shown.sort_by_cached_key(|(key, incident)| {
+            let is_present = matches!(incident.outcome, Outcome::Unbacked(_));
+            let next = key
+                .next
+                .and_then(|it| self.selection.moments.of_decision_or_entry(it));
+            (!is_present, key.next.is_none(), next)
+        });
+        let findings = shown.into_iter().map(|(key, it)| self.of_incident(key, it));
+        let sightings = incidents.lone_sightings.into_iter();
+        findings
+            .chain(sightings.map(|it| self.of_sighting(it)))
+            .collect()
     }
 
-    /// Returns a proven incident as the released list of violations has it.
-    pub fn violation_of(&self, key: &Key, incident: &Incident) -> ViolationView {
-        let value = incident.value.or(incident.commits.first().copied());
-        let start = incident.left.as_ref().and_then(|it| it.value);
-        let content = match start {
-            Some(_) => MoveContent::of(self.books.objects, start, value),
-            None => self.content(&incident.commits),
-        };
-        ViolationView {
-            kind: ViolationKind::NotBacked,
-            name: Some(key.name.clone()),
-            place: None,
-            value,
-            decisions: Vec::new(),
-            text: format!("{}.", sentence(key, incident)),
-            content: Some(content),
+    /// An incident is listed for the ref on which it happened, if that is selected. No period hides one
+    /// that fails.
+    fn is_selected(&self, key: &Key, incident: &Incident) -> bool {
+        let selection = self.selection;
+        let origin = key.inherited_from.as_ref();
+        let oldest = incident.commits.last().copied();
+        let commit = oldest.or(incident.moved.as_ref().and_then(|it| it.found));
+        match incident.outcome {
+            _ if !selection.has_ref(&key.name) => false,
+            Outcome::Unbacked(_) => true,
+            _ if origin.is_some_and(|it| selection.has_ref(it)) => false,
+            Outcome::Proven(_) => true,
+            _ => selection.has_move(commit, key.next),
         }
     }
 
-    fn of_sighting(&self, sighted: &Sighted) -> AuditFinding {
+    fn of_incident(&self, key: Key, incident: Incident) -> AuditFinding {
         let objects = self.books.objects;
+        let mut commits = incident.commits.clone();
+        if commits.is_empty() {
+            commits.extend(incident.value);
+        }
+        let name = key.name.clone();
+        if matches!(incident.outcome, Outcome::Unbacked(_)) {
+            let decided = last_decided(self.selection.session, &name);
+            let content = MoveContent::of(objects, decided, incident.value);
+            let failure = Failure::not_backed(incident.value);
+            let basis = Basis::Incident(key, Box::new(incident), content);
+            return AuditFinding {
+                commits,
+                ..self.failing(Some(&name), failure, basis)
+            };
+        }
+        let value = incident.value.or(commits.first().copied());
+        let start = incident.left.as_ref().and_then(|it| it.value);
+        let is_proven = matches!(incident.outcome, Outcome::Proven(_));
+        let content = match &incident.moved {
+            Some(moved) => moved.content.clone(),
+            None if is_proven && start.is_some() => MoveContent::of(objects, start, value),
+            None => MoveContent::of_commits(objects, &incident.commits),
+        };
+        let kind = kind_of(&key, &incident);
+        AuditFinding {
+            failure: is_proven.then_some(Failure::not_backed(value)),
+            proposal: key.next,
+            commits,
+            ..AuditFinding::on(
+                kind,
+                &name,
+                Basis::Incident(key, Box::new(incident), content),
+            )
+        }
+    }
+
+    fn of_sighting(&self, sighted: Arc<Sighted>) -> AuditFinding {
+        let books = self.books;
+        let values = sighted.values.iter().flatten();
+        let mut commits = Vec::from_iter(values.map(|it| books.commit_of(*it)));
+        let mut is_on_ref = None;
+        if let Some(seen) = commits.first()
+            && !self.found.is_about_named_value()
+        {
+            // A commit that cannot be read is not on the ref.
+            let contains = |value| matches!(books.objects.is_ancestor(*seen, value), Ok(true));
+            is_on_ref = Some(books.value(&sighted.name).is_some_and(contains));
+        }
+        if sighted.is_established && !sighted.commits.is_empty() {
+            commits.clone_from(&sighted.commits);
+        }
         let kind = if sighted.is_established {
             FindingKind::Sighting
         } else {
             FindingKind::Claim
         };
-        // An annotated tag stands for its commit, and a value that is gone for itself.
-        let values = sighted.values.iter().flatten();
-        let values = Vec::from_iter(values.map(|it| objects.peel(*it).unwrap_or(*it)));
-        let mut details = self.commit_lines(&sighted.commits);
-        if !self.found.is_about_named_value() {
-            details.extend(values.first().map(|it| self.fate_of(&sighted.name, *it)));
-        }
-        let commits = if sighted.commits.is_empty() || !sighted.is_established {
-            values
-        } else {
-            sighted.commits.clone()
+        let basis = Basis::Sighting {
+            sighted: Arc::clone(&sighted),
+            content: MoveContent::of_commits(books.objects, &sighted.commits),
+            is_on_ref,
         };
         AuditFinding {
-            details,
             commits,
-            ..AuditFinding::on(kind, &sighted.name, sighting_line(sighted))
+            ..AuditFinding::on(kind, &sighted.name, basis)
         }
     }
 
-    /// Says what has become of a sighted commit. One that cannot be read is not on the ref.
-    fn fate_of(&self, name: &RefName, commit: Oid) -> String {
-        let value = self.books.value(name);
-        match value.map(|it| self.books.objects.is_ancestor(commit, it)) {
-            Some(Ok(true)) => format!(
-                "it is still on {}, and any approval came only afterwards",
-                name.short()
-            ),
-            _ => format!("{} no longer has it", name.short()),
+    /// A value that newer entries could back fails too, but accuses nobody.
+    fn failing(&self, name: Option<&RefName>, failure: Failure, basis: Basis) -> AuditFinding {
+        let mut kind = FindingKind::of_violation(failure.kind);
+        if let Some((name, value)) = name.zip(failure.value)
+            && failure.kind == ViolationKind::NotBacked
+            && self.found.freshness.may_precede(name, value)
+        {
+            kind = FindingKind::NotSynced;
         }
-    }
-
-    fn content(&self, commits: &[Oid]) -> MoveContent {
-        let named = Bounded::first(commits.to_vec(), words::NAMED);
-        MoveContent {
-            commits: named.map(|it| head_of(self.books.objects, it)),
-            ..MoveContent::default()
+        AuditFinding {
+            failure: Some(failure),
+            name: name.cloned(),
+            commits: Vec::from_iter(failure.value),
+            ..AuditFinding::new(kind, basis)
         }
-    }
-
-    fn commit_lines(&self, commits: &[Oid]) -> Vec<String> {
-        words::commit_lines(&self.content(commits))
     }
 }
 
 fn kind_of(key: &Key, incident: &Incident) -> FindingKind {
     match key.nature {
         Nature::Bypass if !incident.is_certain => FindingKind::BypassByDate,
-        Nature::Bypass | Nature::BesideRequest => FindingKind::Bypass,
+        Nature::Bypass | Nature::BesideRequest | Nature::OtherValue(_) => FindingKind::Bypass,
         Nature::ForgePush => FindingKind::ForgePush,
         Nature::Unprotected { .. } => FindingKind::Unprotected,
         Nature::Unknown => FindingKind::Missing,
-        Nature::Sighted(_) => FindingKind::Sighting,
     }
-}
-
-fn sentence(key: &Key, incident: &Incident) -> String {
-    let name = key.name.short();
-    if let Some(copy) = &incident.copy {
-        return format!("{copy} has commits that nobody has decided");
-    }
-    if incident.commits.is_empty() {
-        return match key.nature {
-            Nature::ForgePush => format!(
-                "commits reached {name} on the forge without a decision, and it does not have them here"
-            ),
-            _ if !incident.is_certain => {
-                format!("{name} was created without a decision, by date only")
-            }
-            _ if incident.is_creation => format!("{name} was created without a decision"),
-            _ => format!("{name} was {} without a decision", position(incident.value)),
-        };
-    }
-    let what = match key.nature {
-        Nature::ForgePush => "that reached the forge without a decision",
-        Nature::BesideRequest => {
-            "that came in with the merge of a pull request, but never belonged to it"
-        }
-        Nature::Bypass if incident.is_certain => "that came in without approval",
-        Nature::Bypass => {
-            "dated after its protection began, and before any approved change: a bypass, by date only"
-        }
-        Nature::Unprotected { is_end_known: true } => "that came in while it was not protected",
-        Nature::Unprotected { .. } => {
-            "from between two protections, and it is not known where the first one ended"
-        }
-        Nature::Unknown | Nature::Sighted(_) => {
-            "of unknown origin, because commits or entries are missing here"
-        }
-    };
-    format!(
-        "{name} has {} {what}",
-        counted(incident.commits.len(), "commit")
-    )
-}
-
-/// Says what has become of an incident, and how to end one that fails.
-fn outcome_lines(key: &Key, incident: &Incident) -> Vec<String> {
-    let mut lines = Vec::new();
-    if let (Some(start), None) = (&incident.left, &incident.moved) {
-        lines.push(format!(
-            "when its protection began, {} saw it {}",
-            start.source,
-            position(start.value)
-        ));
-    }
-    let is_bypass = key.nature == Nature::Bypass;
-    match &incident.outcome {
-        Outcome::Accepted(acceptance) => lines.push(words::acceptance(acceptance)),
-        Outcome::Undone if is_bypass && incident.moved.is_none() => {
-            lines.push("a later decision has undone it".to_owned());
-        }
-        Outcome::Open if is_bypass && incident.is_certain => lines.push(words::OPEN.to_owned()),
-        Outcome::Proven(way) => {
-            lines.push(words::OPEN.to_owned());
-            lines.push(format!("way out: {}", way_out(key, *way)));
-        }
-        Outcome::Open | Outcome::Undone => {}
-    }
-    lines
-}
-
-/// Says how the members end an incident that fails a verification.
-pub(in crate::client::evidence) fn way_out(key: &Key, way: WayOut) -> String {
-    let name = key.inherited_from.as_ref().unwrap_or(&key.name);
-    let word = shell_word(name.as_str());
-    match way {
-        WayOut::Ratify => format!(
-            "put {} back, or let a quorum keep it: git quorum propose --onto {word} --ratify -m TITLE",
-            name.short()
-        ),
-        WayOut::Acknowledge => format!(
-            "undo the move of {}, or let a quorum accept it: git quorum acknowledge --all --ref {word}",
-            name.short()
-        ),
-    }
-}
-
-/// What only this clone saw adds nothing to an incident that has other evidence.
-fn signed_sightings(incident: &Incident) -> impl Iterator<Item = String> {
-    let signed = incident.sightings.iter().filter(|it| !it.signed.is_empty());
-    signed.map(sighting_line)
-}
-
-fn sighting_line(sighted: &Sighted) -> String {
-    let values = sighted.values.iter().take(words::NAMED).copied();
-    format!(
-        "{} saw {} {}, which no decision explained at that time",
-        words::witnesses(sighted),
-        sighted.name.short(),
-        with_and(values.map(position))
-    )
 }
 
 /// Returns the starts on which members differ, and the patterns whose old refs have changed.
@@ -262,15 +214,9 @@ pub(in crate::client::evidence) fn of_starts(
     let mut findings = Vec::new();
     for Account { name, .. } in accounts {
         for start in books.starts(name).into_iter().flatten() {
-            for (member, value) in start.others {
-                let text = format!(
-                    "the starts of {} differ: {} saw it {}, which counts, and {member} saw it {}",
-                    name.short(),
-                    start.source,
-                    position(start.value),
-                    position(value)
-                );
-                findings.push(AuditFinding::on(FindingKind::Claim, name, text));
+            for (member, value) in &start.others {
+                let basis = Basis::OtherStart(start.clone(), member.clone(), *value);
+                findings.push(AuditFinding::on(FindingKind::Claim, name, basis));
             }
         }
     }
@@ -285,16 +231,9 @@ pub(in crate::client::evidence) fn of_starts(
         let mut patterns = transition.patterns();
         patterns.retain(|it| it.exact().is_none() && protected.contains(it));
         if !patterns.is_empty() {
-            let text = format!(
-                "some old refs among {} are not what they were when their protection began",
-                with_and(patterns)
-            );
-            findings.push(AuditFinding::new(FindingKind::Missing, text));
+            let basis = Basis::ChangedOldRefs(patterns.into_iter().cloned().collect());
+            findings.push(AuditFinding::new(FindingKind::Missing, basis));
         }
     }
     findings
-}
-
-fn position(value: Option<Oid>) -> String {
-    value.map_or("absent".to_owned(), |it| format!("at {}", it.short()))
 }

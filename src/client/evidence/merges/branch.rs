@@ -5,25 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::cause::{Causes, GapCause};
+use super::cause::{GapCause, GapExplainer};
 use super::commits::{AcceptedRange, AcknowledgementView, GapView, MergeView};
 use crate::audit::walk::{
     CommitResult, Counts, EarlierWalk, LostTip, Obstacle, RewriteCause, Walk, WalkedCommit, walk,
 };
 use crate::audit::{Location, ProtectedValue};
 use crate::charter::RefName;
-use crate::client::evidence::violation::{ViolationKind, ViolationView};
+use crate::client::evidence::violation::{Failure, ViolationKind};
 use crate::client::session::Session;
 use crate::client::{Bounded, Code, Error, NextStep, Result};
 use crate::consensus::{Period, Signed, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Acknowledge;
-use crate::quote;
 use crate::repo::RepoError;
-use crate::wording::{counted, with_commas};
-
-/// How many lost commits a sentence names.
-const NAMED: usize = 3;
 
 /// One period of a branch that a forge merges.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -72,6 +67,18 @@ pub(crate) struct BranchView {
     /// Why the commit that was asked about does not pass.
     #[serde(skip)]
     obstacle: Option<Obstacle>,
+}
+
+/// Why a branch, or the commit that was asked about, does not pass.
+#[derive(Debug, Clone)]
+pub(crate) enum BranchProblem {
+    Rewritten(RewriteView),
+    NotOnBranch(Oid),
+    /// The commit is inside a rebased request.
+    Intermediate(Oid),
+    /// This clone lacks the cleared commits of some merges.
+    MissingObjects,
+    OpenGaps(usize),
 }
 
 /// The number of open gaps with one cause.
@@ -195,7 +202,7 @@ impl BranchView {
         limit: usize,
     ) -> Result<Self> {
         let period = walk.period();
-        let causes = Causes::of(session, walk)?;
+        let causes = GapExplainer::of(session, walk)?;
         let mut merges = Vec::new();
         let mut open = Vec::new();
         let mut acknowledged = Vec::new();
@@ -252,50 +259,32 @@ impl BranchView {
 
     /// Returns why the branch does not pass. The list is empty if it does, or if its period has
     /// ended.
-    pub fn violations(&self) -> Vec<ViolationView> {
-        let mut violations = Vec::new();
+    pub fn problems(&self) -> Vec<BranchProblem> {
         if self.passes || self.has_ended {
-            return violations;
+            return Vec::new();
         }
-        if let Some(rewrite) = &self.rewrite {
-            let why = with_commas(rewrite.causes.iter().map(|it| rewrite.describe(*it)));
-            let what = format!("was REWRITTEN: {why}");
-            violations.push(self.violation(ViolationKind::SetBack, &what));
-        }
-        let what = match (self.at, self.obstacle) {
-            (Some(commit), Some(Obstacle::NotOnBranch)) => {
-                format!("does not have {commit} among its first parents since its start")
-            }
-            (Some(commit), Some(Obstacle::Intermediate)) => {
-                format!("has {commit} inside a rebased request, so nobody reviewed its files")
-            }
-            _ if self.counts.open_gaps == 0 => return violations,
-            _ if self.has_cause(GapCause::MissingObjects) => {
-                "has merges whose cleared commits are MISSING in this clone".to_owned()
-            }
-            _ => format!(
-                "has {} that no clearance backs and no owner has acknowledged",
-                counted(self.counts.open_gaps, "commit")
-            ),
+        let mut problems = Vec::from_iter(self.rewrite.clone().map(BranchProblem::Rewritten));
+        let problem = match (self.at, self.obstacle) {
+            (Some(commit), Some(Obstacle::NotOnBranch)) => BranchProblem::NotOnBranch(commit),
+            (Some(commit), Some(Obstacle::Intermediate)) => BranchProblem::Intermediate(commit),
+            _ if self.counts.open_gaps == 0 => return problems,
+            _ if self.has_cause(GapCause::MissingObjects) => BranchProblem::MissingObjects,
+            _ => BranchProblem::OpenGaps(self.counts.open_gaps),
         };
-        let kind = if self.lacks_only_objects() {
-            ViolationKind::DecisionUnreadable
-        } else {
-            ViolationKind::NotBacked
-        };
-        violations.push(self.violation(kind, &what));
-        violations
+        problems.push(problem);
+        problems
     }
 
-    fn violation(&self, kind: ViolationKind, what: &str) -> ViolationView {
-        ViolationView {
+    /// Returns how a problem of this branch fails a verification.
+    pub fn failure(&self, problem: &BranchProblem) -> Failure {
+        let kind = match problem {
+            BranchProblem::Rewritten(_) => ViolationKind::SetBack,
+            _ if self.lacks_only_objects() => ViolationKind::DecisionUnreadable,
+            _ => ViolationKind::NotBacked,
+        };
+        Failure {
             kind,
-            name: Some(self.name.clone()),
-            place: Some(self.place.to_string()),
             value: self.at.or(self.value),
-            decisions: Vec::new(),
-            text: format!("{} ({}) {what}.", self.name, self.place),
-            content: None,
         }
     }
 
@@ -339,26 +328,6 @@ impl BranchView {
             _ => format!("to examine the gaps: {LIST}"),
         };
         NextStep::Do(lines)
-    }
-}
-
-impl RewriteView {
-    fn describe(&self, cause: RewriteCause) -> String {
-        match cause {
-            RewriteCause::TipsLost => {
-                let lost = self.lost.shown.iter().map(Oid::short);
-                let lost = quote::first_few(lost, NAMED);
-                format!("voters have signed values that it no longer has ({lost})")
-            }
-            RewriteCause::StartLost => "it no longer has the charter's start".to_owned(),
-            RewriteCause::HandoverLost => {
-                "it no longer has the value at which this ledger took it over".to_owned()
-            }
-            RewriteCause::OldLedgerUnusable => {
-                "the entries of the earlier ledger are missing here, or do not fit".to_owned()
-            }
-            RewriteCause::RewrittenInOldLedger => "the earlier ledger shows that".to_owned(),
-        }
     }
 }
 

@@ -56,7 +56,7 @@ struct Claim {
 }
 
 /// The receipts that name gaps, by position.
-pub(super) struct Causes<'a> {
+pub(super) struct GapExplainer<'a> {
     session: &'a Session,
     walk: &'a Walk,
     claims: HashMap<usize, Claim>,
@@ -64,7 +64,7 @@ pub(super) struct Causes<'a> {
     handover: usize,
 }
 
-impl<'a> Causes<'a> {
+impl<'a> GapExplainer<'a> {
     pub fn of(session: &'a Session, walk: &'a Walk) -> Result<Self> {
         let tally = &session.loaded.tally;
         let mut claims: HashMap<usize, Claim> = HashMap::new();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::cause::{Causes, GapCause};
+use super::cause::{GapCause, GapExplainer};
 use crate::audit::walk::{Acknowledgement, CommitResult, Merge, ReceiptCode, Walk, WalkedCommit};
 use crate::charter::MemberName;
 use crate::client::Result;
@@ -191,7 +191,7 @@ impl GapView {
     pub(super) fn of(
         session: &Session,
         walk: &Walk,
-        causes: &Causes<'_>,
+        causes: &GapExplainer<'_>,
         gap: WalkedCommit<'_>,
     ) -> Result<Self> {
         let tally = &session.loaded.tally;
@@ -218,7 +218,7 @@ pub(crate) fn view_gaps(
     walk: &Walk,
     gaps: &[WalkedCommit<'_>],
 ) -> Result<Vec<GapView>> {
-    let causes = Causes::of(session, walk)?;
+    let causes = GapExplainer::of(session, walk)?;
     gaps.iter()
         .map(|gap| GapView::of(session, walk, &causes, *gap))
         .collect()

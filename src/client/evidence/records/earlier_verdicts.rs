@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use super::record::{ChangeRecord, ChangeState, EarlierVerdict, Fate};
+use super::record::{ChangeRecord, ChangeState};
 use super::rejected::is_accepted;
-use crate::audit::account::{Cause, CommitStatus};
+use crate::audit::account::{Cause, EarlierVerdict, Fate};
 use crate::audit::grounds::DecidingVotes;
 use crate::charter::RefName;
 use crate::client::changes::reviewing::earlier_rejections::{
@@ -168,17 +168,14 @@ pub(crate) fn of_undecided_commit(
     cause: &Cause,
 ) -> Vec<EarlierVerdict> {
     let mut found = Vec::new();
-    if matches!(
-        cause.status,
-        CommitStatus::Approved | CommitStatus::BeforeLedger
-    ) {
+    if !cause.status.needs_attention() {
         return found;
     }
     for id in tally.rejected_with_commit(commit) {
         // Whoever rejects a rollback or a tag has said nothing against its commit.
         let is_about_commit = tally
             .ref_change(id)
-            .is_some_and(|it| it.name == *name && !it.rewrite && it.from.is_some());
+            .is_some_and(|it| it.name == *cause.origin(name) && !it.rewrite && it.from.is_some());
         if is_about_commit && tally.proposal(id).is_some_and(|it| !is_accepted(tally, it)) {
             let rejections = rejections_of_version(tally, id).into_iter();
             found.extend(rejections.map(|it| EarlierVerdict::new(id, it, Fate::Unanswered)));

@@ -6,6 +6,7 @@ use serde::Serialize;
 use super::approvers::{Approvers, Rejection};
 use super::checks::CheckRecord;
 use super::defects::{KnownDefect, by_line};
+use crate::audit::account::{EarlierVerdict, Fate};
 use crate::charter::{MemberName, RefName};
 use crate::client::evidence::merges::commits::{GapView, MergeView, RequestFact};
 use crate::client::session::witnesses::Claim;
@@ -114,34 +115,6 @@ pub enum ChangeState {
     Undecided,
     /// It is decided, and nothing here shows whether it came in before the protection ended.
     Unknown,
-}
-
-/// A member's rejection of another proposal.
-#[derive(Debug, Clone)]
-pub(crate) struct EarlierVerdict {
-    /// The rejected change.
-    pub change_id: EntryId,
-    pub member: MemberName,
-    /// Untrusted.
-    pub reason: String,
-    /// Whether the later change has its edits or its commit, and does not only replace it.
-    pub is_contained: bool,
-    pub fate: Fate,
-}
-
-/// What became of a rejection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fate {
-    /// Its member approved the later change.
-    Approved,
-    /// The author replaced the proposal by other content.
-    Replaced,
-    /// A quorum knew it, and approved all the same.
-    Outvoted,
-    /// What it rejected came in, and nothing shows that a quorum knew it.
-    Unanswered,
-    /// It is about another ref, or about similar edits. That changes no verdict.
-    Similar,
 }
 
 /// The size of a quorum.

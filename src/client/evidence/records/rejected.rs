@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::record::ChangeRecord;
+use crate::audit::grounds::is_change_decided;
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::reviewing::request_versions::rejections_of_version;
 use crate::client::changes::state::successor::replaced_changes;
@@ -67,8 +68,7 @@ pub(super) fn is_accepted(tally: &Tally, proposal: &Proposal) -> bool {
     if proposal.is_for_forge() {
         return forge_state(tally, proposal).is_decided();
     }
-    tally.versions(proposal.id).any(|id| tally.is_decided(id))
-        || tally.deciding_batch(proposal.id).is_some()
+    is_change_decided(tally, proposal.id)
 }
 
 /// Returns a change, the ones that it replaces, and the other proposals for its request.

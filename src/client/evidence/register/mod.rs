@@ -11,10 +11,11 @@ pub(crate) mod table;
 use std::collections::{BTreeSet, HashMap};
 
 use super::books::values_after;
-use super::derivation::{Material, examine};
+use super::derivation::{Detail, Material, derive};
 use super::earlier::Predecessor;
 use super::examination::Examination;
-use super::findings::model::{AuditFinding, FindingKind};
+use super::findings::kind::FindingKind;
+use super::findings::model::{AuditFinding, Basis};
 use super::merges::report::ForgeReport;
 use super::selection::Selection;
 use super::values::audited_values;
@@ -22,9 +23,9 @@ use super::violation::{note_on_published_copy, verify_with_progress};
 use crate::analysis::flow::Flow;
 use crate::analysis::reviewers::reviewers;
 use crate::audit::Strictness;
+use crate::audit::grounds::is_change_decided;
 use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
-use crate::charter::{MemberKind, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::state::proposal::ProposalState;
 use crate::client::error::Result;
@@ -39,11 +40,10 @@ use crate::time::rfc3339;
 
 pub(crate) use charters::charter_periods;
 
-use model::Question::AgentsOnly;
 use model::{Counts, LaneEnd, ListedDecision, Register, Sample, SubjectCount, Undecided, changes};
 use questions::{delays, exceptions};
 use repository::Repository;
-use rows::{RowMaker, carrying_batch, decided, was_brought};
+use rows::{RowMaker, carrying_batch, decided};
 use table::MergeTable;
 
 /// What to report.
@@ -60,32 +60,6 @@ pub struct Audit {
     /// Whether to add the certificate of each decision.
     pub certificates: bool,
 }
-
-/// What the report cannot show, whatever it lists.
-const NOT_SHOWN: [&str; 4] = [
-    "An approval shows that a key signed. It does not show who held the key, or read the change.",
-    "Times, branches, co-authors, test logs and the kinds of members are their signers' claims.",
-    "A server can hide entries from a clone. Only a comparison with another copy shows that.",
-    "It misses unprotected branches, and a bypass that was undone or approved before members saw it.",
-];
-
-/// The caveat that the report adds if nobody vouched for the ledger id.
-const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its creator for the id.";
-
-/// The caveat that the report adds if the charter lists no person. Members are agents unless
-/// somebody names their kind.
-const NO_PERSON: &str =
-    "All members are listed as programs, so it cannot show that a person approved anything.";
-
-/// The caveat of the measures of reviewers.
-pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look closer, not proof. \
-     A member can wait, vary its words and claim any time. Faults that nobody found are not counted.";
-
-/// The caveats that the report adds if a forge has merged a branch.
-const FORGE_NOT_SHOWN: [&str; 2] = [
-    "Accounts, merges, reviews and CI on the forge are what it showed the panel, not signatures.",
-    "Only the files after each merge are verified, and not messages or the commits in a request.",
-];
 
 /// An examination, with the tables that only the audit has.
 #[derive(Debug, Clone)]
@@ -140,7 +114,7 @@ pub(crate) fn audit_with_merges(
     if scope.reviewers {
         add_reviewers(&selection, &mut view.register);
     }
-    let violations = &view.examination.violations;
+    let violations = &view.examination.failure_kinds();
     let mut notes = Vec::from_iter(session.note_on_earlier_ledger()?);
     notes.extend(latest.notes_on_forge()?);
     if selection.period.is_reversed() {
@@ -169,12 +143,11 @@ fn add_reviewers(selection: &Selection<'_>, register: &mut Register) {
         selection.has_ref(name) && selection.has_proposal(change)
     });
     register.reviewers = Some(reviewers(&records));
-    register.not_shown.push(REVIEWERS_NOT_SHOWN);
 }
 
-/// Makes the report on one ref, or on all, for the whole time of a ledger.
-pub(crate) fn report_of(session: &Session, name: Option<&RefName>) -> Result<Audited> {
-    let selection = Selection::new(session, BTreeSet::from_iter(name.cloned()), None, None)?;
+/// Makes the report on all refs, for the whole time of a ledger.
+pub(crate) fn report_of(session: &Session) -> Result<Audited> {
+    let selection = Selection::new(session, BTreeSet::new(), None, None)?;
     report_on(
         session,
         None,
@@ -222,16 +195,24 @@ fn report_on(
             Some(earlier) => values_after(latest, &earlier.session)?,
             None => session.protected_values()?,
         },
-        branches: walked.forge_branches,
         fetched: &fetched,
         is_at_commit: false,
         is_earlier: earlier.is_some(),
-        lists_commits: scope.commits,
+        detail: if scope.commits {
+            Detail::Commits
+        } else {
+            Detail::Counts
+        },
     };
-    let mut examination = examine(selection, material)?;
+    let mut examination = derive(selection, &material, walked.forge_branches)?;
 
     let all = decided(tally, &selection.moments, &verified.decisions);
-    let maker = RowMaker::new(session, &verified, &examination.moves, request.certificates);
+    let maker = RowMaker::new(
+        session,
+        &verified,
+        &examination.settled_moves(),
+        request.certificates,
+    );
     let is_asked = |subject: &Subject| name.is_none() || subject.ref_name() == name.as_ref();
     let mut rows = Vec::new();
     let (mut other_refs, mut outside_period) = (0, 0);
@@ -268,28 +249,10 @@ fn report_on(
     });
     let counts = count(tally, &rows, outside_period, other_refs);
     if !counts.is_complete {
-        let mut findings = std::mem::take(&mut examination.conclusions.findings);
-        let text = "the counts of decisions do not add up, so this report may lack some";
-        findings.push(AuditFinding::new(FindingKind::Missing, text.to_owned()));
-        examination.conclude(findings);
+        examination.add_findings([AuditFinding::new(FindingKind::Missing, Basis::Miscount)]);
     }
     let (_, charter) = session.charter()?;
     let exceptions = exceptions(&rows, charter.version().has_policy);
-    let mut not_shown = Vec::new();
-    if !session.pinned {
-        not_shown.push(UNPINNED);
-    }
-    let mut found = exceptions.iter();
-    let mut members = charter.members().iter();
-    if members.all(|member| member.kind != MemberKind::Human)
-        && found.any(|found| found.question == AgentsOnly && !found.decisions.is_empty())
-    {
-        not_shown.push(NO_PERSON);
-    }
-    not_shown.extend(NOT_SHOWN);
-    if !forge.forge_branches.is_empty() {
-        not_shown.extend(FORGE_NOT_SHOWN);
-    }
     let register = Register {
         from: request.from.clone(),
         to: request.to.clone(),
@@ -302,7 +265,6 @@ fn report_on(
         flow: Flow::of(charter).steps().to_vec(),
         sample,
         decisions: rows,
-        not_shown,
         name,
     };
     Ok(Audited {
@@ -382,7 +344,7 @@ fn undecided(
     let mut all = Vec::new();
     for proposal in tally.proposals() {
         if let Some(state) = tally.state(proposal.id)
-            && !was_brought(tally, proposal.id)
+            && !is_change_decided(tally, proposal.id)
             && is_wanted(proposal.id, &proposal.slot.subject)
         {
             all.push((proposal, state));

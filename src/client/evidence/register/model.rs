@@ -33,7 +33,6 @@ pub(crate) struct Register {
     pub charters: Vec<CharterPeriod>,
     pub flow: Vec<FlowStep>,
     pub sample: Option<Sample>,
-    pub not_shown: Vec<&'static str>,
 }
 
 /// The counts that show that no decision was left out.

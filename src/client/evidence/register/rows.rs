@@ -7,6 +7,7 @@ use super::questions::{Suspects, questions_about};
 use crate::audit::weakening::{weakenings, weakens_policy};
 use crate::audit::{DecisionAudit, ObjectCheck, Verification, commits_let_in};
 use crate::charter::{Charter, MemberName};
+use crate::client::evidence::audited_decision::problem_of;
 use crate::client::evidence::certificate::certificate_text;
 use crate::client::evidence::facts::proposal_facts;
 use crate::client::evidence::fault_view::convicted;
@@ -14,7 +15,6 @@ use crate::client::evidence::period::Moments;
 use crate::client::evidence::records::landings::landings;
 use crate::client::evidence::records::record::ChangeState;
 use crate::client::evidence::unexplained::UnexplainedMove;
-use crate::client::evidence::violation::problem_of;
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::EntryId;
@@ -35,12 +35,6 @@ pub(super) fn carrying_batch(tally: &Tally, id: EntryId) -> Option<EntryId> {
         return None;
     }
     tally.deciding_batch(id)
-}
-
-/// Whether the change of a proposal was decided: in this version, in another one, or in a batch.
-pub(super) fn was_brought(tally: &Tally, id: EntryId) -> bool {
-    let mut versions = tally.versions(id);
-    versions.any(|version| tally.is_decided(version)) || tally.deciding_batch(id).is_some()
 }
 
 /// Lists what was decided, the earliest first. The parts of a batch follow the batch.

@@ -1,11 +1,11 @@
 //! What a [`Report`] shows by itself, without records of changes and accounts of commits.
 
 use super::report::{Question, Report};
-use crate::client::evidence::examination::violation_kind;
-use crate::client::evidence::findings::model::{AuditFinding, FindingKind};
-use crate::client::evidence::findings::{ledger, refs};
-use crate::client::evidence::freshness::Freshness;
-use crate::client::evidence::words::content_lines;
+use crate::client::evidence::findings::kind::FindingKind;
+use crate::client::evidence::findings::ledger;
+use crate::client::evidence::findings::model::{AuditFinding, Basis};
+use crate::client::evidence::violation::Failure;
+use crate::client::evidence::wording::phrases::{content_lines, outcome};
 
 /// The questions that stand in for the findings about changes and charters.
 const EXCEPTIONS: [Question; 9] = [
@@ -25,14 +25,23 @@ impl Report {
     pub(crate) fn findings(&self) -> Vec<AuditFinding> {
         let mut findings = Vec::new();
         for violation in &self.violations {
-            let kind = violation_kind(violation, &Freshness::default());
+            let details = violation.content.iter().flat_map(content_lines).collect();
+            let basis = Basis::Reported(violation.text.clone(), details);
             findings.push(AuditFinding {
-                fails: true,
-                details: violation.content.iter().flat_map(content_lines).collect(),
-                ..AuditFinding::new(kind, violation.text.clone())
+                failure: Some(Failure {
+                    kind: violation.kind,
+                    value: violation.value,
+                }),
+                ..AuditFinding::new(FindingKind::of_violation(violation.kind), basis)
             });
         }
-        findings.extend(self.population.unexplained.iter().map(refs::of_move));
+        for moved in &self.population.unexplained {
+            let basis = Basis::Reported(outcome(moved), content_lines(&moved.content));
+            findings.push(AuditFinding {
+                proposal: Some(moved.before),
+                ..AuditFinding::new(FindingKind::Bypass, basis)
+            });
+        }
         findings.extend(self.faults.iter().map(|it| ledger::of_fault(&it.fault)));
         for row in &self.decisions {
             let questions = row.exceptions.iter().filter(|it| EXCEPTIONS.contains(it));
@@ -41,8 +50,7 @@ impl Report {
                 let text = format!("\"{}\" by {}", row.dossier.title, row.dossier.proposer.name);
                 findings.push(AuditFinding {
                     proposal: Some(row.dossier.proposal),
-                    details,
-                    ..AuditFinding::new(FindingKind::Exception, text)
+                    ..AuditFinding::new(FindingKind::Exception, Basis::Reported(text, details))
                 });
             }
         }

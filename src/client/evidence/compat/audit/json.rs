@@ -4,8 +4,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::report::Report;
-use crate::client::evidence::earlier::EarlierLedger;
-use crate::client::evidence::examination::{Conclusions, Examination};
+use crate::client::evidence::compat::conclusions::{Conclusions, EarlierLedgerView};
+use crate::client::evidence::examination::Examination;
 use crate::client::evidence::merges::report::ForgeReport;
 use crate::client::evidence::records::record::ChangeRecord;
 use crate::client::evidence::register::Audited;
@@ -31,7 +31,7 @@ pub(crate) struct ReportWithMerges {
     table: MergeTable,
     /// The ledgers that this one continues, the latest first. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    earlier_ledgers: Vec<EarlierLedger>,
+    earlier_ledgers: Vec<EarlierLedgerView>,
     #[serde(flatten)]
     conclusions: Conclusions,
     /// The address of the repository, without secrets. Absent for a directory of this machine.
@@ -44,11 +44,9 @@ pub(crate) struct ReportWithMerges {
 impl From<Audited> for ReportWithMerges {
     fn from(audited: Audited) -> Self {
         let report = Report::of(audited.register, &audited.examination);
+        let conclusions = Conclusions::of(&audited.examination);
         let Examination {
-            changes,
-            earlier,
-            conclusions,
-            ..
+            changes, earlier, ..
         } = audited.examination;
         Self {
             report,
@@ -57,7 +55,7 @@ impl From<Audited> for ReportWithMerges {
             waiting: changes.waiting,
             rejected: changes.rejected,
             table: audited.table,
-            earlier_ledgers: earlier,
+            earlier_ledgers: earlier.iter().map(EarlierLedgerView::of).collect(),
             conclusions,
             repository: audited.repository.address,
             program_version: env!("CARGO_PKG_VERSION"),

@@ -6,8 +6,9 @@ pub(crate) mod json;
 pub mod report;
 mod row;
 
-pub use crate::client::evidence::register::{Audit, REVIEWERS_NOT_SHOWN};
+pub use crate::client::evidence::register::Audit;
 use crate::client::evidence::register::{Scope, audit_with_merges};
+pub use crate::client::evidence::wording::limits::REVIEWERS_NOT_SHOWN;
 use crate::client::{Answer, Context, Result};
 use crate::repo::Repo;
 use report::Report;

@@ -10,6 +10,7 @@ use crate::analysis::flow::FlowStep;
 use crate::analysis::reviewers::Reviewer;
 use crate::audit::RefAudit;
 use crate::charter::{MemberName, RefName};
+use crate::client::evidence::compat::violations::{ViolationView, violations};
 use crate::client::evidence::examination::Examination;
 use crate::client::evidence::fault_view::FaultView;
 pub use crate::client::evidence::register::model::{
@@ -19,7 +20,7 @@ pub use crate::client::evidence::register::model::{
 use crate::client::evidence::register::model::{ListedDecision, Register};
 use crate::client::evidence::register::questions::approvers_of;
 pub use crate::client::evidence::unexplained::UnexplainedMove;
-use crate::client::evidence::violation::ViolationView;
+use crate::client::evidence::wording::limits::not_shown;
 use crate::id::EntryId;
 
 /// What this clone knows about the decisions of a period.
@@ -108,6 +109,7 @@ pub struct ApprovalPair {
 
 impl Report {
     pub(crate) fn of(register: Register, examination: &Examination) -> Self {
+        let not_shown = not_shown(&register, examination);
         let counts = register.counts;
         let population = Population {
             decided: counts.decided,
@@ -119,12 +121,12 @@ impl Report {
             subjects: counts.subjects,
             entries: examination.entries,
             values: examination.values.clone(),
-            unexplained: examination.moves.clone(),
+            unexplained: examination.settled_moves(),
         };
         Self {
             ledger: examination.ledger,
             pinned: examination.is_pinned,
-            violations: examination.violations.clone(),
+            violations: violations(examination),
             faults: examination.faults.iter().map(FaultView::new).collect(),
             population,
             matrix: approval_matrix(&register.decisions),
@@ -139,7 +141,7 @@ impl Report {
             charters: register.charters,
             flow: register.flow,
             sample: register.sample,
-            not_shown: register.not_shown,
+            not_shown,
         }
     }
 }

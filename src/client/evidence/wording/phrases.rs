@@ -1,16 +1,12 @@
-//! Phrases that both the findings and the commands use. They can contain untrusted text.
+//! Phrases that both the findings and the commands use.
 
-use super::accounts::Acceptance;
-use super::earlier::EarlierLedger;
-use super::explanation::model::{PathKind, Remark};
-use super::merges::commits::{AcceptedRange, AcknowledgementView};
-use super::records::record::ChangeRecord;
-use super::records::record::{EarlierVerdict, Fate};
-use super::unexplained::{MoveContent, UnexplainedMove};
 use crate::audit::account::sightings::Sighted;
-use crate::audit::account::{CommitStatus, Way};
+use crate::audit::account::{Acceptance, EarlierVerdict, Fate};
 use crate::charter::{MemberName, RefName};
 use crate::client::Bounded;
+use crate::client::evidence::merges::commits::{AcceptedRange, AcknowledgementView};
+use crate::client::evidence::records::record::ChangeRecord;
+use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
 use crate::client::excerpt::{REASON, start_of};
 use crate::id::Oid;
 use crate::quote;
@@ -64,55 +60,6 @@ pub fn witnesses(sighted: &Sighted) -> String {
     with_and(members.chain(sighted.seen_here.map(|_| "this clone")))
 }
 
-/// Returns `None` if the status of the commit says it all.
-pub fn remark(remark: &Remark) -> Option<String> {
-    Some(match remark {
-        Remark::CameBy(way) => way_in(*way)?.to_owned(),
-        Remark::InheritedFrom(name) => inherited(name),
-        Remark::Accepted(accepted) => acceptance(accepted),
-        Remark::Sighted(sighted) => format!(
-            "{} saw it on {} WITHOUT A DECISION",
-            witnesses(sighted),
-            sighted.name.short()
-        ),
-        Remark::Rejected(rejection) => earlier_verdict(rejection),
-        Remark::Moved {
-            path,
-            commit,
-            status,
-        } => format!(
-            "moved or copied from {}, where commit {} wrote it ({})",
-            quote::path(path),
-            commit.short(),
-            status.code()
-        ),
-        Remark::Tagged { branch, status } => format!(
-            "this is about the tag; the status of its commit on {} is: {}",
-            branch.short(),
-            status.map_or("absent", CommitStatus::code)
-        ),
-        Remark::Path(PathKind::Deleted) => "this commit deleted the path".to_owned(),
-        Remark::Path(PathKind::Directory) => {
-            "the path is a directory or a submodule, and this is only its last change".to_owned()
-        }
-        Remark::Path(PathKind::Binary) => {
-            "the file is binary or very large, and this is only its last change".to_owned()
-        }
-    })
-}
-
-fn way_in(way: Way) -> Option<&'static str> {
-    match way {
-        Way::ByDate => Some("a bypass, by date only: it is dated after the protection began"),
-        Way::Mirror => Some("it was pushed to the forge, and reviewed only afterwards"),
-        Way::BesideRequest => {
-            Some("it came with the merge of a pull request, but never belonged to it")
-        }
-        Way::AfterUnknownEnd => Some("it is not known where the protection ended"),
-        Way::Decision | Way::Forge(_) | Way::Undecided | Way::Accepted => None,
-    }
-}
-
 /// Says who accepted a bypass afterwards, and why.
 pub fn acceptance(accepted: &Acceptance) -> String {
     format!(
@@ -154,7 +101,7 @@ pub fn outcome(moved: &UnexplainedMove) -> String {
 }
 
 /// Returns a line for each commit.
-pub fn commit_lines(content: &MoveContent) -> Vec<String> {
+fn commit_lines(content: &MoveContent) -> Vec<String> {
     let commits = &content.commits;
     let mut lines = Vec::new();
     for commit in commits.shown.iter().take(NAMED) {
@@ -218,28 +165,4 @@ pub fn lost(commits: &Bounded<Oid>) -> String {
     let named = with_commas(commits.shown.iter().take(NAMED).map(Oid::short));
     let more = and_more(commits.shown.len().saturating_sub(NAMED) + commits.more);
     format!("lost values of the branch: {named}{more}")
-}
-
-/// Returns the result for an earlier ledger in one line.
-pub fn earlier_ledger(earlier: &EarlierLedger) -> String {
-    let result = if earlier.passes() {
-        "verified up to the handover"
-    } else if earlier.findings.is_empty() {
-        "evidence is MISSING"
-    } else {
-        "has FINDINGS"
-    };
-    let mut line = format!(
-        "earlier ledger {}: {}, {result}",
-        earlier.ledger,
-        counted(earlier.decisions, "decision")
-    );
-    if earlier.decisions > 0 {
-        let id = earlier.ledger.short();
-        line += &format!("; audit lists its decisions with --earlier {id}");
-    }
-    if let Some(consent) = &earlier.handover {
-        line += &format!(". {consent}");
-    }
-    line
 }
