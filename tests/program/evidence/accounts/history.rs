@@ -4,14 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Verdict};
-use testutils::lab::review;
+use git_quorum::ledger::{RefProposal, Statement, Verdict};
+use testutils::lab::{review, withdraw};
 use testutils::rng::Rng;
 
 use super::classes::{Fails, Protection, Step, Witnesses};
 use super::ledger::{Ledger, MAIN, Refs};
 
 const OTHER_REFS: [&str; 3] = ["refs/heads/release/1", "refs/tags/v1", "refs/tags/v2"];
+
+/// An old tag that names a blob, as projects publish their signing keys.
+const BLOB_TAG: &str = "refs/tags/v-key";
 
 const ALL_REFS: [&str; 5] = [
     MAIN,
@@ -108,13 +111,33 @@ const EXTRAS: [Act; 4] = [
     ("acknowledge", History::acknowledge),
     ("acknowledge", History::acknowledge),
 ];
+/// The rarer events of ordinary life.
+const CHORES: [Act; 4] = [
+    ("command", |it| it.ledger.change_command()),
+    ("retire", History::retire_branch),
+    ("outvote", History::outvote),
+    ("replace", History::replace_rejected),
+];
+/// The other events of an ordinary history. The third change of the voters removes one.
+const ORDINARY: [Act; 8] = [
+    ("change", History::change),
+    ("batch", History::batch),
+    ("tag", History::release),
+    ("fix", History::fix_rejected),
+    ("wait", History::decide_only),
+    ("voters", History::change_voters),
+    ("voters", History::change_voters),
+    ("voters", History::change_voters),
+];
 const WITHOUT_PROTECTION: [Act; 2] = [("free push", History::push), ("protect", History::protect)];
 
 impl History {
     pub fn play(seed: u64) -> Self {
+        let has_all_ordinary_events = seed % 24 == 1;
+        let has_chores = seed % 3 == 1;
         let mut rng = Rng::new(seed);
         let mut history = Self {
-            ledger: Ledger::new(),
+            ledger: Ledger::new(if has_all_ordinary_events { 1 } else { 4 }),
             refs: Refs::new(),
             logs: BTreeMap::new(),
             decided: Vec::new(),
@@ -124,7 +147,7 @@ impl History {
             end: None,
             sighted: BTreeSet::new(),
             acts: Vec::new(),
-            is_hostile: rng.chance(65),
+            is_hostile: rng.chance(65) && !has_all_ordinary_events,
             has_starts: rng.chance(75),
             is_waiting: false,
             rng,
@@ -134,26 +157,56 @@ impl History {
             old = Some(history.ledger.commit(old, true));
             history.set(name, old, "before-ledger");
         }
-        history.sign_start(history.ledger.lab.ledger, &ALL_REFS);
-        for _ in 0..3 + history.rng.below(7) {
-            let acts: &[Act] = match history.end {
-                Some(_) => &WITHOUT_PROTECTION,
-                None if history.is_hostile && history.rng.chance(35) => &OF_OPERATOR,
-                None => &OF_MEMBERS,
-            };
-            let (name, act) = history.rng.pick(acts);
-            history.acts.push(name);
-            history.ledger.tick();
-            act(&mut history);
-            if history.end.is_none() && history.extras.chance(35) {
-                let extra = history.extras.pick(&EXTRAS);
-                history.add(extra);
-            }
+        if has_chores {
+            let key = history
+                .ledger
+                .objects
+                .store("blob", b"A public key\n".to_vec());
+            history.refs.insert(BLOB_TAG.to_owned(), key);
         }
-        if history.end.is_none() && seed % 16 == 1 {
+        history.sign_start(history.ledger.lab.ledger, &ALL_REFS);
+        if has_all_ordinary_events {
+            history.play_ordinary_events();
+        } else {
+            history.play_at_random(has_chores);
+        }
+        if history.end.is_none() && seed % 50 == 1 {
             history.add(("many changes", History::many_changes));
         }
         history
+    }
+
+    fn play_ordinary_events(&mut self) {
+        self.add(("change", Self::change));
+        self.add(("grow", |it| it.ledger.grow_to_four()));
+        let mut acts = [&ORDINARY[..], &CHORES].concat();
+        self.rng.shuffle(&mut acts);
+        for act in acts {
+            self.add(act);
+        }
+        self.add(("new key", |it| it.ledger.replace_key_of_holder()));
+    }
+
+    fn play_at_random(&mut self, has_chores: bool) {
+        for _ in 0..3 + self.rng.below(7) {
+            let acts: &[Act] = match self.end {
+                Some(_) => &WITHOUT_PROTECTION,
+                None if self.is_hostile && self.rng.chance(35) => &OF_OPERATOR,
+                None => &OF_MEMBERS,
+            };
+            let (name, act) = self.rng.pick(acts);
+            self.acts.push(name);
+            self.ledger.tick();
+            act(self);
+            if self.end.is_none() && self.extras.chance(35) {
+                let extra = self.extras.pick(&EXTRAS);
+                self.add(extra);
+            }
+            if has_chores && self.end.is_none() && self.extras.chance(25) {
+                let chore = self.extras.pick(&CHORES);
+                self.add(chore);
+            }
+        }
     }
 
     /// Acts without drawing from the first generator, so that the hard seeds keep their stories.
@@ -173,6 +226,16 @@ impl History {
             .filter(|(name, _)| **name != MAIN || self.end.is_none());
         let results = protected.map(|(name, it)| it.fails(&self.ledger, self.value(name)));
         results.max().unwrap()
+    }
+
+    /// Returns whether the members have done something that a person should look at.
+    pub fn has_exception(&self) -> bool {
+        self.acts.contains(&"rebase")
+            || self.acts.contains(&"unprotect")
+            || self
+                .rejected
+                .iter()
+                .any(|it| it.is_carried && !it.is_answered)
     }
 
     pub fn value(&self, name: &str) -> Option<Oid> {
@@ -195,7 +258,8 @@ impl History {
     }
 
     fn sign_start(&mut self, charter: EntryId, names: &[&'static str]) {
-        let is_confirmed = self.has_starts && self.extras.chance(70);
+        let is_confirmed =
+            self.has_starts && self.extras.chance(70) && self.ledger.voters.len() > 1;
         let is_genesis = charter == self.ledger.lab.ledger;
         let begun = if is_genesis { &ALL_REFS } else { names };
         for name in begun {
@@ -219,7 +283,7 @@ impl History {
             return;
         }
         let mut refs = self.refs.clone();
-        refs.retain(|name, _| names.contains(&name.as_str()));
+        refs.retain(|name, _| names.contains(&name.as_str()) || (is_genesis && name == BLOB_TAG));
         self.ledger.sign_start(0, charter, &refs);
         if is_confirmed {
             self.ledger.sign_start(1, charter, &refs);
@@ -240,9 +304,17 @@ impl History {
     }
 
     fn decide(&mut self, name: &'static str, proposal: RefProposal) {
-        let RefProposal { from, to, .. } = proposal;
-        let parts = proposal.carries.clone();
         let id = self.ledger.propose(proposal);
+        self.decide_proposed(name, id);
+    }
+
+    fn decide_proposed(&mut self, name: &'static str, id: EntryId) {
+        let RefProposal {
+            from,
+            to,
+            carries: parts,
+            ..
+        } = self.ledger.change(id);
         self.ledger.decide(id);
         let step = Step {
             from,
@@ -378,6 +450,41 @@ impl History {
             self.decide_commit(MAIN, to);
             self.land();
         }
+    }
+
+    /// Returns a new change that the last voter has rejected, and its commit.
+    fn propose_disputed(&mut self) -> (EntryId, Oid) {
+        self.land();
+        let (id, commit) = self.propose_work();
+        let last = *self.ledger.voters.last().unwrap();
+        self.ledger.lab.say(last, vec![review(id, Verdict::Reject)]);
+        (id, commit)
+    }
+
+    fn outvote(&mut self) {
+        let (id, _) = self.propose_disputed();
+        self.decide_proposed(MAIN, id);
+        self.land();
+    }
+
+    /// The author replaces a rejected change by one with a fix on top, which the others approve.
+    fn replace_rejected(&mut self) {
+        let (old, commit) = self.propose_disputed();
+        let to = self.work_on(Some(commit));
+        let proposal = self.ledger.proposal(MAIN, self.value(MAIN), to);
+        let statements = vec![Statement::Propose(proposal), withdraw(old)];
+        let id = self.ledger.lab.say(self.ledger.voters[0], statements);
+        self.decide_proposed(MAIN, id);
+        self.land();
+    }
+
+    /// A quorum creates a branch with a fix, and deletes it. Git then drops that commit.
+    fn retire_branch(&mut self) {
+        let name = format!("refs/heads/release/old-{}", self.acts.len());
+        let fix = self.ledger.commit(self.value(MAIN), false);
+        self.ledger.decide_move(&name, None, Some(fix));
+        self.ledger.decide_move(&name, Some(fix), None);
+        self.ledger.objects.all.remove(&fix);
     }
 
     fn many_changes(&mut self) {

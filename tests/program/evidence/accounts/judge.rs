@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use git_quorum::id::{ObjectFormat, Oid};
+use git_quorum::client::Outcome;
+use git_quorum::id::Oid;
+use git_quorum::{Context, Session, Why, why_with_records};
 use serde_json::{Value, json};
-use testutils::forge_lab::files::{create_repository, write_ledger, write_ref};
 use testutils::world::World;
 
 use super::classes::Fails;
@@ -38,18 +39,29 @@ fn is_found_rejected(audit: &Value, commit: Oid) -> bool {
         .any(|it| it["kind"] == "rejected-commit" && it["commits"] == json!([commit]))
 }
 
+fn needs_attention(audit: &Value) -> bool {
+    list(&audit["findings"])
+        .iter()
+        .any(|it| it["severity"] != "note")
+}
+
+fn shows_findings(printed: &str, audit: &Value) -> bool {
+    let letters = |text: &str| {
+        text.replace("&quot;", "")
+            .replace(|c: char| !c.is_alphanumeric(), "")
+    };
+    let page = letters(printed);
+    let mut texts = list(&audit["findings"])
+        .iter()
+        .flat_map(|it| [&it["label"], &it["text"]]);
+    texts.all(|it| page.contains(&letters(it.as_str().unwrap())))
+}
+
 impl<'a> Trial<'a> {
     pub fn new(history: &'a History) -> Self {
         let world = World::new();
         let server = world.path("server.git");
-        create_repository(&server, ObjectFormat::Sha1);
-        history.ledger.objects.write_to(&server);
-        for lab in history.ledger.earlier.iter().chain([&history.ledger.lab]) {
-            write_ledger(&server, &lab.tally, lab.made.iter().map(|it| &it.raw));
-        }
-        for (name, value) in &history.refs {
-            write_ref(&server, name, *value);
-        }
+        history.ledger.write(&server, &history.refs);
         Self {
             history,
             world,
@@ -60,17 +72,17 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Returns whether a command succeeds, and its output.
-    fn run(&self, args: &[&str]) -> (bool, String) {
+    /// Returns the exit status of a command, and its output.
+    fn run(&self, args: &[&str]) -> (i32, String) {
         let program = std::env::var("TRUTH_PROGRAM").unwrap_or(testutils::program().to_owned());
         let mut command = self.world.command(program, &self.server);
-        command
+        let output = command
             .env("GIT_DIR", &self.server)
             .args(args)
-            .args(["--genesis", &self.history.ledger.lab.ledger.to_string()]);
-        let output = command.output().unwrap();
+            .output()
+            .unwrap();
         (
-            output.status.success(),
+            output.status.code().unwrap(),
             String::from_utf8(output.stdout).unwrap(),
         )
     }
@@ -81,12 +93,12 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Checks everything. `turn` chooses the format and the commit that are compared.
+    /// Checks everything. `turn` chooses a further format, or none.
     pub fn judge(&mut self, turn: usize) -> Accounts {
         // An earlier release has no `--commits`, and can be judged by all the rest.
         let printed = match self.run(&["audit", "--commits", "--format", "json"]) {
-            (true, printed) => printed,
-            (false, _) => self.run(&["audit", "--format", "json"]).1,
+            (0, printed) => printed,
+            _ => self.run(&["audit", "--format", "json"]).1,
         };
         let audit: Value = serde_json::from_str(&printed).unwrap();
         let mut accounts = Accounts::new();
@@ -103,8 +115,10 @@ impl<'a> Trial<'a> {
         self.check_changes(&audit);
         self.check_rejections(&audit);
         self.check_verdict(&audit);
-        self.check_format(&audit, ["text", "md", "html", "csv"][turn % 4]);
-        self.check_why(&audit, turn);
+        if let Some(format) = ["text", "md", "html", "csv"].get(turn % 10) {
+            self.check_format(&audit, format);
+        }
+        self.check_why(&audit);
         accounts
     }
 
@@ -221,15 +235,15 @@ impl<'a> Trial<'a> {
         }
     }
 
-    fn check_class(&mut self, audit: &Value, passes: bool) {
+    fn check_class(&mut self, audit: &Value, status: i32) {
         let is_failed = audit["verdict"] == "failed";
         self.require(
-            passes != is_failed,
+            status == if is_failed { 7 } else { 0 },
             "the exit status and the verdict disagree",
         );
         match self.history.fails() {
             Fails::Yes => self.require(is_failed, "a proven bypass passes"),
-            Fails::No => self.require(passes, "it fails without a proven bypass that is open"),
+            Fails::No => self.require(!is_failed, "it fails without a proven bypass that is open"),
             Fails::Either => {}
         }
         for finding in list(&audit["findings"]) {
@@ -238,28 +252,28 @@ impl<'a> Trial<'a> {
                     .insert(finding["ref"].as_str().unwrap().to_owned());
             }
         }
-        let needs_attention = list(&audit["findings"])
-            .iter()
-            .any(|it| it["severity"] != "note");
-        let passes_strictly = self.run(&["verify", "--strict"]).0;
+
+        let (strict_status, printed) = self.run(&["verify", "--strict"]);
+        // Unlike the audit, `verify` leaves out the history from before the ledger.
+        self.require(shows_findings(&printed, audit), "verify lacks a finding");
         self.require(
-            passes_strictly != needs_attention,
+            strict_status == if needs_attention(audit) { 7 } else { 0 },
             "--strict and the findings disagree",
         );
     }
 
     fn check_verdict(&mut self, audit: &Value) {
         let history = self.history;
-        let (passes, text) = self.run(&["verify"]);
-        self.check_class(audit, passes);
-        let is_plain = text.starts_with("Verified:");
+        let (status, text) = self.run(&["verify"]);
+        self.check_class(audit, status);
+        let is_plain = !needs_attention(audit);
         self.require(
-            is_plain == (audit["verdict"] == "verified"),
+            text.starts_with("Verified:") == (audit["verdict"] == "verified"),
             "verify and the JSON of audit disagree",
         );
         self.require(
             !is_plain || history.sighted.is_empty(),
-            "Verified, although members saw a bypass",
+            "no exception, although members saw a bypass",
         );
         for name in history.logs.keys() {
             for commit in self.commits(name) {
@@ -267,7 +281,7 @@ impl<'a> Trial<'a> {
                 let is_fine = truth.contains("approved") || truth.contains("before-ledger");
                 self.require(
                     !is_plain || is_fine,
-                    &format!("Verified, although {name} has {truth:?}"),
+                    &format!("no exception, although {name} has {truth:?}"),
                 );
             }
         }
@@ -275,71 +289,59 @@ impl<'a> Trial<'a> {
             let accuses = list(&audit["findings"])
                 .iter()
                 .any(|it| it["severity"] == "breach" || it["kind"] == "bypass-by-date");
-            self.require(passes && !accuses, "an honest operator is accused");
-            let is_ordinary = history
-                .acts
-                .iter()
-                .all(|it| !["rebase", "reject", "unprotect"].contains(it));
+            self.require(status == 0 && !accuses, "an honest operator is accused");
             self.require(
-                !is_ordinary || !text.contains("Needs attention"),
-                "an ordinary history needs attention",
+                is_plain != history.has_exception(),
+                "an honest history has the wrong class",
             );
         }
     }
 
     fn check_format(&mut self, audit: &Value, format: &str) {
         let printed = self.run(&["audit", "--format", format]).1;
-        let letters = |text: &str| {
-            text.replace("&quot;", "")
-                .replace(|c: char| !c.is_alphanumeric(), "")
-        };
-        let page = letters(&printed);
-        for finding in list(&audit["findings"]) {
-            let is_shown = ["label", "text"]
-                .iter()
-                .all(|it| page.contains(&letters(finding[it].as_str().unwrap())));
-            let has_no_row = format == "csv" && list(&audit["decisions"]).is_empty();
-            self.require(is_shown || has_no_row, &format!("{format} lacks a finding"));
+        let has_no_row = format == "csv" && list(&audit["decisions"]).is_empty();
+        self.require(
+            has_no_row || shows_findings(&printed, audit),
+            &format!("{format} lacks a finding"),
+        );
+    }
+
+    /// Asks about each commit of each ref. The library answers, so that the ledger is read only once.
+    fn check_why(&mut self, audit: &Value) {
+        let context = Context::new(self.world.path("state"));
+        let session = Session::open(self.world.open(&self.server), &context).unwrap();
+        for row in list(&audit["commits"]) {
+            let request = Why {
+                asked: row["commit"].as_str().unwrap().to_owned(),
+                folder: String::new(),
+                name: row["ref"].as_str().map(str::to_owned),
+            };
+            let answer = why_with_records(&session, &request).unwrap();
+            let is_approved = matches!(answer.outcome, Outcome::Yes);
+            self.require(
+                is_approved == (row["status"] == "approved"),
+                "why has the wrong result",
+            );
+            self.compare_rows(row, &json!(answer.view)["commits"][0]);
         }
     }
 
-    /// Asks about one commit of `main`, or in the long form about each one.
-    fn check_why(&mut self, audit: &Value, turn: usize) {
-        let mut rows = Vec::from_iter(
-            list(&audit["commits"])
-                .iter()
-                .filter(|it| it["ref"] == MAIN),
-        );
-        if rows.is_empty() || self.history.end.is_some() {
-            return;
+    fn compare_rows(&mut self, of_audit: &Value, of_why: &Value) {
+        // Only `why` looks for similar changes, which bear on no verdict.
+        let mut remarks = list(&of_why["remarks"]).to_vec();
+        remarks.retain(|it| !it.as_str().unwrap().contains("the similar change"));
+        if of_why["status"] != of_audit["status"] || remarks != list(&of_audit["remarks"]) {
+            println!("audit: {of_audit}\nwhy: {of_why}");
+            self.require(false, "why and audit disagree");
         }
-        if std::env::var_os("TRUTH_HISTORIES").is_none() {
-            rows = vec![rows[turn % rows.len()]];
-        }
-        for row in rows {
-            self.compare_with_why(audit, row);
-        }
-    }
-
-    fn compare_with_why(&mut self, audit: &Value, row: &Value) {
-        let id = row["commit"].as_str().unwrap();
-        let commit = id.parse().unwrap();
-        let truth = self.truth(MAIN, commit);
-        let (is_approved, printed) = self.run(&["why", id, "--ref", MAIN, "--json"]);
+        let printed = of_why["remarks"].to_string();
         self.require(
-            truth.iter().any(|it| (*it == "approved") == is_approved),
-            &format!("why is wrong about {truth:?}"),
-        );
-        self.require(
-            printed.contains(&format!("\"status\":{}", row["status"])),
-            "why and audit disagree about a status",
-        );
-        self.require(
-            printed.contains("accepted by ") != row["accepted"].is_null(),
+            printed.contains("accepted by ") != of_audit["accepted"].is_null(),
             "why and audit disagree about an acceptance",
         );
+        let is_rejected = list(&of_audit["findings"]).contains(&json!("Rejected, but came in"));
         self.require(
-            !is_found_rejected(audit, commit) || printed.contains("rejected by "),
+            !is_rejected || printed.contains("rejected by "),
             "why lacks a rejection that the audit has",
         );
     }

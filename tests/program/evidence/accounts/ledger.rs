@@ -1,6 +1,9 @@
 //! Real commits and signed entries in memory. Knows how to decide, and nothing of what refs hold.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::Write as _;
+use std::path::Path;
 
 use git_quorum::charter::{Charter, ProposedCharter};
 use git_quorum::consensus::Subject;
@@ -9,6 +12,7 @@ use git_quorum::ledger::{
     CharterProposal, Comment, GenesisPayload, RefProposal, Statement, Succession,
 };
 use serde_json::{Value, json};
+use testutils::forge_lab::files::{create_repository, write_ledger, write_ref};
 use testutils::forge_lab::git_objects::{Files, GitObjects};
 use testutils::lab::{self, Lab, NONCE, approve, edited, prevote};
 
@@ -39,13 +43,33 @@ fn first_charter(voters: &[&str]) -> Charter {
     protecting(&lab::in_version_3(&lab::charter(voters)), true)
 }
 
+/// Adds a check for a branch that no history has, so that nobody needs to report on it.
+fn with_check(charter: &Charter, command: &str) -> Charter {
+    let checked = edited(charter, "/rules/checks", json!([rule("tests")]));
+    let step = json!({"after": [], "answer": false, "name": "tests", "run": command});
+    edited(&checked, "/workflow/steps", json!([step]))
+}
+
+fn rule(name: &str) -> Value {
+    json!({
+        "by": {"kind": "agent"},
+        "charter": false,
+        "count": 1,
+        "name": name,
+        "not_author": false,
+        "paths": [],
+        "refs": ["refs/heads/release/unused"],
+    })
+}
+
 impl Ledger {
-    pub fn new() -> Self {
+    /// Creates a ledger with so many of the first four voters.
+    pub fn new(voters: usize) -> Self {
         Self {
-            lab: Lab::found("alice", first_charter(&FIRST_VOTERS)),
+            lab: Lab::found("alice", first_charter(&FIRST_VOTERS[..voters])),
             earlier: None,
             objects: GitObjects::new(ObjectFormat::Sha1),
-            voters: FIRST_VOTERS.to_vec(),
+            voters: FIRST_VOTERS[..voters].to_vec(),
             outsiders: vec!["zoe", "yan", "xia", "wim"],
             time: CREATED,
         }
@@ -69,6 +93,12 @@ impl Ledger {
             &format!("Ann <ann@example.org> {time}"),
             &name,
         )
+    }
+
+    /// Stores a commit that changes no file.
+    pub fn empty_commit(&mut self, parent: Oid) -> Oid {
+        let person = format!("Ann <ann@example.org> {}", self.time);
+        self.store(&[parent], &self.objects.files(parent), &person, "Nothing")
     }
 
     fn store(&mut self, parents: &[Oid], files: &Files, person: &str, message: &str) -> Oid {
@@ -122,17 +152,25 @@ impl Ledger {
     }
 
     /// Returns a proposal for the next slot, with the digests of `ledger-spec/change.md`.
-    pub fn proposal(&mut self, name: &str, from: Option<Oid>, to: Oid) -> RefProposal {
+    pub fn proposal(
+        &mut self,
+        name: &str,
+        from: Option<Oid>,
+        to: impl Into<Option<Oid>>,
+    ) -> RefProposal {
+        let to = to.into();
         let empty = self.store(&[], &Files::new(), "Nobody <> 0", "Empty");
         let base = self.base(name);
         let previous = match self.lab.tally.ref_change(base) {
             Some(before) if before.to == from => before.state,
             _ => self.objects.change_digest(empty, from.unwrap_or(empty)),
         };
-        let change = self.objects.change_digest(from.unwrap_or(empty), to);
+        let change = self
+            .objects
+            .change_digest(from.unwrap_or(empty), to.unwrap_or(empty));
         let state = format!(
             "git-quorum state v1\n{previous}\n{change}\n{}",
-            self.objects.text(to)
+            to.map_or("", |it| self.objects.text(it))
         );
         RefProposal {
             base,
@@ -142,11 +180,11 @@ impl Ledger {
             from,
             name: name.parse().unwrap(),
             renews: None,
-            rewrite: from.is_some_and(|it| !self.contents(Some(to)).contains(&it)),
+            rewrite: to.is_some() && from.is_some_and(|it| !self.contents(to).contains(&it)),
             state: Digest::of(state.as_bytes()),
             text: String::new(),
             title: "Add files".to_owned(),
-            to: Some(to),
+            to,
             touches: vec![],
         }
     }
@@ -173,28 +211,84 @@ impl Ledger {
     /// Adds a fifth or a sixth voter, or else lets the last one go. The quorum follows.
     pub fn change_voters(&mut self) {
         let mut voters = self.voters.clone();
-        let mut next = json!(self.charter());
         if voters.len() < 6
             && let Some(name) = self.outsiders.pop()
         {
             voters.push(name);
         } else if voters.len() > 4 {
-            let gone = lab::voter(voters.pop().unwrap());
-            let removal = json!({"key": gone.key, "last": null, "name": gone.name});
-            next["removed"].as_array_mut().unwrap().push(removal);
-            next["removed"]
-                .as_array_mut()
-                .unwrap()
-                .sort_by_key(|it| it["name"].to_string());
+            voters.pop();
         } else {
             return;
         }
+        self.set_voters(voters);
+    }
+
+    /// The creator, who was alone, gets three colleagues at once.
+    pub fn grow_to_four(&mut self) {
+        self.set_voters(FIRST_VOTERS.to_vec());
+    }
+
+    /// Lets all voters hold a requirement, and then gives the last one a new key.
+    pub fn replace_key_of_holder(&mut self) {
+        self.amend(edited(
+            &self.charter(),
+            "/rules/requirements",
+            json!([rule("design")]),
+        ));
+        let mut voters = self.voters.clone();
+        let old = voters.pop().unwrap();
+        voters.push(format!("{old}-2").leak());
+        self.set_voters(voters);
+    }
+
+    /// Requires a check, and then lets it run another command.
+    pub fn change_command(&mut self) {
+        for command in ["make test", "make test lint"] {
+            self.amend(with_check(&self.charter(), command));
+        }
+    }
+
+    fn set_voters(&mut self, voters: Vec<&'static str>) {
+        let mut next = json!(self.charter());
+        let removed = next["removed"].as_array_mut().unwrap();
+        for gone in self.voters.iter().filter(|it| !voters.contains(it)) {
+            removed.push(json!({"key": lab::public_key(gone), "last": null, "name": gone}));
+        }
+        removed.sort_by_key(|it| it["name"].to_string());
         let usual = json!(lab::charter(&voters));
         next["members"] = usual["members"].clone();
         next["rules"]["quorum"] = usual["rules"]["quorum"].clone();
-        let id = self.propose_charter(serde_json::from_value(next).unwrap());
-        self.decide(id);
+        self.amend(serde_json::from_value(next).unwrap());
         self.voters = voters;
+    }
+
+    fn amend(&mut self, charter: Charter) {
+        let id = self.propose_charter(charter);
+        self.decide(id);
+    }
+
+    /// Proposes and decides a move of a ref.
+    pub fn decide_move(&mut self, name: &str, from: Option<Oid>, to: Option<Oid>) {
+        let proposal = self.proposal(name, from, to);
+        let id = self.propose(proposal);
+        self.decide(id);
+    }
+
+    /// Writes a bare repository with these refs, which pins the latest ledger.
+    pub fn write(&self, server: &Path, refs: &Refs) {
+        create_repository(server, ObjectFormat::Sha1);
+        self.objects.write_to(server);
+        for lab in self.earlier.iter().chain([&self.lab]) {
+            write_ledger(server, &lab.tally, lab.made.iter().map(|it| &it.raw));
+        }
+        for (name, value) in refs {
+            write_ref(server, name, *value);
+        }
+        let mut config = File::options()
+            .append(true)
+            .open(server.join("config"))
+            .unwrap();
+        writeln!(config, "[quorum]\nledger = {}", self.lab.ledger).unwrap();
     }
 
     fn propose_charter(&mut self, charter: Charter) -> EntryId {
@@ -278,8 +372,12 @@ impl Ledger {
             ledger: self.lab.ledger,
             text: "The keys are lost.".to_owned(),
         };
+        let mut charter = first_charter(&self.voters);
+        if !self.charter().rules().checks.is_empty() {
+            charter = with_check(&charter, "make check");
+        }
         let genesis = GenesisPayload {
-            charter: first_charter(&self.voters),
+            charter,
             member: lab::name(self.voters[0]),
             nonce: NONCE,
             succeeds: Some(succession),

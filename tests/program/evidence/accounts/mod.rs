@@ -2,6 +2,8 @@
 //! operator (`docs/internals/truth.md`).
 
 mod classes;
+#[cfg(target_os = "linux")]
+mod growth;
 mod history;
 mod judge;
 mod ledger;
