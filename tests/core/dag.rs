@@ -167,6 +167,32 @@ fn reaches_finds_exactly_the_ancestors_in_any_order_of_arrival() {
 }
 
 #[test]
+fn the_history_always_takes_the_earliest_entry_whose_parents_it_has() {
+    for seed in 0..30 {
+        let rng = &mut Rng::new(seed);
+        let mut lab = Lab::new(&NAMES);
+        for number in 0..30 {
+            let member = rng.pick(&NAMES);
+            let parents = parents(&lab, rng, member, 10);
+            // The clocks of members differ.
+            lab.time(1_699_999_995 + number / 2 + rng.below(8) as u64);
+            lab.entry(member, lab.ledger, &parents, vec![]);
+        }
+        let dag = lab.tally.dag();
+        let mut expected = Vec::new();
+        while let Some((next, _)) = dag
+            .entries()
+            .filter(|(index, _)| !expected.contains(index))
+            .filter(|(_, entry)| entry.parents.iter().all(|it| expected.contains(it)))
+            .min_by_key(|(_, entry)| (entry.time, entry.id))
+        {
+            expected.push(next);
+        }
+        assert_eq!(dag.history(), expected, "seed {seed}");
+    }
+}
+
+#[test]
 fn inserting_the_genesis_again_changes_nothing() {
     let mut lab = Lab::new(&NAMES);
     let genesis = lab.made[0].clone();

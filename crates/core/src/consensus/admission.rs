@@ -2,12 +2,11 @@
 //! computed once for any number of entries. Knows neither refs nor remotes.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::tally::Tally;
 use crate::charter::{Charter, MemberName};
-use crate::id::EntryId;
-use crate::ledger::{Dag, EntryIndex};
+use crate::ledger::{Dag, Entry, EntryIndex, Statement};
 
 /// Checks whether entries are still admitted.
 pub struct Admission<'a> {
@@ -53,53 +52,52 @@ impl<'a> Admission<'a> {
 }
 
 fn lasts(tally: &Tally) -> BTreeMap<&MemberName, Vec<EntryIndex>> {
-    let mut named: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    let Some(node) = tally.dag().charter(tally.charter_in_force()) else {
-        return BTreeMap::new();
-    };
-    for removal in node.charter.removed() {
-        named
-            .entry(&removal.name)
-            .or_insert_with(|| removal.last.into_iter().collect());
-    }
-    add_needed_votes(tally, &node.charter, &mut named);
     let dag = tally.dag();
     let mut lasts = BTreeMap::new();
-    for (member, ids) in named {
-        let entries = ids.into_iter().filter_map(|id| dag.find(id)).collect();
-        lasts.insert(member, latest(dag, entries));
+    let Some(node) = dag.charter(tally.charter_in_force()) else {
+        return lasts;
+    };
+    for removal in node.charter.removed() {
+        let named = removal.last.and_then(|id| dag.find(id));
+        let mut admitted = Vec::from_iter(named);
+        // The search goes back from the ends of the lane, and stops at the first admitted entries.
+        let mut pending = BTreeSet::from_iter(dag.tips(&removal.name));
+        while let Some(index) = pending.pop_last() {
+            let entry = dag.entry(index);
+            if entry.member != removal.name || named.is_some_and(|it| dag.reaches(index, it)) {
+                continue;
+            }
+            if has_needed_vote(tally, &node.charter, entry) {
+                admitted.push(index);
+            } else {
+                pending.extend(&entry.parents);
+            }
+        }
+        lasts
+            .entry(&removal.name)
+            .or_insert_with(|| latest(dag, admitted));
     }
     lasts
 }
 
-/// Adds the precommits of former members that decisions need, because too few of the remaining
-/// members precommitted. Without these precommits a clone would not know the decision. Then nothing
-/// that builds on the decision would count in that clone.
-fn add_needed_votes(
-    tally: &Tally,
-    charter: &Charter,
-    named: &mut BTreeMap<&MemberName, Vec<EntryId>>,
-) {
-    for decision in tally
-        .proposals()
-        .filter_map(|proposal| tally.decision(proposal.id))
-    {
-        let Some(under) = tally.dag().charter(decision.charter) else {
-            continue;
-        };
+/// Returns whether an entry has a precommit that a decision needs, because too few of the remaining
+/// members precommitted. Without it a clone would not know the decision. Then nothing that builds on
+/// the decision would count in that clone.
+fn has_needed_vote(tally: &Tally, charter: &Charter, entry: &Entry) -> bool {
+    let votes = entry.statements.iter().filter_map(Statement::vote);
+    for decision in votes.filter_map(|vote| tally.decision(vote.proposal)) {
         let staying = decision
             .precommits
             .keys()
             .filter(|member| charter.member(member).is_some())
             .count();
-        if staying < under.charter.threshold().q {
-            for (member, entry) in &decision.precommits {
-                if let Some(ids) = named.get_mut(member) {
-                    ids.push(*entry);
-                }
-            }
+        if decision.precommits.get(&entry.member) == Some(&entry.id)
+            && staying < tally.quorum(decision.charter)
+        {
+            return true;
         }
     }
+    false
 }
 
 /// Returns the entries that no other one of them builds on. For a lane without forks, this is the

@@ -14,10 +14,7 @@ impl Draft {
         let Some(own) = self.own_last() else {
             return false;
         };
-        let end_of_own_entry = Place {
-            entry: own,
-            statement: usize::MAX,
-        };
+        let end_of_own_entry = Place::end_of(own);
         for subject in tally.subjects() {
             for decided in tally.decisions_back(subject).into_iter().flatten() {
                 if tally.decided_before(decided.id, end_of_own_entry) {

@@ -262,7 +262,7 @@ impl Tally {
     }
 
     /// Returns whether a version of a proposal was decided, or a batch that carries it.
-    pub(super) fn was_decided(&self, id: EntryId) -> bool {
+    pub fn was_decided(&self, id: EntryId) -> bool {
         self.versions(id).any(|version| self.is_decided(version))
             || self.deciding_batch(id).is_some()
     }

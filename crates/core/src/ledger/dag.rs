@@ -39,6 +39,8 @@ pub struct Entry {
     pub parents: Vec<EntryIndex>,
     /// The statements.
     pub statements: Vec<Statement>,
+    /// The latest time that the entry or one of its ancestors claims.
+    pub(super) latest_time: u64,
     /// The segment that the entry belongs to.
     pub(super) segment: u32,
     /// The entry's position in its segment, from 0.
@@ -130,6 +132,7 @@ impl Dag {
             seq: 0,
             charter: id,
             time: genesis.time,
+            latest_time: genesis.time,
             parents: Vec::new(),
             statements: Vec::new(),
             segment: 0,
@@ -172,6 +175,10 @@ impl Dag {
         if let Some(change) = proposed.and_then(Content::as_charter_change) {
             self.charters.add(id, index, change);
         }
+        let latest_time = parents
+            .iter()
+            .map(|parent| self.entry(*parent).latest_time)
+            .fold(time, u64::max);
         self.entries.push(Entry {
             id,
             oid,
@@ -179,6 +186,7 @@ impl Dag {
             seq: payload.seq,
             charter: payload.charter,
             time,
+            latest_time,
             parents,
             statements: payload.statements,
             segment,
@@ -344,6 +352,15 @@ impl Dag {
     pub fn tips(&self, member: &MemberName) -> Vec<EntryIndex> {
         let tips = self.tips.get(member).into_iter().flatten();
         tips.copied().collect()
+    }
+
+    /// Returns the lowest sequence number above those of all entries in a member's lane.
+    pub fn next_seq(&self, member: &MemberName) -> u64 {
+        let numbers = self
+            .tips(member)
+            .into_iter()
+            .map(|it| self.entry(it).seq + 1);
+        numbers.max().unwrap_or(0)
     }
 
     /// Returns the members with entries, by name.

@@ -128,37 +128,63 @@ impl Dag {
     /// other are sorted by the time that they claim, and then by id. So everybody gets the same
     /// order.
     pub fn history(&self) -> Vec<EntryIndex> {
-        let count = self.entries().len();
-        let mut children: Vec<Vec<EntryIndex>> = vec![Vec::new(); count];
+        let mut history = Vec::from_iter(self.history_back());
+        history.reverse();
+        history
+    }
+
+    /// Returns [`Dag::history`] from its end. Reads entries only as they are needed.
+    pub fn history_back(&self) -> impl Iterator<Item = EntryIndex> {
+        // That order takes an entry only when no earlier one is ready. So it is sorted by
+        // `latest_time`, and the entries with the same such time can be ordered by themselves.
+        let key = |index: EntryIndex| (self.entry(index).latest_time, index);
+        let mut pending = BTreeSet::from_iter(self.childless().map(key));
+        let groups = std::iter::from_fn(move || {
+            let (time, _) = *pending.last()?;
+            let mut group = BTreeSet::new();
+            while pending.last().is_some_and(|(next, _)| *next == time) {
+                let (_, index) = pending.pop_last()?;
+                pending.extend(self.entry(index).parents.iter().copied().map(key));
+                group.insert(index);
+            }
+            Some(self.parents_first(&group).into_iter().rev())
+        });
+        groups.flatten()
+    }
+
+    /// Sorts some entries as [`Dag::history`] does, as if all others came before them.
+    fn parents_first(&self, entries: &BTreeSet<EntryIndex>) -> Vec<EntryIndex> {
+        let mut children: BTreeMap<EntryIndex, Vec<EntryIndex>> = BTreeMap::new();
         // How many parents of each entry are not in the result yet.
-        let mut missing_parents: Vec<usize> = Vec::with_capacity(count);
-        for (index, entry) in self.entries() {
-            missing_parents.push(entry.parents.len());
-            for parent in &entry.parents {
-                if let Some(children) = children.get_mut(parent.as_usize()) {
-                    children.push(index);
+        let mut missing_parents: BTreeMap<EntryIndex, usize> = BTreeMap::new();
+        for &index in entries {
+            for parent in &self.entry(index).parents {
+                if entries.contains(parent) {
+                    children.entry(*parent).or_default().push(index);
+                    *missing_parents.entry(index).or_default() += 1;
                 }
             }
         }
         // The heap returns the greatest item first, and the earliest entry must come first.
-        let ranked = |index: EntryIndex| {
-            let entry = self.entry(index);
-            Reverse((entry.time, entry.id, index))
+        let ranked = |index: &EntryIndex| {
+            let entry = self.entry(*index);
+            Reverse((entry.time, entry.id, *index))
         };
-        let mut ready = BinaryHeap::from([ranked(EntryIndex::GENESIS)]);
-        let mut history = Vec::with_capacity(count);
+        let first = entries
+            .iter()
+            .filter(|it| !missing_parents.contains_key(it));
+        let mut ready = BinaryHeap::from_iter(first.map(ranked));
+        let mut sorted = Vec::with_capacity(entries.len());
         while let Some(Reverse((_, _, index))) = ready.pop() {
-            history.push(index);
-            for child in children.get(index.as_usize()).into_iter().flatten() {
-                let Some(missing) = missing_parents.get_mut(child.as_usize()) else {
-                    continue;
-                };
+            sorted.push(index);
+            for child in children.get(&index).into_iter().flatten() {
+                let missing = missing_parents.entry(*child).or_default();
                 *missing = missing.saturating_sub(1);
                 if *missing == 0 {
-                    ready.push(ranked(*child));
+                    ready.push(ranked(child));
                 }
             }
         }
-        history
+        sorted
     }
 }

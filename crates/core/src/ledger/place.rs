@@ -28,3 +28,13 @@ pub struct Place {
     /// The statement's number in the entry, from 0.
     pub statement: usize,
 }
+
+impl Place {
+    /// Returns the place after the last statement of an entry.
+    pub(crate) fn end_of(entry: EntryIndex) -> Self {
+        Self {
+            entry,
+            statement: usize::MAX,
+        }
+    }
+}

@@ -130,6 +130,11 @@ impl LedgerRefs {
         format!("{}kept/{member}", self.prefix)
     }
 
+    /// Returns the name of the ref that keeps the commits of settled proposals in a clone.
+    pub fn archive(&self) -> String {
+        format!("{}archive", self.prefix)
+    }
+
     /// Returns the name of the ref that holds a proposed commit.
     pub fn proposal(&self, id: EntryId) -> String {
         format!("{}proposal/{id}", self.prefix)

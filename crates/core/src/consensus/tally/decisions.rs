@@ -8,7 +8,7 @@ use crate::charter::MemberName;
 use crate::consensus::casts::Casts;
 use crate::consensus::slot::{Slot, Subject};
 use crate::id::EntryId;
-use crate::ledger::{Place, Round};
+use crate::ledger::{EntryIndex, Place, Round};
 use crate::mutation::Mutation;
 
 /// A decision, and the votes that make it.
@@ -100,6 +100,13 @@ impl Tally {
     /// Returns whether a slot has a decision.
     pub fn has_decision(&self, slot: &Slot) -> bool {
         self.decided.contains_key(slot)
+    }
+
+    /// Returns whether an entry and its ancestors decide a slot.
+    pub fn shows_decision(&self, entry: EntryIndex, slot: &Slot) -> bool {
+        self.decided_in(slot)
+            .into_iter()
+            .any(|id| self.decided_before(id, Place::end_of(entry)))
     }
 
     /// Returns the ids of the decided proposals about a subject, on whatever chain, in no useful

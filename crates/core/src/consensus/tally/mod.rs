@@ -8,6 +8,7 @@ mod discounted;
 mod items;
 mod proposals;
 mod record;
+mod unsettled;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -71,8 +72,16 @@ tally! {
     pub(super) by_slot: LazyMap<Slot, BTreeSet<EntryId>>,
     /// The valid proposals of each member, by the sequence number of their entries.
     by_proposer: LazyMap<(MemberName, u64, EntryId), ()>,
-    /// The proposals that still matter. See [`Tally::unsettled`].
-    unsettled: BTreeSet<EntryId>,
+    /// The valid proposals about refs, by the value that they propose.
+    by_proposed_value: LazyMap<(Option<Oid>, EntryId), ()>,
+    /// The first versions of changes, by their change digest.
+    by_change: LazyMap<(Digest, EntryId), ()>,
+    /// The proposals of [`Tally::unsettled`], each with the height of its first version.
+    unsettled: BTreeMap<EntryId, usize>,
+    /// The changes of [`Tally::dormant`]. One that was withdrawn or decided later has `false`.
+    dormant: LazyMap<EntryId, bool>,
+    /// How many of them each author has.
+    dormant_counts: BTreeMap<MemberName, usize>,
     /// The places of the valid questions.
     pub(super) questions: LazyMap<EntryId, Place>,
     /// The valid renewals of each proposal, by its first version.

@@ -8,8 +8,10 @@ use super::Tally;
 use super::items::Proposal;
 use crate::charter::{CheckName, MemberName, RefName};
 use crate::consensus::slot::{Slot, Subject};
-use crate::id::EntryId;
-use crate::ledger::{CharterProposal, Comment, Content, Entry, EntryIndex, RefProposal, Statement};
+use crate::id::{Digest, EntryId, Oid};
+use crate::ledger::{
+    CharterProposal, Comment, Content, Entry, EntryIndex, Place, RefProposal, Statement,
+};
 
 /// A member's last report on a check of a proposal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -43,12 +45,40 @@ impl Tally {
             .map(|(_, proposal)| proposal)
     }
 
-    /// Returns the proposals that somebody can still do something about, by id. Leaves out decided
-    /// ones, and withdrawn ones that lost their slot or are for a forge branch.
-    pub fn unsettled(&self) -> impl Iterator<Item = &Proposal> {
-        self.unsettled
-            .iter()
-            .filter_map(|id| self.proposals.get(id))
+    /// Returns the values that valid proposals give their refs, in order and from this one on.
+    pub fn proposed_values_from(&self, first: Oid) -> impl Iterator<Item = (Oid, EntryId)> {
+        let found = self
+            .by_proposed_value
+            .iter_from(&(Some(first), EntryId::LOWEST));
+        found.filter_map(|((value, id), ())| Some(((*value)?, *id)))
+    }
+
+    /// Returns the valid proposals that give a ref this value, by id. `None` finds deletions.
+    pub fn proposals_of(&self, value: Option<Oid>) -> impl Iterator<Item = &Proposal> {
+        self.by_proposed_value
+            .iter_from(&(value, EntryId::LOWEST))
+            .take_while(move |((proposed, _), ())| *proposed == value)
+            .filter_map(|((_, id), ())| self.proposal(*id))
+    }
+
+    /// Returns the valid proposals with this change digest, by id, without renewals and batches.
+    pub fn first_versions_of(&self, change: Digest) -> impl Iterator<Item = &Proposal> {
+        self.by_change
+            .iter_from(&(change, EntryId::LOWEST))
+            .take_while(move |((digest, _), ())| *digest == change)
+            .filter_map(|((_, id), ())| self.proposal(*id))
+    }
+
+    /// Indexes a new proposal by its value and its change.
+    pub(super) fn index_content(&mut self, id: EntryId) {
+        let Some(proposal) = self.ref_change(id) else {
+            return;
+        };
+        let RefProposal { to, change, .. } = *proposal;
+        if !proposal.is_renewal_or_batch() {
+            self.by_change.insert_new((change, id), ());
+        }
+        self.by_proposed_value.insert_new((to, id), ());
     }
 
     /// Returns the valid proposals of a member whose entries have at least this sequence number,
@@ -131,6 +161,13 @@ impl Tally {
             })
         });
         slots.map(|slot| &slot.subject)
+    }
+
+    /// Returns whether an entry or one of its ancestors has the author's withdrawal of a change.
+    pub fn shows_withdrawal(&self, entry: EntryIndex, id: EntryId) -> bool {
+        self.versions(id)
+            .filter_map(|version| self.withdrawals.get(&version))
+            .any(|places| self.dag.knows(Place::end_of(entry), places, |_| true))
     }
 
     /// Returns the last report of each member on each check of a proposal.

@@ -153,23 +153,9 @@ impl Tally {
         if is_for_forge {
             self.record_forge_proposal(id);
         }
-        self.unsettled.insert(id);
-        self.settle(id);
+        self.index_content(id);
+        self.add_unsettled(id);
         Ok(())
-    }
-
-    /// Forgets a proposal that nobody needs to look at any more: see [`Tally::unsettled`].
-    fn settle(&mut self, id: EntryId) {
-        let slot = self.proposals.get(&id).map(|proposal| &proposal.slot);
-        let has_lost = slot.is_some_and(|slot| self.has_decision(slot));
-        // No rival ever ends the slot of a forge proposal.
-        let is_for_forge = self.is_for_forge(id);
-        if self.is_decided(id) || ((has_lost || is_for_forge) && self.is_withdrawn(id)) {
-            self.unsettled.remove(&id);
-        }
-        if is_for_forge {
-            self.update_unfinished(id);
-        }
     }
 
     fn record_question(&mut self, place: Place) -> Result<(), Discount> {
@@ -192,10 +178,7 @@ impl Tally {
         if !self.dag.knows(place, withdrawals, |_| true) {
             self.dag.mark(withdrawals, place, place);
         }
-        let versions: Vec<_> = self.versions(proposal).collect();
-        for version in versions {
-            self.settle(version);
-        }
+        self.settle_versions(proposal);
         Ok(())
     }
 
@@ -205,12 +188,10 @@ impl Tally {
         self.record_stance(review, place);
         if review.verdict == Verdict::Reject {
             self.index_rejected(proposal);
-        }
-        if review.verdict == Verdict::Reject
-            && let Some(change) = self.key_of_change(proposal)
-        {
-            let first = self.first_version(proposal);
-            self.rejected.or_default(change).insert(first);
+            if let Some(change) = self.key_of_change(proposal) {
+                let first = self.first_version(proposal);
+                self.rejected.or_default(change).insert(first);
+            }
         }
         if review.verdict == Verdict::Approve {
             self.judge_approval(proposal, place)?;
@@ -393,6 +374,9 @@ impl Tally {
         for rival in rivals {
             self.settle(rival);
         }
+        for change in self.parts_or_itself(proposal) {
+            self.settle_versions(change);
+        }
         if self.is_for_forge(proposal) {
             return;
         }
@@ -402,6 +386,7 @@ impl Tally {
             let end = self.advanced(next.clone());
             self.record_values(root, &next, &end);
             self.heads.insert(chain, end.base);
+            self.settle_left_behind(self.height(&next)..self.height(&end));
             return;
         }
         if self.behind(next).any(|p| p.slot == slot) {
