@@ -21,6 +21,12 @@ pub const MAX_PATHS: usize = if cfg!(test) { 4_000 } else { 4_000_000 };
 /// The largest number of bytes of all paths of a change together.
 pub const MAX_PATH_BYTES: usize = if cfg!(test) { 1 << 22 } else { 1 << 30 };
 
+/// A change is walked only once if its paths have at most this many bytes. A larger one is counted
+/// first.
+const SMALL_CHANGE: usize = if cfg!(test) { 1 << 8 } else { 1 << 18 };
+/// For how many pairs of directories a walk remembers what it has counted.
+const SIZES_KEPT: usize = 1 << 14;
+
 /// The first line of the bytes that a state digest covers.
 const STATE_HEADER: &str = "git-quorum state v1\n";
 
@@ -165,22 +171,25 @@ impl Objects {
         Ok(files)
     }
 
+    /// Passes each changed path to `sink`, but none of a change that exceeds a limit.
     fn walk_trees(
         &self,
         old: Option<Oid>,
         new: Option<Oid>,
         sink: Sink<'_>,
     ) -> Result<(), RepoError> {
-        let mut walk = Walk {
-            objects: self,
-            sink,
-            path: Vec::new(),
-            depth: 0,
-            paths: 0,
-            bytes: 0,
-            folders: 0,
+        let mut files = Vec::new();
+        let mut collect = |file| {
+            files.push(file);
+            Ok(())
         };
-        walk.trees(old, new)
+        let mut first = Walk::new(self, &mut collect, SMALL_CHANGE);
+        first.trees(old, new)?;
+        if first.only_counts() {
+            Walk::new(self, sink, usize::MAX).trees(old, new)
+        } else {
+            files.into_iter().try_for_each(sink)
+        }
     }
 
     /// Returns the tree of one side of a change. Returns `None` if that side has no commit.
@@ -202,29 +211,95 @@ type Sink<'a> = &'a mut dyn FnMut(ChangedFile) -> Result<(), RepoError>;
 struct Walk<'a> {
     objects: &'a Objects,
     sink: Sink<'a>,
+    /// After this many bytes of paths, the walk only counts.
+    passed_bytes: usize,
+    /// What it has counted in pairs of directories since then. Trees can repeat each other.
+    sizes: BTreeMap<[Option<Oid>; 2], Size>,
+    size: Size,
     /// The current path.
     path: Vec<u8>,
     depth: usize,
-    /// The number of changed paths so far.
+}
+
+/// What the limits of a change count.
+#[derive(Clone, Copy, Default)]
+struct Size {
+    /// The number of changed paths.
     paths: usize,
-    /// The bytes of all changed paths so far.
+    /// The bytes of all changed paths.
     bytes: usize,
-    /// The number of compared pairs of directories so far. A few trees that contain each other many
+    /// The number of compared pairs of directories. A few trees that contain each other many
     /// times have more directories than any program can walk through. So this number has a limit.
     folders: usize,
 }
 
-impl Walk<'_> {
+impl<'a> Walk<'a> {
+    fn new(objects: &'a Objects, sink: Sink<'a>, passed_bytes: usize) -> Self {
+        Self {
+            objects,
+            sink,
+            passed_bytes,
+            sizes: BTreeMap::new(),
+            size: Size::default(),
+            path: Vec::new(),
+            depth: 0,
+        }
+    }
+
+    fn only_counts(&self) -> bool {
+        self.size.bytes > self.passed_bytes
+    }
+
+    /// Counts what lies at the current path, which `more` leaves out of its bytes.
+    fn count(&mut self, oid: Oid, more: Size) -> Result<(), RepoError> {
+        let Size {
+            paths,
+            bytes,
+            folders,
+        } = &mut self.size;
+        let prefixes = more.paths.saturating_mul(self.path.len());
+        *folders += more.folders;
+        *paths += more.paths;
+        *bytes = (*bytes + more.bytes).saturating_add(prefixes);
+        check_limit(oid, *folders, MAX_PATHS, "changed directories")?;
+        check_limit(oid, *paths, MAX_PATHS, "changed paths")?;
+        check_limit(oid, *bytes, MAX_PATH_BYTES, "bytes of changed paths")
+    }
+
     /// Compares two directories, and everything in them. `None` stands for an absent directory.
     fn trees(&mut self, old: Option<Oid>, new: Option<Oid>) -> Result<(), RepoError> {
         if old == new {
             return Ok(());
         }
-        self.folders += 1;
         let Some(oid) = new.or(old) else {
             return Ok(());
         };
-        check_limit(oid, self.folders, MAX_PATHS, "changed directories")?;
+        if let Some(known) = self.sizes.get(&[old, new]) {
+            return self.count(oid, *known);
+        }
+        let before = self.size;
+        self.count(
+            oid,
+            Size {
+                folders: 1,
+                ..Size::default()
+            },
+        )?;
+        self.entries(old, new)?;
+        if self.only_counts() && self.sizes.len() < SIZES_KEPT {
+            let paths = self.size.paths - before.paths;
+            let size = Size {
+                paths,
+                bytes: self.size.bytes - before.bytes - paths * self.path.len(),
+                folders: self.size.folders - before.folders,
+            };
+            self.sizes.insert([old, new], size);
+        }
+        Ok(())
+    }
+
+    /// Compares the entries of two directories.
+    fn entries(&mut self, old: Option<Oid>, new: Option<Oid>) -> Result<(), RepoError> {
         let old_raw = self.objects.raw_tree_if_any(old)?;
         let new_raw = self.objects.raw_tree_if_any(new)?;
         let old_entries = tree::entries_if_any(old, &old_raw)?;
@@ -261,16 +336,20 @@ impl Walk<'_> {
         if entry.is_tree() {
             self.folder(entry.oid, old.map(|e| e.oid), new.map(|e| e.oid))?;
         } else if old.map(item) != new.map(item) {
-            self.paths += 1;
-            self.bytes = self.bytes.saturating_add(self.path.len());
-            check_limit(entry.oid, self.paths, MAX_PATHS, "changed paths")?;
-            let unit = "bytes of changed paths";
-            check_limit(entry.oid, self.bytes, MAX_PATH_BYTES, unit)?;
-            (self.sink)(ChangedFile {
-                path: self.path.clone(),
-                old: old.map(item),
-                new: new.map(item),
-            })?;
+            self.count(
+                entry.oid,
+                Size {
+                    paths: 1,
+                    ..Size::default()
+                },
+            )?;
+            if !self.only_counts() {
+                (self.sink)(ChangedFile {
+                    path: self.path.clone(),
+                    old: old.map(item),
+                    new: new.map(item),
+                })?;
+            }
         }
         self.path.truncate(before);
         Ok(())
