@@ -40,6 +40,14 @@ pub(super) fn backing_decisions(
     if let Some(run) = path(&steps(&ahead.proposals), current, pushed.new) {
         return Ok(ahead.ids.get(run).unwrap_or_default().to_vec());
     }
+    // The usual refusal needs no look at the whole chain.
+    let tally = scene.tally;
+    let was_decided = tally
+        .proposals_of(pushed.new)
+        .any(|it| it.slot.subject.ref_name() == Some(&name) && tally.is_decided(it.id));
+    if !was_decided && tally.broken_slots().next().is_none() {
+        return Err(undecided(scene, &name, pushed.new));
+    }
     let chain = scene.chain(&name).ok_or_else(unprotected_now)?;
     Err(not_backed(scene, &name, &chain, current, pushed.new))
 }
@@ -103,10 +111,9 @@ fn agreement_broken(scene: &Scene<'_>, name: &RefName, chain: &Chain) -> Refusal
 /// Explains why a value is not decided, by the proposal that is closest to a decision.
 fn undecided(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
     let mut ranked = Vec::new();
-    for id in scene.tally.proposals().map(|proposal| proposal.id) {
+    for id in scene.tally.proposals_of(new).map(|proposal| proposal.id) {
         if let Some(proposal) = scene.tally.ref_change(id)
             && proposal.name == *name
-            && proposal.to == new
             && let Some(state) = scene.tally.state(id)
         {
             ranked.push((rank(state), state, id));

@@ -204,6 +204,14 @@ fn judge_move(
 ) -> Result<(), Refusal> {
     let PushedRef { name, old, new } = moved;
     let parsed = name.parse::<RefName>().ok();
+    // A pull moves forward by a few decisions, and needs no look at the whole chain.
+    if let Some(ahead) = parsed
+        .as_ref()
+        .and_then(|it| scene.decisions_after(it, *old))
+        && ahead.proposals.iter().any(|it| it.to == *new)
+    {
+        return Ok(());
+    }
     let chain = parsed.as_ref().and_then(|parsed| scene.chain(parsed));
     let (Some(parsed), Some(ref_chain)) = (&parsed, chain) else {
         let reason = format!("{name} is protected, and no decision can name it");
