@@ -35,10 +35,10 @@ pub fn public_key(path: &Path) -> Result<PublicKey> {
 /// would look like a member without entries.
 pub(crate) fn known_author(dag: &Dag, typed: &str) -> Result<MemberName> {
     let name = parse_name(typed)?;
+    if dag.authors().any(|author| *author == name) {
+        return Ok(name);
+    }
     for (_, entry) in dag.entries() {
-        if entry.member == name {
-            return Ok(name);
-        }
         if let Some(node) = dag.charter(entry.charter)
             && node.charter.member(&name).is_some()
         {

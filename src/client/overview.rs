@@ -8,6 +8,7 @@ use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::inherited::is_inheritance;
 use crate::client::changes::messages::pause::is_pause;
+use crate::client::changes::state::dormant::Dormant;
 use crate::client::changes::state::former_members::present_name;
 use crate::client::changes::state::lost::LostProposal;
 use crate::client::changes::state::next::own_name;
@@ -148,6 +149,9 @@ pub struct ProposalStatus {
 
 /// Reads the state of the ledger. `limit` bounds every list. `mine` leaves out open proposals of
 /// others; then the clone must be set up for a member.
+///
+/// Changes that their authors have left for hundreds of decisions are listed only if `limit` is
+/// `usize::MAX`.
 pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Overview>> {
     let tally = &session.loaded.tally;
     let (charter, electorate) = session.charter()?;
@@ -166,13 +170,17 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     };
     let member = configured_member(&session.repo)?;
     let author = member.as_ref().and_then(|name| name.parse().ok());
+    let dormant = match limit {
+        usize::MAX => Dormant::Listed,
+        _ => Dormant::Hidden,
+    };
     let lost = match &author {
-        Some(author) => session.explain_lost(origins.lost_here(session, author, limit)?),
+        Some(author) => session.explain_lost(origins.lost_here(session, author, limit, dormant)?),
         None => Bounded::default(),
     };
     let mut waiting_for_authors = Bounded::default();
     if !mine {
-        waiting_for_authors = session.lost_changes(limit, |it| {
+        waiting_for_authors = session.lost_changes(limit, dormant, |it| {
             present_name(tally, &it.author) != author.as_ref()
                 || origins.is_elsewhere(session.change_id(it.id))
         })?;

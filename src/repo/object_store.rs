@@ -55,8 +55,30 @@ impl ObjectStore {
     }
 
     pub fn loose_objects(&self) -> impl Iterator<Item = fs::DirEntry> {
+        self.loose_objects_up_to(u8::MAX)
+    }
+
+    /// Estimates the number of loose objects from a sixteenth of their directories.
+    pub fn estimate_loose_objects(&self) -> usize {
+        16 * self.loose_objects_up_to(15).count()
+    }
+
+    /// Counts the packs that may be merged. A directory that cannot be read has none.
+    pub fn count_packs(&self) -> usize {
+        let files = fs::read_dir(self.directory.join("pack"))
+            .into_iter()
+            .flatten();
+        files
+            .flatten()
+            .map(|file| file.path())
+            .filter(|path| path.extension().is_some_and(|it| it == "pack"))
+            .filter(|pack| !pack.with_extension("keep").exists())
+            .count()
+    }
+
+    fn loose_objects_up_to(&self, last: u8) -> impl Iterator<Item = fs::DirEntry> {
         // Most of the 256 directories do not exist, and a file may be packed meanwhile.
-        let directories = (0..=u8::MAX).map(|byte| self.directory.join(format!("{byte:02x}")));
+        let directories = (0..=last).map(|byte| self.directory.join(format!("{byte:02x}")));
         directories.flat_map(fs::read_dir).flatten().flatten()
     }
 }

@@ -129,6 +129,9 @@ impl Appender {
             return Ok(Lacking::Nothing);
         };
         if loaded.tally.dag().find(last.id).is_some() {
+            if home == HomeLane::Remote(Some(last.oid)) {
+                self.state.trim()?;
+            }
             return Ok(Lacking::Nothing);
         }
         let last = last.clone();
@@ -315,6 +318,11 @@ impl Appender {
     ) -> Result<EntryIndex, AppendError> {
         let NewEntry { keep, is_shown, .. } = entry;
         let (parents, statements) = (entry.parents, entry.statements.len());
+        for statement in &entry.statements {
+            if let Statement::Withdraw(withdrawal) = statement {
+                loaded.unarchive(withdrawal.proposal)?;
+            }
+        }
         let record = self.sign(loaded, entry)?;
         // An entry that is not well formed is neither recorded nor published.
         let index = loaded.tally.insert(parse(&record.raw)?, record.oid)?;

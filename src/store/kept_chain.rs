@@ -81,6 +81,13 @@ impl<'a> KeptChain<'a> {
         Ok(self.check_links(&added)?.into_iter().collect())
     }
 
+    /// Returns the link in the middle of a move. `None` if the move adds fewer than two.
+    pub fn halfway(&mut self, old: Option<Oid>, new: Oid) -> Result<Option<Oid>, KeptError> {
+        let (mut added, _) = self.difference(Some(new), old)?;
+        added.truncate(added.len() / 2);
+        Ok(added.last().map(|link| link.oid))
+    }
+
     /// Returns those of `decisions` that a checked chain has.
     pub fn find(
         &mut self,

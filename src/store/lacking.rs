@@ -48,7 +48,7 @@ pub(super) fn own_refs_to_push(
 }
 
 /// Returns whether a proposal can still be decided, itself or through a renewal or batch.
-fn is_pending(tally: &Tally, proposal: &Proposal) -> bool {
+pub(super) fn is_pending(tally: &Tally, proposal: &Proposal) -> bool {
     if proposal.is_for_forge() {
         return purpose_of_ref(tally, proposal) == Purpose::Deciding;
     }

@@ -180,6 +180,7 @@ impl LayerFile {
 
 impl Source for LayerFile {
     fn read(&self, start: u64, length: usize) -> Option<Bytes> {
+        tracing::trace!(length, "snapshot read");
         let end = start.checked_add(length as u64)?;
         if end > self.length {
             return None;

@@ -74,10 +74,8 @@ impl Loaded {
         for other in recent.chain(tally.unsettled()) {
             let first = tally.first_version(other.id);
             let is_own = first == tally.first_version(id) || tally.parts(id).contains(&first);
-            let is_decided = tally.versions(first).any(|it| tally.is_decided(it))
-                || tally.deciding_batch(first).is_some();
             if !is_own
-                && !is_decided
+                && !tally.was_decided(first)
                 && let Some(change) = tally.ref_change(other.id)
             {
                 others.insert(other.id, self.last_commits(change));

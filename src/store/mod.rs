@@ -2,6 +2,7 @@
 //! own lane, and syncs with a remote. Knows formats and Git. Decides nothing.
 
 mod append;
+mod archive;
 mod batch;
 mod binding;
 mod budget;
@@ -43,6 +44,7 @@ mod read_ahead;
 mod reading;
 mod recall;
 mod receipt;
+mod refill;
 mod refused;
 mod renewal;
 mod request_head;

@@ -31,7 +31,7 @@ pub fn portable_refs(loaded: &Loaded) -> BTreeMap<String, Oid> {
         }
     }
     for (name, oid) in &loaded.tips {
-        if let Some(LaneRef::Kept(_)) = refs.read(name) {
+        if matches!(refs.read(name), Some(LaneRef::Kept(_))) || *name == refs.archive() {
             found.insert(name.clone(), *oid);
         }
         // A remote can show any commit under this name, so the proposal must confirm it.

@@ -10,6 +10,7 @@ use super::kept_refs::update_kept;
 use super::lacking::{fit_to_upgrades, others_refs_to_push, own_refs_to_push};
 use super::loaded::Loaded;
 use super::push_outcome::{Detour, PushOutcome};
+use super::refill::first_half;
 use super::upgrade::lane_of;
 use crate::charter::MemberName;
 use crate::id::Oid;
@@ -123,8 +124,42 @@ pub(crate) fn push_kept(
     Ok(stuck)
 }
 
-/// Pushes refs of the ledger and updates of protected refs, all or none.
+/// Pushes refs of the ledger and updates of protected refs, all or none. If that is too much for
+/// a gate, earlier entries and decisions go first, in pushes of their own.
 pub(super) fn push_together(
+    repo: &Repo,
+    loaded: &mut Loaded,
+    remote: &str,
+    remote_refs: &mut BTreeMap<String, Oid>,
+    mut wanted: BTreeMap<String, Oid>,
+    updates: &[RefUpdate],
+) -> Result<PushOutcome, ExchangeError> {
+    loop {
+        let whole = push_once(repo, loaded, remote, remote_refs, wanted.clone(), updates)?;
+        if !whole.is_too_much() {
+            return Ok(whole);
+        }
+        let Some(half) = first_half(loaded, remote_refs, &wanted, updates)? else {
+            return Ok(whole);
+        };
+        let before = remote_refs.clone();
+        match push_together(
+            repo,
+            loaded,
+            remote,
+            remote_refs,
+            half.refs,
+            half.update.as_slice(),
+        )? {
+            PushOutcome::Done if *remote_refs != before => {}
+            behind @ PushOutcome::Behind { .. } => return Ok(behind),
+            _ => return Ok(whole),
+        }
+        wanted.retain(|name, value| remote_refs.get(name) != Some(value));
+    }
+}
+
+fn push_once(
     repo: &Repo,
     loaded: &mut Loaded,
     remote: &str,

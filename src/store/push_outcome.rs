@@ -71,6 +71,11 @@ impl PushOutcome {
         self.is_refused_with("MEMBER_REMOVED")
     }
 
+    /// Returns whether a gate refused the push for its size.
+    pub(super) fn is_too_much(&self) -> bool {
+        self.is_refused_with("TOO_MUCH")
+    }
+
     fn is_refused_with(&self, code: &str) -> bool {
         let Self::Refused { reasons, lines } = self else {
             return false;

@@ -1,7 +1,7 @@
 //! Answers questions about a loaded ledger from the clone's cache of merges.
 
 use super::loaded::Loaded;
-use super::merge_cache::{Claim, MergeCache};
+use super::merge_cache::Claim;
 use super::soundness::{Soundness, examine};
 use crate::id::EntryId;
 use crate::repo::RepoError;
@@ -39,14 +39,12 @@ impl Loaded {
 
     /// Returns whether a claim holds. `None` if that is not remembered.
     pub(crate) fn recall(&self, claim: Claim) -> Option<bool> {
-        self.merge_cache()?.get(self.objects().repo(), claim)
+        self.merges.get(self.objects().repo(), claim)
     }
 
     /// Remembers whether a claim holds.
     pub(crate) fn remember(&self, claim: Claim, holds: bool) {
-        if let Some(cache) = self.merge_cache() {
-            cache.insert(self.objects().repo(), claim, holds);
-        }
+        self.merges.insert(self.objects().repo(), claim, holds);
     }
 
     /// Returns whether a claim holds. Calls `compute` unless that is remembered.
@@ -61,14 +59,5 @@ impl Loaded {
         let holds = compute()?;
         self.remember(claim, holds);
         Ok(holds)
-    }
-
-    /// `None` if no renewal under the charter reads lines. Then findings are cheap.
-    fn merge_cache(&self) -> Option<&MergeCache> {
-        let charter = self.charter()?;
-        if charter.workflow().lines.is_empty() && !charter.version().merges_equal_edits {
-            return None;
-        }
-        Some(&self.merges)
     }
 }

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use std::num::NonZeroUsize;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -95,6 +97,10 @@ pub struct Listed {
     tasks: Bounded<ListedTask>,
     /// How many open proposals wait for other members only.
     waiting: usize,
+    /// How many undecided changes of the member are too old to be tasks. Absent if there are none,
+    /// with --wait, and in `prime`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    dormant: Option<NonZeroUsize>,
     /// The member's changes that wait for the change that they are built on. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     stacked: Vec<ListedStack>,
@@ -162,6 +168,7 @@ impl Listed {
             tasks: agenda.tasks.map(|task| with_command(task, outvotable)),
             waiting: agenda.waiting,
             stacked: stacked.collect(),
+            dormant: None,
             for_owner: None,
             forge_branches: Vec::new(),
             state: None,
@@ -291,6 +298,7 @@ pub fn run(args: NextArgs) -> CommandResult {
     let mut answer = found.map(|agenda| Listed::of(agenda, &outvotable));
     answer.view.add_requests(&requests);
     answer.view.add_charters(&session.loaded.tally);
+    answer.view.dormant = NonZeroUsize::new(session.dormant_count(Some(&answer.view.member)));
     answer.view.forge_branches = session.forge_branches()?;
     if let Some(owner) = owner {
         answer
@@ -308,6 +316,7 @@ pub fn run(args: NextArgs) -> CommandResult {
 /// Adds what the panel works on. The owner's needs say what is wrong with it.
 fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
     let mut lines = vec![text_with_needs(&listed.view, room)];
+    lines.extend(listed.view.dormant.map(texts::proposal::dormant));
     if let Some(panel) = &listed.panel {
         let is_told = listed.view.for_owner.is_some() && panel.state.obstacle().is_some();
         if panel.state != PanelState::Running && !is_told {

@@ -1,5 +1,7 @@
 //! `git quorum status`: the state of the ledger here, or of one proposal.
 
+use std::num::NonZeroUsize;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -26,7 +28,8 @@ use crate::wording::{and_more, counted, describe_threshold, duration};
 /// queued (it waits for its turn), or stacked (it waits in this clone for the change that it is built
 /// on). It can be rejected, withdrawn, replaced, or stale (its ref has moved on). If another change
 /// was decided first, it conflicts, is superseded, or is contained (the ref has all of it). A
-/// change stays listed until it lands, or its author replaces or withdraws it.
+/// change stays listed until it lands, or its author replaces or withdraws it. If it is rejected or
+/// conflicts, only --all lists it once its branch has had more than 256 further decisions.
 ///
 /// If a forge merges the branch, each change has its pull request. It is cleared when the forge may
 /// merge it. Commits that reached such a branch without a clearance are reported too.
@@ -81,8 +84,18 @@ struct WithPending<V> {
     takeover: Option<ListedNeed>,
 }
 
+/// The state of the ledger, and what its lists leave out.
+#[derive(Debug, Serialize, JsonSchema)]
+struct WithDormant {
+    #[serde(flatten)]
+    overview: Overview,
+    /// How many undecided changes are too old to be listed. Absent if there are none, and with --all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    dormant: Option<NonZeroUsize>,
+}
+
 pub const DATA: Data =
-    Data::either::<WithPanel<WithPending<Overview>>, WithPanel<WithPending<ProposalStatus>>>();
+    Data::either::<WithPanel<WithPending<WithDormant>>, WithPanel<WithPending<ProposalStatus>>>();
 
 pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
@@ -124,7 +137,15 @@ pub fn run(args: StatusArgs) -> CommandResult {
             args.all,
         )
     };
+    let dormant = if args.all {
+        None
+    } else {
+        let member = if args.mine { session.member()? } else { None };
+        NonZeroUsize::new(session.dormant_count(member.as_ref()))
+    };
+    lines.extend(dormant.map(texts::proposal::dormant));
     lines.extend(texts::request::branch_lines(&branches));
+    let answer = answer.map(|overview| WithDormant { overview, dormant });
     reply_with_panel(&session, panel, answer, owed, branches, lines, args.all)
 }
 

@@ -1,5 +1,7 @@
 //! Proposals for people, in a line or two each.
 
+use std::num::NonZeroUsize;
+
 use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};
 use crate::client::changes::forge::relayed::Relayed;
@@ -364,6 +366,13 @@ pub fn lost(session: &Session, lost: &Bounded<LostProposal>, is_shared: bool) ->
     let what = "more that are rejected, stale or superseded: git quorum status --all";
     texts.extend(Text::left_out(lost.more, what));
     Ok(texts)
+}
+
+/// Counts the dormant changes that a list leaves out.
+pub fn dormant(count: NonZeroUsize) -> Text {
+    let changes = counted(count.get(), "old change");
+    let line = format!("not listed: {changes} without a decision (git quorum status --all)");
+    Text::of(Role::Faint, line)
 }
 
 fn lost_line(lost: &LostProposal, view: &ProposalView, is_shared: bool) -> Text {

@@ -40,8 +40,15 @@ pub struct LogView {
 pub fn log(session: &Session, request: &Log) -> Result<Answer<LogView>> {
     let tally = &session.loaded.tally;
     let dag = tally.dag();
-    let mut indices = dag.history();
-    indices.reverse();
+    // With a filter, only all entries show how many were left out.
+    let has_filter = request.member.is_some() || request.proposal.is_some() || request.decisions;
+    let needed = if has_filter {
+        usize::MAX
+    } else {
+        request.count
+    };
+    let mut indices = Vec::from_iter(dag.history_back().take(needed));
+    let unread = dag.entries().len() - indices.len();
     if let Some(typed) = &request.member {
         let name = known_author(dag, typed)?;
         indices.retain(|index| dag.entry(*index).member == name);
@@ -60,7 +67,7 @@ pub fn log(session: &Session, request: &Log) -> Result<Answer<LogView>> {
     if request.decisions {
         indices.retain(|index| was_decided(tally, dag.entry(*index).id));
     }
-    let more = indices.len().saturating_sub(request.count);
+    let more = unread + indices.len().saturating_sub(request.count);
     indices.truncate(request.count);
     let view = LogView {
         entries: view_entries(tally, &indices),

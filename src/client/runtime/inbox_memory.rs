@@ -35,7 +35,7 @@ impl InboxMemory {
         let stored = serde_json::from_slice(&bytes).unwrap_or_else(|_| Stored {
             seen: String::new(),
             open: BTreeSet::new(),
-            next_seq: next_seq(session, member),
+            next_seq: session.loaded.tally.dag().next_seq(member),
         });
         let member = member.clone();
         Self { member, stored }
@@ -62,7 +62,7 @@ impl InboxMemory {
         self.stored = Stored {
             seen: seen.to_owned(),
             open: self.own_changes(session, open.iter().copied()),
-            next_seq: next_seq(session, &self.member),
+            next_seq: tally.dag().next_seq(&self.member),
         };
         if let Ok(bytes) = serde_json::to_vec(&self.stored) {
             session
@@ -92,10 +92,4 @@ impl InboxMemory {
 fn path(session: &Session, member: &MemberName) -> PathBuf {
     let name = format!("inbox-{member}");
     session.repo.git_dir().join("quorum").join(name)
-}
-
-fn next_seq(session: &Session, member: &MemberName) -> u64 {
-    let dag = session.loaded.tally.dag();
-    let numbers = dag.tips(member).into_iter().map(|it| dag.entry(it).seq + 1);
-    numbers.max().unwrap_or(0)
 }

@@ -10,6 +10,7 @@ use crate::client::{Code, Outcome};
 use crate::gate::RefusalCode;
 use crate::id::EntryId;
 use crate::ledger::LaneRef;
+use crate::ledger::limits::RENEWAL_DISTANCE;
 use crate::store::{
     Purpose, PushOutcome, RefUpdate, holds_first_versions, kept_on_remote, purpose_of_ref,
 };
@@ -101,7 +102,9 @@ fn is_spent(participant: &Participant, id: EntryId, kept: &BTreeSet<EntryId>) ->
         Some(Purpose::Landing(decision)) => has_landed(participant, decision) == Some(true),
         Some(Purpose::Keeping(_)) => kept.contains(&id),
         // In earlier versions this also holds for first versions that a batch can still bring.
-        Some(Purpose::Spent) => holds_first_versions(tally),
+        Some(Purpose::Spent) => {
+            holds_first_versions(tally) || tally.decisions_since(id) > RENEWAL_DISTANCE
+        }
         Some(Purpose::Deciding | Purpose::Renewing) | None => false,
     }
 }

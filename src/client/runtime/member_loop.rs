@@ -259,6 +259,9 @@ impl<'a> CloneNode<'a> {
         }
         self.has_worked |= ticker.outage.is_none();
         self.adopt(participant, tick.failure.is_some());
+        if !tick.is_skipped && tick.failure.is_none() {
+            self.session.do_upkeep();
+        }
         self.has_unsent_entries = tick.failure.is_some()
             && self
                 .author

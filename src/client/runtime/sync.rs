@@ -7,7 +7,9 @@ use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::landing::renew::vote_and_renew;
 use crate::client::changes::proposing::stacking::propose_stacked;
+use crate::client::changes::state::dormant::Dormant;
 use crate::client::changes::state::lost::LostProposal;
+use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::{ProposalState, ProposalView};
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
@@ -67,6 +69,7 @@ pub struct Synced {
 /// The result is negative when something could not be synced. Everything else was done then.
 pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
     let answer = sync_ledger(participant)?;
+    participant.session().do_upkeep();
     Ok(answer.notes(participant.session().follow_landings()?))
 }
 
@@ -92,7 +95,8 @@ pub(crate) fn sync_ledger(participant: &mut Participant) -> Result<Answer<Synced
     let proposals = session.open_proposals(SHOWN)?;
     let (lost, agenda) = match participant.member() {
         Some(member) => {
-            let lost = session.lost_proposals(member, SHOWN)?;
+            let views = Origins::of(session)?.lost_here(session, member, SHOWN, Dormant::Hidden)?;
+            let lost = session.explain_lost(views);
             let agenda = session.agenda(member, &proposals.shown, usize::MAX)?;
             (lost, agenda.tasks.shown)
         }

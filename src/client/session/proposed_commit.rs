@@ -55,9 +55,10 @@ impl Session {
         let tally = &self.loaded.tally;
         let has_digits = |commit: &Oid| commit.to_string().starts_with(digits);
         let mut changes = BTreeSet::new();
-        for id in tally.proposals().map(|it| it.id) {
-            let value = tally.ref_change(id).and_then(|it| it.to);
-            if value.as_ref().is_some_and(has_digits) {
+        let width = 2 * tally.dag().format().id_bytes();
+        if let Ok(lowest) = format!("{digits:0<width$}").parse() {
+            let values = tally.proposed_values_from(lowest);
+            for (_, id) in values.take_while(|(value, _)| has_digits(value)) {
                 changes.insert(tally.first_version(id));
             }
         }

@@ -100,7 +100,20 @@ impl<'a> Ancestry<'a> {
         let (ancestor, commit) = (self.peel(ancestor)?, self.peel(commit)?);
         // An ancestor that cannot be read is an error, even if no commit leads to it.
         self.links(ancestor)?;
+        if let Some(known) = self.objects.commit_cache().contains(commit, ancestor) {
+            return Ok(known);
+        }
         self.walk(commit, Some(ancestor), |_| ControlFlow::Continue(()))
+    }
+
+    /// Returns a commit and all its ancestors. Fails if one is missing.
+    pub(super) fn ancestors(&mut self, commit: Oid) -> Result<HashSet<Oid>, RepoError> {
+        let mut ancestors = HashSet::new();
+        self.walk(commit, None, |visited| {
+            ancestors.insert(visited);
+            ControlFlow::Continue(())
+        })?;
+        Ok(ancestors)
     }
 
     /// Returns the commits of `wanted` that `commit` contains and `base` does not. Tags are peeled.

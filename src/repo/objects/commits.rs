@@ -103,13 +103,18 @@ impl Objects {
 
     /// Returns what the headers of a commit name.
     pub(super) fn links(&self, commit: Oid) -> Result<Links, RepoError> {
+        if let Some(links) = self.commit_cache().links(commit) {
+            return Ok(links);
+        }
         let read = self.expect(commit, ObjectKind::Commit);
         let raw = read.map_err(|error| match error {
             RepoError::Missing(oid) if self.repo().is_shallow() => RepoError::Shallow(oid),
             error => error,
         })?;
-        tree::parse_commit(&raw, commit.format())
-            .map_err(|why| RepoError::Malformed { oid: commit, why })
+        let links = tree::parse_commit(&raw, commit.format())
+            .map_err(|why| RepoError::Malformed { oid: commit, why })?;
+        self.commit_cache().add_links(commit, &links);
+        Ok(links)
     }
 }
 

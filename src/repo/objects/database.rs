@@ -8,6 +8,7 @@ use std::sync::{Mutex, Once, OnceLock, PoisonError};
 
 use git2::{ErrorCode, ObjectType, Odb, Repository};
 
+use super::commit_cache::CommitCache;
 use super::hashed_blobs::HashedBlobs;
 use crate::fault;
 use crate::id::{ObjectFormat, Oid};
@@ -44,6 +45,7 @@ pub struct Object {
 /// It also finds objects that other processes write after it was opened.
 pub struct Objects {
     repo: Repo,
+    pub(super) commits: Mutex<CommitCache>,
     reader: OnceLock<Odb<'static>>,
     writer: OnceLock<Option<Mutex<Repository>>>,
     has_empty_tree: OnceLock<()>,
@@ -97,6 +99,7 @@ impl Objects {
     pub fn open(repo: &Repo) -> Result<Objects, RepoError> {
         Ok(Objects {
             repo: repo.clone(),
+            commits: Mutex::default(),
             reader: reader(repo)?.into(),
             writer: OnceLock::new(),
             has_empty_tree: OnceLock::new(),
@@ -144,6 +147,7 @@ impl Objects {
             return Ok(None);
         };
         let kind = known_kind(oid, kind)?;
+        tracing::trace!(?kind, "object read");
         Ok(Some(Object { kind, data }))
     }
 

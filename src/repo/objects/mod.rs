@@ -10,6 +10,7 @@ pub(super) mod bundle;
 pub(super) mod carry;
 pub mod change;
 pub(crate) mod changed_lines;
+mod commit_cache;
 mod commits;
 pub(super) mod compare;
 mod conflict_markers;

@@ -8,6 +8,7 @@ use crate::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use crate::client::changes::attention::Need;
 use crate::client::changes::forge::branches::ForgeBranchView;
 use crate::client::changes::forge::roster::MachineRoster;
+use crate::client::changes::state::dormant::Dormant;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Duty;
 use crate::client::design::is_design_decision;
@@ -64,7 +65,11 @@ impl Reader {
         let mut views = session.open_proposals(usize::MAX)?.shown;
         let mut needs = Vec::from_iter(self.takeover.clone());
         needs.extend(attention(session, &views, self.health.as_ref())?);
-        views.extend(session.waiting_for_authors(None, usize::MAX)?.shown);
+        views.extend(
+            session
+                .lost_changes(usize::MAX, Dormant::Hidden, |_| true)?
+                .shown,
+        );
         views.sort_by_cached_key(|it| (Reverse(session.time_of(it.change_id)), it.change_id));
         if let Some(health) = &self.health {
             views.sort_by_cached_key(|it| health.work.line.position(it.change_id));

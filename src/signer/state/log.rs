@@ -1,6 +1,6 @@
-//! The log of signed entries: a file of JSON lines that only grows. Does not know about locks.
+//! The log of signed entries: a file of JSON lines. Does not know about locks.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -27,6 +27,9 @@ const WINDOW: u64 = 256 * 1024;
 /// The bytes that are read if [`WINDOW`] holds too few records. They hold at least one whole line.
 const LONG_WINDOW: u64 = 1024 * 1024;
 const _: () = assert!(LONG_WINDOW > MAX_LINE as u64 + 1);
+
+/// A log of more bytes than this is trimmed to half of them, which hold about 2,000 records.
+const TRIMMED_ABOVE: u64 = 8 * LONG_WINDOW;
 
 /// A record as a line of the log.
 #[derive(Serialize, Deserialize)]
@@ -120,6 +123,37 @@ impl Log {
         self.last = Some(record.clone());
         self.is_last_buried = false;
         Ok(())
+    }
+
+    /// Replaces a long log by its last records. A crash leaves the old log or the new one.
+    pub(super) fn trim(&mut self) -> Result<(), StateError> {
+        if self.len <= TRIMMED_ABOVE {
+            return Ok(());
+        }
+        self.check_unchanged()?;
+        let end = self.read(self.len - TRIMMED_ABOVE / 2)?;
+        let Some(lines) = end.splitn(2, |byte| *byte == b'\n').nth(1) else {
+            return Ok(());
+        };
+        let shorter = self.path.with_extension("new");
+        let replaced = private_fs::open_or_create(&shorter).and_then(|mut file| {
+            file.set_len(0)?;
+            file.write_all(lines)?;
+            file.sync_all()?;
+            fs::rename(&shorter, &self.path)?;
+            Ok(file)
+        });
+        let Ok(file) = replaced else {
+            // The long log is still whole, and a nearly full disk must not stop the next entry.
+            let _ = fs::remove_file(&shorter);
+            return Ok(());
+        };
+        self.file = file;
+        self.len = lines.len() as u64;
+        // Until the new name is on disk, a crash would lose the records that follow.
+        let synced = self.path.parent().map_or(Ok(()), private_fs::sync_dir);
+        self.unknown = synced.is_err();
+        synced.map_err(StateError::io("trim", &self.path))
     }
 
     /// Completes or removes a last line that has no newline. `end` holds the bytes of the log from

@@ -85,12 +85,19 @@ impl SignState {
         self.log.last()
     }
 
-    /// Returns all records, oldest first. A restored clone gets its missing entries from them.
+    /// Returns the records, oldest first. A restored clone gets its missing entries from them. A
+    /// member's tool drops old records that the home remote has.
     ///
     /// # Errors
     /// If the log cannot be read, or any record is damaged.
     pub fn records(&self) -> Result<Vec<SignedRecord>, StateError> {
         self.log.records()
+    }
+
+    /// Drops the older records of a long log. Call it only if a clone and its home remote both have
+    /// the last entry, and so all that it builds on.
+    pub(crate) fn trim(&mut self) -> Result<(), StateError> {
+        self.log.trim()
     }
 
     /// Gives up the last record: its entry can never be published, so the next entry does not build

@@ -13,6 +13,7 @@ pub(crate) use replaced_design::replacement_notices;
 
 use super::forge::branches::ForgeBranchView;
 use crate::charter::{Charter, MemberName};
+use crate::client::changes::state::dormant::Dormant;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::session::service::OWNER_MEMBER;
@@ -42,7 +43,9 @@ pub(crate) fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Resul
         return Ok(Vec::new());
     };
     let mut needs = Vec::new();
-    let rejected = session.waiting_for_authors(None, usize::MAX)?.shown;
+    let rejected = session
+        .lost_changes(usize::MAX, Dormant::Hidden, |_| true)?
+        .shown;
     for view in open.iter().chain(&rejected) {
         needs.extend(need_of_change(session, owner, view)?);
     }

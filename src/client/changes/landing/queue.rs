@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::known_queue::known_queue;
 use crate::charter::RefName;
 use crate::client::answer::Answer;
+use crate::client::changes::state::dormant::Dormant;
 use crate::client::changes::state::origins::Origins;
 use crate::client::changes::state::proposal::ProposalView;
 use crate::client::changes::state::status::Blocker;
@@ -94,7 +95,9 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
             name,
         });
     }
-    let mut lost = session.lost_changes(limit, |it| it.slot.subject.ref_name().is_some())?;
+    let mut lost = session.lost_changes(limit, Dormant::Hidden, |it| {
+        it.slot.subject.ref_name().is_some()
+    })?;
     if let Some(conflicts) = known_queue(&session.repo) {
         lost.shown
             .sort_by_key(|it| conflicts.position(it.change_id).unwrap_or(usize::MAX));

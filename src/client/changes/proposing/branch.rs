@@ -176,7 +176,10 @@ fn marks_by_id(session: &Session, name: &RefName, commits: &[Oid]) -> Result<Mar
     let mut sources = StackFiles::of(session).sources()?;
     sources.retain(|(_, source)| commits.contains(source));
     let mut marks = Marks::new();
-    for proposal in tally.proposals() {
+    let values = commits.iter().chain(sources.iter().map(|(made, _)| made));
+    let exact = values.flat_map(|it| tally.proposals_of(Some(*it)));
+    // An unsettled proposal may also be a merge of one of the commits.
+    for proposal in exact.chain(tally.unsettled()) {
         let id = proposal.id;
         let Some(change) = tally.ref_change(id).filter(|it| it.name == *name) else {
             continue;
@@ -212,20 +215,6 @@ fn add_marks_by_files(
     marks: &mut Marks,
 ) -> Result<()> {
     let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    let mut by_digest: BTreeMap<Digest, Vec<EntryId>> = BTreeMap::new();
-    for proposal in tally.proposals() {
-        if let Some(change) = tally.ref_change(proposal.id)
-            && change.name == *name
-            && !change.is_renewal_or_batch()
-        {
-            by_digest
-                .entry(change.change)
-                .or_default()
-                .push(proposal.id);
-        }
-    }
-    by_digest.remove(&Digest::of(b""));
-
     let (mut line, mut next) = (Vec::new(), commits.first().copied());
     let new: BTreeSet<_> = commits.iter().collect();
     while let Some(commit) = next.filter(|it| new.contains(it)) {
@@ -239,10 +228,14 @@ fn add_marks_by_files(
     for commit in line.into_iter().rev().take(COMPARED) {
         merged.extend(objects.parents(commit)?.into_iter().skip(1));
         // A commit without a digest counts as new. Proposing it reports the cause.
-        let digest = objects.change_digest(Some(start), Some(commit)).ok();
-        let mut same = digest
-            .and_then(|digest| by_digest.get(&digest).cloned())
-            .unwrap_or_default();
+        let mut same = match objects.change_digest(Some(start), Some(commit)) {
+            Ok(digest) if digest != Digest::of(b"") => tally
+                .first_versions_of(digest)
+                .filter(|it| it.slot.subject.ref_name() == Some(name))
+                .map(|it| it.id)
+                .collect(),
+            _ => Vec::new(),
+        };
         // Whoever makes a change again after its revert means it.
         same.retain(|id| !tally.is_withdrawn(*id) && !is_decided_within(session, *id, start));
         // A merge that brings a landed change is not that change. The commits before it have not landed.

@@ -92,12 +92,12 @@ impl Merger<'_> {
             .details(serde_json::json!({"paths": paths})))
     }
 
-    /// Returns the merge of the same two commits if the member has proposed it under this title. A
+    /// Returns the merge of the same two commits if the member is proposing it under this title. A
     /// second merge would have another time, and so another id.
     fn merged_before(&self, ours: Oid, theirs: Oid) -> Result<Option<Oid>> {
         let loaded = &self.writer.session().loaded;
         let objects = loaded.objects();
-        for proposal in loaded.tally.proposals() {
+        for proposal in loaded.tally.unsettled().chain(loaded.tally.unfinished()) {
             if proposal.proposer == *self.writer.member()
                 && let Some(change) = loaded.tally.ref_change(proposal.id)
                 && change.title == self.title

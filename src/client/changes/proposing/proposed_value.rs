@@ -683,7 +683,7 @@ fn is_proposed(writer: &Writer, wanted: &Wanted) -> bool {
 /// The member's own open proposal that asks for the same.
 fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId> {
     let tally = &writer.session().loaded.tally;
-    for proposal in tally.proposals() {
+    for proposal in tally.proposals_of(wanted.to) {
         let id = proposal.id;
         if proposal.proposer == *writer.member()
             && let Some(change) = tally.ref_change(id)

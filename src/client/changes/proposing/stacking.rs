@@ -34,8 +34,6 @@ pub(super) fn stack(
     if let Some(old) = replaces.iter().find(|old| below.contains(old)) {
         return Err(waits_for_itself(*old, lower));
     }
-    let earlier = session.loaded.tally.proposals_by(writer.member(), 0).last();
-    let dag = session.loaded.tally.dag();
     let withdraws = intent.withdraws;
     let files = StackFiles::of(session);
     let waiting = files.waiting()?;
@@ -49,7 +47,7 @@ pub(super) fn stack(
         commit,
         intent,
         lower,
-        seq: earlier.map_or(0, |it| dag.entry(it.place.entry).seq + 1),
+        seq: seq_after_proposals(writer),
         stage: Stage::Waiting,
     };
     files.save(&record)?;
@@ -251,6 +249,19 @@ fn sign(writer: &mut Writer, record: &mut Stacked) -> Result<Option<EntryId>> {
             Ok(None)
         }
     }
+}
+
+/// Returns a sequence number above those of the member's proposals, which its next one will reach.
+/// The end of the lane would not do, because votes there may still be buried.
+fn seq_after_proposals(writer: &Writer) -> u64 {
+    const ENTRIES_SEARCHED: u64 = 256;
+    let tally = &writer.session().loaded.tally;
+    let dag = tally.dag();
+    let recent = dag
+        .next_seq(writer.member())
+        .saturating_sub(ENTRIES_SEARCHED);
+    let last = tally.proposals_by(writer.member(), recent).last();
+    last.map_or(recent, |it| dag.entry(it.place.entry).seq + 1)
 }
 
 fn signed_before_a_crash(writer: &Writer, record: &Stacked) -> Result<Option<EntryId>> {

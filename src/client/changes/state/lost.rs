@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::dormant::Dormant;
 use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::{Duty, ProposalState};
@@ -178,7 +179,7 @@ impl Session {
         author: &MemberName,
         limit: usize,
     ) -> Result<Bounded<LostProposal>> {
-        let views = Origins::of(self)?.lost_here(self, author, limit)?;
+        let views = Origins::of(self)?.lost_here(self, author, limit, Dormant::Listed)?;
         Ok(self.explain_lost(views))
     }
 
@@ -244,8 +245,10 @@ impl Session {
         if view.status.waits_for_turn() {
             lost.repeat = None;
         }
-        if !self.builds_on_last_decision(view) {
-            lost.conflicting_lines = self.conflicting_lines(view.id);
+        if let Some(lines) = self.conflicting_lines(view.id)
+            && !self.builds_on_last_decision(view)
+        {
+            lost.conflicting_lines = Some(lines);
         }
         if tries_merge {
             self.find_conflicts(&mut lost);

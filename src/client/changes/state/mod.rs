@@ -3,6 +3,7 @@
 pub(crate) mod alerts;
 pub(crate) mod authors_in_turn;
 pub(crate) mod conflicts;
+pub(crate) mod dormant;
 pub(crate) mod former_members;
 pub mod lost;
 mod lost_to;

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::authors_in_turn::{AuthorsInTurn, Place};
+use super::dormant::Dormant;
 use super::former_members::is_removed;
 use super::lost::MERGES_TRIED;
 use super::origins::Origins;
@@ -147,7 +148,9 @@ impl Session {
         let to_answer = self.questions_for(member).into_iter();
         let mut tasks = Vec::from_iter(to_answer.filter_map(|id| self.answer_task(id)));
         let origins = Origins::of(self)?;
-        let lost = origins.lost_here(self, member, usize::MAX)?.shown;
+        let lost = origins
+            .lost_here(self, member, usize::MAX, Dormant::Hidden)?
+            .shown;
         for (index, proposal) in lost.iter().enumerate() {
             tasks.push(self.lost_task(proposal, index < MERGES_TRIED));
         }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use super::dormant::Dormant;
 use super::former_members::present_name;
 use super::proposal::ProposalView;
 use super::status::Origin;
@@ -79,8 +80,9 @@ impl Origins {
         session: &Session,
         member: &MemberName,
         limit: usize,
+        dormant: Dormant,
     ) -> Result<Bounded<ProposalView>> {
-        session.lost_changes(limit, |it| {
+        session.lost_changes(limit, dormant, |it| {
             present_name(&session.loaded.tally, &it.author) == Some(member)
                 && !self.is_elsewhere(session.change_id(it.id))
         })

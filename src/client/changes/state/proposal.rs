@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::dormant::Dormant;
 use super::objection::{FailedCheck, failed_checks};
 use super::open_steps::OpenSteps;
 use super::rivals::KnownRivals;
@@ -310,7 +311,9 @@ impl Session {
         author: Option<&MemberName>,
         limit: usize,
     ) -> Result<Bounded<ProposalView>> {
-        self.lost_changes(limit, |it| author.is_none_or(|author| *author == it.author))
+        self.lost_changes(limit, Dormant::Listed, |it| {
+            author.is_none_or(|author| *author == it.author)
+        })
     }
 
     /// Returns the clearances that were last proposed from the branches of this clone. A revoked one
@@ -332,21 +335,22 @@ impl Session {
     pub(crate) fn lost_changes(
         &self,
         limit: usize,
+        dormant: Dormant,
         is_wanted: impl Fn(&Proposal) -> bool,
     ) -> Result<Bounded<ProposalView>> {
         let tally = &self.loaded.tally;
-        let standing = self.standing_of(tally.proposed_refs())?;
+        let mut candidates = self.undecided_changes(dormant, &is_wanted);
+        candidates.extend(
+            self.own_clearances()?
+                .into_iter()
+                .filter(|it| is_wanted(it)),
+        );
+        let standing = self.ref_standing(candidates.iter().map(|it| it.id))?;
         let mut lost = Vec::new();
-        for proposal in tally.unsettled().chain(self.own_clearances()?) {
-            let id = proposal.id;
-            if is_wanted(proposal)
-                && self.loaded.current_version(id) == id
-                && tally.parts(id).is_empty()
-            {
-                let status = self.status(proposal, &self.report(id)?, &standing);
-                if status.state.is_lost() && status.waits_for_author() {
-                    lost.push(id);
-                }
+        for proposal in candidates {
+            let status = self.status(proposal, &self.report(proposal.id)?, &standing);
+            if status.state.is_lost() && status.waits_for_author() {
+                lost.push(proposal.id);
             }
         }
         // Times have whole seconds, so the order of a lane breaks ties.
