@@ -1,4 +1,4 @@
-//! Measures whether the commands of every day take longer on a longer ledger. See README.md.
+//! Measures whether the commands of every day take longer after a longer past. See README.md.
 //!
 //! This is not a test. It prints numbers.
 #![allow(
@@ -8,128 +8,105 @@
     missing_docs
 )]
 
-mod scale;
 mod timing;
-mod world;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::process::Stdio;
 use std::time::Duration;
 
-use scale::Scale;
-use timing::{Form, Task, compare, describe_machine, ratio};
-use world::{PROGRAM, Storage, World};
+use testutils::past::{OldTeam, Shape, Story};
+use testutils::world::Seat;
+use timing::{Form, describe_machine, median, milliseconds};
 
-/// A program to measure, with a repository and a sign state of its own.
-struct Subject {
-    name: &'static str,
-    program: String,
-    repo: PathBuf,
-    state: PathBuf,
-}
-
-/// The commands: their names, and their arguments after the open proposal is filled in for `ID`.
-const COMMANDS: [(&str, &[&str]); 4] = [
-    ("status", &["status"]),
-    ("next", &["next"]),
-    ("sync, nothing new", &["sync"]),
-    (
-        "review --local",
-        &["review", "ID", "--abstain", "-m", "N", "--local"],
-    ),
+const SHAPES: [(&str, Shape); 3] = [
+    ("format-2", Shape::Format2),
+    ("format-3", Shape::Format3),
+    ("linear", Shape::Linear),
 ];
+
+/// The commands that read the whole ledger. Each runs once.
+const AUDITS: [(&str, &str); 2] = [
+    ("verify", "git quorum verify"),
+    ("audit", "git quorum audit --format html >/dev/null"),
+];
+
+/// The times of each command after one past.
+type Times = BTreeMap<&'static str, Vec<Duration>>;
 
 fn main() {
     let form = Form::of_process();
     describe_machine(form);
-    let sizes = form.sizes(&[100, 300], &[1_000, 10_000, 100_000]);
-    let mut medians: Vec<Vec<Duration>> = Vec::new();
-    let mut names = Vec::new();
-    for entries in &sizes {
-        println!("\n{entries} entries, 4 members, packed");
-        let world = World::new(4, *entries, Storage::Packed);
-        let subjects = subjects(&world);
-        names = measured(&subjects);
-        medians.push(measure(&world, &subjects, form));
-    }
-    println!("\nfrom {} to {} entries", sizes[0], sizes[sizes.len() - 1]);
-    for (number, name) in names.iter().enumerate() {
-        ratio(name, medians[medians.len() - 1][number], medians[0][number]);
-    }
-}
-
-/// This program, and the one that `GIT_QUORUM_BENCH_OTHER` names, such as an earlier version.
-fn subjects(world: &World) -> Vec<Subject> {
-    let mut subjects = vec![Subject {
-        name: "this program",
-        program: PROGRAM.to_owned(),
-        repo: world.git_dir(),
-        state: world.path("state"),
-    }];
-    if let Ok(program) = std::env::var("GIT_QUORUM_BENCH_OTHER") {
-        let copy = |from: &str, to: &str| {
-            world.run("cp", &world.path("."), &["-r", from, to]);
-            world.path(to)
-        };
-        subjects.push(Subject {
-            name: "the other program",
-            program,
-            repo: copy("repo", "other-repo"),
-            state: copy("state", "other-state"),
-        });
-    }
-    subjects
-}
-
-fn measured(subjects: &[Subject]) -> Vec<String> {
-    let of_command = |(command, _): &(&str, _)| {
-        let named = |subject: &Subject| format!("{command}, {}", subject.name);
-        subjects.iter().map(named).collect::<Vec<_>>()
-    };
-    COMMANDS.iter().flat_map(of_command).collect()
-}
-
-fn measure(world: &World, subjects: &[Subject], form: Form) -> Vec<Duration> {
-    let open = world.open.to_string();
-    let command = |subject: &Subject, args: &[&str], n: usize| {
-        let text = format!("review {n}");
-        let args: Vec<_> = args
-            .iter()
-            .map(|arg| match *arg {
-                "ID" => open.as_str(),
-                "N" => text.as_str(),
-                other => other,
-            })
-            .collect();
-        let mut command = world.command(&subject.program, &subject.repo, &args);
-        command.env("GIT_QUORUM_STATE", &subject.state);
-        command
-    };
-    // The first command after a clone judges everything, and keeps it.
-    for subject in subjects {
-        assert!(
-            command(subject, &["status"], 0)
-                .output()
-                .unwrap()
-                .status
-                .success()
+    let sizes = form.sizes(&[10, 20], &[1_000, 20_000]);
+    let is_asked = |word: &str| std::env::args().any(|it| it == word);
+    let temporary = tempfile::tempdir().unwrap();
+    let kept = std::env::var_os("GIT_QUORUM_BENCH_KEPT").map(PathBuf::from);
+    let stories = kept.as_deref().unwrap_or(temporary.path());
+    for (name, shape) in SHAPES {
+        if !is_asked(name) && SHAPES.iter().any(|(other, _)| is_asked(other)) {
+            continue;
+        }
+        let directories = Vec::from_iter(
+            sizes
+                .iter()
+                .map(|size| stories.join(format!("{name}-{size}"))),
         );
+        for (directory, size) in directories.iter().zip(&sizes) {
+            if !directory.exists() {
+                Story::begin(directory, shape).extend_to(*size);
+            }
+        }
+        let teams = Vec::from_iter(directories.iter().map(|it| OldTeam::after(it)));
+        println!("\n{name}: milliseconds of processor time after {sizes:?} decisions");
+        print(&daily_times(&teams, form.pick(1, 5)));
+        if !is_asked("daily") {
+            print(&Vec::from_iter(teams.iter().map(audit_times)));
+        }
     }
-    let tasks = COMMANDS.iter().flat_map(|(name, args)| {
-        subjects.iter().map(move |subject| {
-            Task::new(format!("{name}, {}", subject.name), move |n| {
-                let mut command = command(subject, args, n);
-                let output = command.stdin(Stdio::null()).output().unwrap();
-                assert!(output.status.success(), "{output:?}");
-            })
-        })
-    });
-    let medians = compare(form.pick(2, 15), tasks.collect());
-    let scale = Scale::in_world(world);
-    for subject in subjects {
-        let peak = scale.of(world, &subject.repo, &subject.program, &["status"]);
-        let what = format!("peak memory of status, {}", subject.name);
-        println!("  {what:<62} {:>10.1} MB", peak as f64 / 1000.0);
+}
+
+fn daily_times(teams: &[OldTeam], rounds: usize) -> Vec<Times> {
+    // The first sync does the upkeep that a real clone has had along the way.
+    for team in teams {
+        team.seats[0].works("git quorum sync");
     }
-    medians
+    let mut all = vec![Times::new(); teams.len()];
+    for _ in 0..rounds {
+        for (team, times) in teams.iter().zip(&mut all) {
+            team.land_a_change(&mut |name, seat, line| {
+                timed(seat, line, times.entry(name).or_default())
+            });
+        }
+    }
+    all
+}
+
+fn audit_times(team: &OldTeam) -> Times {
+    let mut times = Times::new();
+    for (name, line) in AUDITS {
+        timed(&team.seats[0], line, times.entry(name).or_default());
+    }
+    times
+}
+
+/// Runs a command line, and adds the processor time of all its processes. Returns its output.
+fn timed(seat: &Seat, line: &str, times: &mut Vec<Duration>) -> String {
+    let run = seat.sh(&format!("bash -c 'TIMEFORMAT=\"%U %S\"; time {line}'"));
+    assert_eq!(run.code, 0, "{line}: {run:?}");
+    let seconds = run.err.lines().last().unwrap().split(' ');
+    times.push(
+        seconds
+            .map(|it| Duration::from_secs_f64(it.parse().unwrap()))
+            .sum(),
+    );
+    run.out
+}
+
+/// Prints the medians, and the last one relative to the first.
+fn print(all: &[Times]) {
+    for name in all[0].keys() {
+        let medians = Vec::from_iter(all.iter().map(|it| milliseconds(median(it[name].clone()))));
+        let columns = String::from_iter(medians.iter().map(|it| format!("{it:>10.0}")));
+        let ratio = medians[medians.len() - 1] / medians[0];
+        println!("  {name:<32}{columns}{ratio:>8.1} x");
+    }
 }

@@ -23,6 +23,7 @@ mod evidence;
 mod failures;
 mod false_decisions;
 mod gate;
+mod growth;
 mod hosts;
 mod install;
 mod interrupted;

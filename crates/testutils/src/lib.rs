@@ -25,6 +25,7 @@ pub mod lab;
 pub mod ledger_form;
 pub mod needs;
 pub mod openapi;
+pub mod past;
 pub mod random_ledgers;
 pub mod rng;
 pub mod schema;
