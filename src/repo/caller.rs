@@ -122,10 +122,17 @@ impl Repo {
     ///
     /// Hooks and later commands see the repository like that.
     pub fn with_lasting_settings(&self) -> Repo {
-        let mut repo = self.clone();
+        let mut repo = self.with_present_settings();
         repo.env.unset(PARAMETERS);
-        repo.settings = SettingsCache::default();
         repo
+    }
+
+    /// Returns the same repository, which reads its settings again.
+    pub(crate) fn with_present_settings(&self) -> Repo {
+        Repo {
+            settings: SettingsCache::default(),
+            ..self.clone()
+        }
     }
 
     /// Returns advice whose commands name this repository, if it is bare and the user has named it.

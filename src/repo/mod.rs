@@ -37,6 +37,7 @@ mod warm;
 mod way_back;
 mod work_tree;
 mod working_trees;
+mod yielding;
 
 pub(crate) use clone_lock::CloneLock;
 pub(crate) use damage::Damage;

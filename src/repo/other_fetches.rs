@@ -1,63 +1,87 @@
-//! Keeps a watcher out of the way of the user's `git fetch` and `git pull`. Git reads a remote-tracking
-//! ref when a fetch begins, and fails if the ref has another value when the fetch ends.
+//! Finds the user's own `git fetch` and `git pull` among the running processes, and waits for them.
+//! Finds none on a system without `/proc`.
 
 use std::fs;
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
-use super::{Repo, RepoError};
 use crate::interrupt::running;
 
-impl Repo {
-    /// Returns the same repository, except that [`Repo::postpone_tracking`] looks for other fetches.
-    pub(crate) fn yielding_to_fetches(&self) -> Repo {
-        Repo {
-            postponed_tracking: Some(Arc::default()),
-            ..self.clone()
+const POLL: Duration = Duration::from_millis(20);
+
+/// The fetches of a repository and its worktrees that this program has not started.
+#[derive(Debug)]
+pub(super) struct OtherFetches {
+    git_dir: PathBuf,
+    /// The processes that have outlasted a wait, for example at a prompt. None gets a second one.
+    overdue: Mutex<Vec<u32>>,
+    /// Whether the last sync has left a move of remote-tracking refs for the next one.
+    pub has_postponed_tracking: AtomicBool,
+}
+
+impl OtherFetches {
+    pub fn of(git_dir: &Path) -> Self {
+        Self {
+            git_dir: git_dir.to_owned(),
+            overdue: Mutex::default(),
+            has_postponed_tracking: AtomicBool::new(false),
         }
     }
 
-    /// Decides whether remote-tracking refs stay where they are for now, and remembers that.
-    /// `has_moves` says whether any of them is to move.
-    pub(crate) fn postpone_tracking(&self, has_moves: bool) -> Result<bool, RepoError> {
-        let Some(postponed) = &self.postponed_tracking else {
-            return Ok(false);
-        };
-        let must_wait = has_moves && self.has_other_fetch()?;
-        postponed.store(must_wait, Ordering::Relaxed);
-        Ok(must_wait)
-    }
-
-    /// Returns whether the last sync has left a move of remote-tracking refs for the next one.
-    pub(crate) fn has_postponed_tracking(&self) -> bool {
-        let postponed = self.postponed_tracking.as_ref();
-        postponed.is_some_and(|it| it.load(Ordering::Relaxed))
-    }
-
-    /// Sees no fetch on a system without `/proc`.
-    fn has_other_fetch(&self) -> Result<bool, RepoError> {
-        let mut directories = Vec::new();
+    /// Returns the ids of their processes.
+    pub fn running(&self) -> Vec<u32> {
+        let mut ids = Vec::new();
         for process in running() {
             // A process that cannot be read has ended, or belongs to another user.
             if process.name == "git"
                 && let Ok(arguments) = fs::read(format!("/proc/{}/cmdline", process.id))
-                && moves_tracking_refs(&arguments)
-                && let Ok(directory) = fs::read_link(format!("/proc/{}/cwd", process.id))
+                && is_plain_fetch(&arguments)
+                && let Ok(git_dir) = git_dir_of(process.id)
+                && (git_dir == self.git_dir || git_dir.starts_with(self.git_dir.join("worktrees")))
             {
-                directories.push(directory);
+                ids.push(process.id);
             }
         }
-        if directories.is_empty() {
-            return Ok(false);
+        ids
+    }
+
+    /// Returns whether a fetch runs that is not overdue.
+    pub fn is_any_awaited(&self) -> bool {
+        self.running().iter().any(|id| !self.overdue().contains(id))
+    }
+
+    /// Waits until no fetch is awaited. Those that still run at `deadline` become overdue.
+    pub fn wait(&self, deadline: Instant) {
+        while self.is_any_awaited() {
+            if Instant::now() >= deadline {
+                *self.overdue() = self.running();
+                return;
+            }
+            std::thread::sleep(POLL);
         }
-        // Git changes to the top of its working tree, and names that without links.
-        let trees = self.working_tree_paths()?;
-        Ok(directories.iter().any(|it| trees.contains(it)))
+    }
+
+    fn overdue(&self) -> MutexGuard<'_, Vec<u32>> {
+        self.overdue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// `git pull` starts a `git fetch`. Our own fetches have `--refmap=`, so they move no such ref.
-fn moves_tracking_refs(arguments: &[u8]) -> bool {
+/// `git pull` starts a `git fetch`. Our own fetches have `--refmap=`.
+fn is_plain_fetch(arguments: &[u8]) -> bool {
     let has = |wanted: &[u8]| arguments.split(|byte| *byte == 0).any(|it| it == wanted);
     has(b"fetch") && !has(b"--refmap=")
+}
+
+/// Git changes to the top of its working tree, where `.git` is the git directory or names it.
+fn git_dir_of(process: u32) -> std::io::Result<PathBuf> {
+    let top = fs::read_link(format!("/proc/{process}/cwd"))?;
+    let dot_git = top.join(".git");
+    if dot_git.is_dir() {
+        return dot_git.canonicalize();
+    }
+    let line = fs::read_to_string(dot_git)?;
+    top.join(line.trim_start_matches("gitdir: ").trim_end_matches('\n'))
+        .canonicalize()
 }

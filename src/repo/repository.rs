@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 
 use tempfile::TempDir;
 
 use super::damage::Damage;
 use super::discover::{self, Found};
 use super::error::RepoError;
+use super::other_fetches::OtherFetches;
 use super::process::environment::Environment;
 use super::process::git::{self, GitCommand, parse_oid};
 use super::process::time_limit::Deadline;
@@ -40,9 +40,8 @@ pub struct Repo {
     pub(super) scratch: Option<Arc<TempDir>>,
     /// What remotes showed last (`remotes/poll.rs`). `None` unless the repository polls.
     pub(super) polls: Option<PollMemory>,
-    /// Whether a move of remote-tracking refs was postponed (`other_fetches.rs`). `None` unless the
-    /// repository yields to other fetches.
-    pub(super) postponed_tracking: Option<Arc<AtomicBool>>,
+    /// The user's fetches (`yielding.rs`). `None` unless the repository yields to them.
+    pub(super) yields_to: Option<Arc<OtherFetches>>,
     /// A remote whose refs are read from its files, with its name.
     pub(super) local_remote: Option<Arc<(String, Repo)>>,
     /// When network processes and waits end (`remotes/deadline.rs`). `None` without a deadline.
@@ -118,7 +117,7 @@ impl Repo {
             watcher: Watcher::default(),
             scratch: None,
             polls: None,
-            postponed_tracking: None,
+            yields_to: None,
             local_remote: None,
             deadline: None,
             lock_deadline: None,
@@ -142,6 +141,12 @@ impl Repo {
     /// Returns the top directory of the working tree, or the git directory of a bare repository.
     pub fn work_dir(&self) -> &Path {
         &self.work_dir
+    }
+
+    /// Returns whether the repository was moved or deleted since it was opened. Its directories do
+    /// not show that, because a write can create them again.
+    pub(crate) fn is_gone(&self) -> bool {
+        !self.work_dir.exists() || !self.own_dir.join("HEAD").exists()
     }
 
     /// Returns whether the repository has no working tree.

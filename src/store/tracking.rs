@@ -72,7 +72,7 @@ pub(super) fn track(
         }
         edits.push(RefEdit::change(tracking.name.clone(), old, *new));
     }
-    if repo.postpone_tracking(!edits.is_empty())? {
+    if repo.postpone_tracking(!edits.is_empty()) {
         return Ok(untracked);
     }
     if repo.transaction(&edits).is_err() {

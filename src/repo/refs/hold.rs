@@ -1,14 +1,19 @@
-//! Prepares ref transactions that are never committed. Such a transaction locks its refs and runs
-//! the `reference-transaction` hook, and changes nothing.
+//! Prepares ref transactions. A prepared transaction has locked its refs and run the
+//! `reference-transaction` hook, and has changed nothing yet.
 //!
 //! Knows nothing of what the transactions are for.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::process::Child;
+use std::io::{self, Read as _, Write as _};
+use std::path::PathBuf;
+use std::process::{self, Child};
+use std::thread::{self, JoinHandle};
 
 use super::transaction::{RefEdit, RefError};
-use crate::repo::Repo;
 use crate::repo::process::git::{GitError, Output};
+use crate::repo::{Repo, RepoError};
+
+/// What Git prints until it has prepared a transaction.
+const PREPARED: &[u8] = b"start: ok\nprepare: ok\n";
 
 /// The locks of a prepared transaction. Dropping the value aborts the transaction.
 #[derive(Debug)]
@@ -16,48 +21,101 @@ pub struct Held {
     child: Child,
 }
 
+/// A `git update-ref` that has been asked to prepare a transaction.
+pub(in crate::repo) struct Preparation {
+    /// `false` if Git has refused.
+    pub has_locks: bool,
+    held: Held,
+    /// Reads Git's messages, so that a talkative hook cannot block it.
+    messages: JoinHandle<io::Result<Vec<u8>>>,
+    git_dir: PathBuf,
+}
+
 impl Repo {
     /// Prepares a transaction of these edits, and never moves a ref.
     ///
     /// No other process can move these refs until the result is dropped.
     pub fn hold(&self, edits: &[RefEdit]) -> Result<Held, RefError> {
+        let preparation = self.prepare_transaction(edits)?;
+        if preparation.has_locks {
+            return Ok(preparation.held);
+        }
+        Err(self.why_refused(edits, &preparation.finish()?)?)
+    }
+
+    pub(in crate::repo) fn prepare_transaction(
+        &self,
+        edits: &[RefEdit],
+    ) -> Result<Preparation, RepoError> {
         let input = self.preparation(edits)?;
-        let mut child = self
-            .git("update-ref")
-            .configs(&self.lock_timeouts()?)
-            .args(["--no-deref", "--stdin", "-z"])
-            .start()?;
-        if let Some(stdin) = &mut child.stdin {
-            // If git has given up already, its messages below say why.
-            let _ = stdin.write_all(&input).and_then(|()| stdin.flush());
+        let mut child = self.update_ref()?.start()?;
+        let stderr = child.stderr.take();
+        let messages = thread::spawn(|| read_all(stderr));
+        let mut held = Held { child };
+        held.send(&input);
+        let replies = held
+            .child
+            .stdout
+            .as_mut()
+            .map(|it| it.take(PREPARED.len() as u64));
+        Ok(Preparation {
+            has_locks: read_all(replies).map_err(failed)? == PREPARED,
+            held,
+            messages,
+            git_dir: self.own_dir.clone(),
+        })
+    }
+}
+
+impl Preparation {
+    /// Commits the transaction unless Git has refused it, and returns the rest of Git's output.
+    pub fn finish(mut self) -> Result<Output, GitError> {
+        if self.has_locks {
+            self.held.send(b"commit\0");
         }
-        let mut answers = child.stdout.take().map(BufReader::new);
-        let mut stdout = Vec::new();
-        while let Some(answers) = &mut answers {
-            match answers.read_until(b'\n', &mut stdout) {
-                Ok(read) if read > 0 && stdout.ends_with(b"prepare: ok\n") => {
-                    return Ok(Held { child });
-                }
-                Ok(read) if read > 0 => {}
-                _ => break,
-            }
+        let ended = process::Output {
+            status: self.held.child.wait().map_err(failed)?,
+            stdout: read_all(self.held.child.stdout.take()).map_err(failed)?,
+            // The thread only reads, so it does not panic.
+            stderr: self
+                .messages
+                .join()
+                .unwrap_or(Ok(Vec::new()))
+                .map_err(failed)?,
+        };
+        Ok(Output::of(ended, Some(self.git_dir)))
+    }
+}
+
+impl Held {
+    fn send(&mut self, input: &[u8]) {
+        if let Some(stdin) = &mut self.child.stdin {
+            // If Git has given up already, its status and its messages say so.
+            let _ = stdin.write_all(input);
         }
-        let ended = child.wait_with_output().map_err(|source| GitError::Start {
-            command: "update-ref",
-            source,
-        })?;
-        let output = Output::of(ended, Some(self.own_dir.clone()));
-        Err(self.why_refused(edits, &output)?)
     }
 }
 
 impl Drop for Held {
     fn drop(&mut self) {
-        if let Some(mut stdin) = self.child.stdin.take() {
-            // Git also aborts when its input ends, so errors change nothing.
-            let _ = stdin.write_all(b"abort\0");
-        }
+        self.send(b"abort\0");
+        // Git also aborts when its input ends, so errors change nothing.
         let _ = self.child.wait();
+    }
+}
+
+fn read_all(pipe: Option<impl io::Read>) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    if let Some(mut pipe) = pipe {
+        pipe.read_to_end(&mut bytes)?;
+    }
+    Ok(bytes)
+}
+
+fn failed(source: io::Error) -> GitError {
+    GitError::Start {
+        command: "update-ref",
+        source,
     }
 }
 

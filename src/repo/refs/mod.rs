@@ -9,6 +9,7 @@ mod packed;
 mod stray_files;
 pub(super) mod symbolic;
 mod tables;
+pub(super) mod temporary;
 pub(super) mod transaction;
 
 pub(super) use list::check_ref_name;

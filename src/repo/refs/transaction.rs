@@ -10,7 +10,7 @@ use crate::id::{ObjectFormat, Oid};
 use crate::quote::shell_word;
 use crate::repo::left_locks::is_overdue;
 use crate::repo::process::cause::{blocked_name, contains_any};
-use crate::repo::process::git::{self, Output};
+use crate::repo::process::git::{self, GitCommand, Output};
 use crate::repo::text::quoted_lines;
 use crate::repo::{GitError, Repo, RepoError};
 
@@ -146,10 +146,9 @@ impl Repo {
         if edits.is_empty() {
             return Ok(());
         }
-        let input = [self.preparation(edits)?, b"commit\0".to_vec()].concat();
         let mut pauses = PAUSES.iter();
         loop {
-            let output = self.attempt(&input)?;
+            let output = self.attempt(edits)?;
             if output.status.success() {
                 if !output.stdout.ends_with(b"commit: ok\n") {
                     return Err(git::unreadable("update-ref", &output.stdout).into());
@@ -164,15 +163,24 @@ impl Repo {
         }
     }
 
-    fn attempt(&self, input: &[u8]) -> Result<Output, RepoError> {
-        let command = self
-            .git("update-ref")
-            .configs(&self.lock_timeouts()?)
-            .args(["--no-deref", "--stdin", "-z", "-m", "git-quorum"]);
+    fn attempt(&self, edits: &[RefEdit]) -> Result<Output, RepoError> {
         fault::point("refs.move");
-        let output = command.input(input.to_vec()).output()?;
+        let output = if self.yields_for(edits.iter().map(|it| it.name.as_str()))? {
+            self.commit_between_fetches(edits)?
+        } else {
+            let input = [self.preparation(edits)?, b"commit\0".to_vec()].concat();
+            self.update_ref()?.input(input).output()?
+        };
         fault::point("refs.moved");
         Ok(output)
+    }
+
+    /// Returns the command that reads a transaction from its input.
+    pub(super) fn update_ref(&self) -> Result<GitCommand, RepoError> {
+        Ok(self
+            .git("update-ref")
+            .configs(&self.lock_timeouts()?)
+            .args(["--no-deref", "--stdin", "-z", "-m", "git-quorum"]))
     }
 
     /// Returns why git refused these edits.

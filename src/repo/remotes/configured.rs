@@ -128,6 +128,21 @@ impl Repo {
         Ok(found.into_iter().collect())
     }
 
+    /// Returns whether a plain `git fetch` of some remote can write this ref.
+    pub(in crate::repo) fn is_fetch_destination(&self, name: &str) -> Result<bool, RepoError> {
+        for remote in self.remotes()? {
+            for spec in self.remote_values(&remote, "fetch")? {
+                if spec
+                    .split_once(':')
+                    .is_some_and(|(_, to)| matched(to, name).is_some())
+                {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+
     /// Returns whether `git fetch` deletes remote-tracking refs whose ref is gone from the remote.
     pub fn prunes(&self, remote: &str) -> Result<bool, RepoError> {
         let own = format!("remote.{remote}.prune");

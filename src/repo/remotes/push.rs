@@ -5,14 +5,13 @@
 //! `refs/heads/refs/heads/main` and report success. This module notices that. Knows nothing of what
 //! the refs are for.
 
-use std::fs::File;
-
 use crate::id::Oid;
 use crate::repo::process::cause::reports_large_push;
 use crate::repo::refs::check_ref_name;
 use crate::repo::refs::lookup::full_names_that_find;
+use crate::repo::refs::temporary::TemporaryRefs;
 use crate::repo::refs::transaction::{Expect, RefEdit};
-use crate::repo::{PushReport, PushStatus, Repo, RepoError, TransportError, git_output_behind};
+use crate::repo::{PushReport, PushStatus, Repo, TransportError, git_output_behind};
 
 /// A ref that a push moves on the remote.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,7 +43,7 @@ impl RefPush {
     }
 
     /// Returns the argument that names the new value and the ref.
-    pub(super) fn refspec(&self) -> String {
+    pub(in crate::repo) fn refspec(&self) -> String {
         let new = self.new.map(|oid| oid.to_string()).unwrap_or_default();
         // `+` would switch the comparison off.
         let force = if self.rewrite && self.lease().is_none() {
@@ -77,8 +76,12 @@ impl Repo {
         if atomic {
             options.push("--atomic".to_owned());
         }
-        let refspecs: Vec<_> = refs.iter().map(RefPush::refspec).collect();
-        let pushed = self.push_refspecs(remote, &options, &refspecs);
+        let pushed = if self.yields_to.is_some() && self.remote_exists(remote)? {
+            self.push_then_track(remote, &options, refs)
+        } else {
+            let refspecs = Vec::from_iter(refs.iter().map(RefPush::refspec));
+            self.push_refspecs(remote, &options, &refspecs)
+        };
         // A remote refuses a large push by ending the connection, so Git reports no ref.
         if let Err(error) = &pushed
             && let Some(message) = error.git_message()
@@ -128,7 +131,7 @@ impl Repo {
         options: &[String],
         refs: &[RefPush],
     ) -> Result<PushReport, TransportError> {
-        let outgoing = Outgoing::create(self, refs)?;
+        let outgoing = outgoing_refs(self, refs)?;
         let deletions = refs.iter().filter(|pushed| pushed.new.is_none());
         let mut refspecs: Vec<_> = deletions.map(RefPush::refspec).collect();
         refspecs.push(format!("{OUTGOING}*:refs/*"));
@@ -163,51 +166,22 @@ impl Repo {
     }
 }
 
-/// Refs that a push with a pattern sends. Dropping the value removes them.
-struct Outgoing<'a> {
+/// Creates the refs that a push with a pattern sends.
+fn outgoing_refs<'a>(
     repo: &'a Repo,
-    /// Keeps other processes from using the directory.
-    _lock: File,
-}
-
-impl<'a> Outgoing<'a> {
-    fn create(repo: &'a Repo, refs: &[RefPush]) -> Result<Self, TransportError> {
-        // The directory itself is locked: every user who shares the repository can open it.
-        let path = repo.worktree_git_dir();
-        let directory = File::open(path).map_err(RepoError::io(path))?;
-        directory.lock().map_err(RepoError::io(path))?;
-        let outgoing = Self {
-            repo,
-            _lock: directory,
-        };
-        // A process that was killed may have left refs in the directory.
-        outgoing.clear()?;
-        let mut edits = Vec::new();
-        for pushed in refs {
-            if let Some(new) = pushed.new
-                && let Some(rest) = pushed.name.strip_prefix("refs/")
-            {
-                edits.push(RefEdit::create(format!("{OUTGOING}{rest}"), new));
-            }
+    refs: &[RefPush],
+) -> Result<TemporaryRefs<'a>, TransportError> {
+    let outgoing = TemporaryRefs::claim(repo, OUTGOING)?;
+    let mut edits = Vec::new();
+    for pushed in refs {
+        if let Some(new) = pushed.new
+            && let Some(rest) = pushed.name.strip_prefix("refs/")
+        {
+            edits.push(RefEdit::create(format!("{OUTGOING}{rest}"), new));
         }
-        repo.transaction(&edits)?;
-        Ok(outgoing)
     }
-
-    fn clear(&self) -> Result<(), TransportError> {
-        let mut edits = Vec::new();
-        for (name, oid) in self.repo.list(&[OUTGOING])? {
-            edits.push(RefEdit::delete(name, oid));
-        }
-        Ok(self.repo.transaction(&edits)?)
-    }
-}
-
-impl Drop for Outgoing<'_> {
-    fn drop(&mut self) {
-        // The next push of this kind removes the refs if this fails.
-        let _ = self.clear();
-    }
+    repo.transaction(&edits)?;
+    Ok(outgoing)
 }
 
 /// Returns the report on a push that the remote refused for its size.

@@ -78,6 +78,14 @@ impl Repo {
         for refspec in refspecs {
             checked_refspec(refspec)?;
         }
+        self.fetch_yielding(remote, refspecs)
+    }
+
+    pub(in crate::repo) fn run_fetch(
+        &self,
+        remote: &str,
+        refspecs: &[String],
+    ) -> Result<(), TransportError> {
         self.check_listener(remote)?;
         let timeout = self.config(TABLE_TIMEOUT_KEY)?;
         let command = fetch_options(self.git("fetch"))
@@ -115,7 +123,7 @@ impl Repo {
 
     /// Pushes the given refspecs. Git can take another ref of the remote for a named one, so use
     /// [`Repo::push`].
-    pub(super) fn push_refspecs(
+    pub(in crate::repo) fn push_refspecs(
         &self,
         remote: &str,
         options: &[String],
@@ -140,7 +148,7 @@ impl Repo {
         )
     }
 
-    fn run_push(
+    pub(in crate::repo) fn run_push(
         &self,
         mut command: GitCommand,
         remote: &str,
@@ -214,7 +222,7 @@ impl Repo {
         Ok(self.remote_exists(remote)? && self.is_on(&service_key(remote))?)
     }
 
-    fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
+    pub(in crate::repo) fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
         checked(remote)?;
         let mut command = without_colours(self.git("push")).with_her_hooks();
         if self.remote_exists(remote)? {
