@@ -65,7 +65,7 @@ fn untried(error: &io::Error) -> String {
 
 fn probe(secrets: Vec<PathBuf>, scratch: &Path) -> io::Result<Confinement> {
     let variables: Vec<_> = std::env::vars_os().collect();
-    Confinement::probe(std::env::current_exe()?, &variables, secrets, scratch)
+    Confinement::probe(environment::program()?, &variables, secrets, scratch)
 }
 
 /// Returns the paths of the clone, its keys and the sign state. `key` is the value of `--key`.

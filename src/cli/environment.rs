@@ -4,6 +4,7 @@
 use std::fs::File;
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use crate::client::{Code, Error, NextStep};
 use crate::interrupt::EchoGuard;
@@ -63,6 +64,14 @@ pub fn home() -> Result<Home, Error> {
     Ok(Home(data.join("git-quorum")))
 }
 
+/// Returns the path of this program at the first call. After an update has replaced the file, Linux
+/// reports a path that does not exist.
+pub fn program() -> io::Result<PathBuf> {
+    static PATH: OnceLock<PathBuf> = OnceLock::new();
+    let present = std::env::current_exe()?;
+    Ok(PATH.get_or_init(|| present).clone())
+}
+
 /// Returns whether Codex runs this process in a sandbox without network.
 pub fn is_offline_in_codex() -> bool {
     variable("CODEX_SANDBOX_NETWORK_DISABLED").is_some()
@@ -87,6 +96,8 @@ fn ask(key: &Path) -> io::Result<Option<Secret>> {
     if !has_terminal() {
         return Ok(None);
     }
+    // The members of `team watch` run in threads, and must ask one after another.
+    let _turn = io::stdin().lock();
     super::progress::clear();
     let prompt = format!("Passphrase for {}: ", quote::path(key));
     let _echo = EchoGuard::start();

@@ -46,7 +46,7 @@ pub fn trial_options(seconds: u64) -> RunOptions {
 
 /// What this process provides to reviewer programs and to the checks of a panel.
 pub fn host(is_unconfined: bool) -> Result<Host, Error> {
-    let program = std::env::current_exe();
+    let program = super::environment::program();
     Ok(Host {
         program: program.map_err(|error| Error::file("git-quorum".as_ref(), error))?,
         environment: std::env::vars_os().collect(),

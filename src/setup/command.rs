@@ -30,6 +30,7 @@ use super::trial_log::{first_error, last_lines};
 use super::{comparison, create, detect, naming, own_clone, team, update};
 use crate::charter::{MemberName, RefName};
 use crate::client::error::path_setting;
+use crate::client::session::identity::note_on_owner_keys;
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
 use crate::project::ci::Coverage;
@@ -230,6 +231,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         report = await_report(site, (&panel, &document), false)?;
     }
     notes.extend(hints);
+    notes.extend(note_on_owner_keys(&charter, site.context));
     if is_recovery {
         notes.extend(ledger_copy::note_on_owners(&charter));
     }

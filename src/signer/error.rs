@@ -253,9 +253,13 @@ impl SignerError {
             Self::File { .. } | Self::Keygen(_) | Self::Encoding(_) | Self::NotPae => return None,
             Self::NoRandomness(_) => "try again".into(),
             Self::NotAFile(_) | Self::TooLarge { .. } => "name the file that holds the key".into(),
-            Self::PublicKey { private, .. } => match private {
+            Self::PublicKey { private, path } => match private {
                 Some(path) => format!("name the private key: {}", shell_path(path)),
-                None => "name the private key file that belongs to it".into(),
+                None => format!(
+                    "name the private key file that belongs to it; if only an ssh-agent has that \
+                     key: git quorum join --key {} --agent",
+                    shell_path(path)
+                ),
             },
             Self::Exposed { path, .. } => format!("run: chmod 600 {}", shell_path(path)),
             Self::Certificate { path } => {

@@ -263,7 +263,8 @@ fn ed25519(path: &Path, key: &KeyData) -> Result<[u8; 32], SignerError> {
 /// Returns the error for a public key file. The private key has the same name without `.pub`.
 fn public_key_error(path: &Path) -> SignerError {
     let is_pub = path.extension().is_some_and(|extension| extension == "pub");
-    let private: Option<PathBuf> = if is_pub { Some(plain_name(path)) } else { None };
+    let beside = plain_name(path);
+    let private: Option<PathBuf> = (is_pub && beside.exists()).then_some(beside);
     SignerError::PublicKey {
         path: path.to_owned(),
         private,

@@ -2,11 +2,12 @@
 //!
 //! Knows neither the key nor the process: the caller reads environment variables and asks people.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use zeroize::Zeroizing;
 
@@ -105,6 +106,22 @@ impl PassphraseSource {
             file: self.file.clone(),
             prompt: None,
         }
+    }
+
+    /// Returns a source that keeps what the person types for each key, until the source is dropped.
+    pub(crate) fn asking_once(&self) -> Self {
+        let source = self.without_prompt();
+        let Some(ask) = self.prompt.clone() else {
+            return source;
+        };
+        let typed: Mutex<BTreeMap<PathBuf, Secret>> = Mutex::default();
+        source.with_prompt(move |key| {
+            let mut known = typed.lock().unwrap_or_else(PoisonError::into_inner);
+            if !known.contains_key(key) {
+                known.extend(ask(key)?.map(|secret| (key.to_owned(), secret)));
+            }
+            Ok(known.get(key).cloned())
+        })
     }
 
     /// Finds the passphrase for the key in the file `key`.

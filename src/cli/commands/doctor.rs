@@ -98,7 +98,9 @@ pub fn run(args: DoctorArgs) -> CommandResult {
             setting = Setting::PanelElsewhere;
         }
         notes.extend(session.notes_on_watchers());
-        notes.extend(note_on_owner_keys(&session, &shell::context()));
+        if let Ok((_, charter)) = session.charter() {
+            notes.extend(note_on_owner_keys(charter, &shell::context()));
+        }
         roster = panel_health::roster(&session)?;
     }
     if let Some(roster) = &roster {

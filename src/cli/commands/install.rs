@@ -114,7 +114,7 @@ fn parse_forge(name: &str) -> Result<Forge, String> {
 
 /// The path of the running program, without symbolic links.
 pub(super) fn this_program() -> Result<PathBuf, Failure> {
-    let program = std::env::current_exe().and_then(|path| path.canonicalize());
+    let program = crate::cli::environment::program().and_then(|path| path.canonicalize());
     program.map_err(|error| {
         let message = format!("The path of this program is not known: {error}.");
         Failure::of_code(Code::NoProgram, message)

@@ -67,7 +67,7 @@ pub fn run(args: StopArgs) -> CommandResult {
     };
     // Outside of a repository, the command is about the service.
     if let Ok(repo) = shell::open_repo() {
-        let watcher = BackgroundWatcher::of(&repo, service.home, service.host);
+        let watcher = BackgroundWatcher::last_of(&repo, service.home, service.host);
         if watcher.is_known() && !has_own_panel(&repo, service.home)? {
             let view = Stopped {
                 ended: watcher.stop()?,

@@ -19,6 +19,7 @@ use crate::cli::texts::request::event_text;
 use crate::cli::{CommandResult, Reply, confining, notes};
 use crate::client::changes::forge::request::{RequestView, Requests};
 use crate::client::runtime::jobs::Checker;
+use crate::client::runtime::shared_polls::SharedPolls;
 use crate::client::runtime::watch::{Event, News, Watch, Watched, watch_with_requests};
 use crate::client::{Result, WriteOptions};
 use crate::interrupt;
@@ -180,7 +181,10 @@ pub fn run(args: WatchArgs) -> CommandResult {
         None
     };
     let request = args.each.request(args.land);
-    let answer = watch_with_requests(&repo, &context, &options, request, checker, print_news)?;
+    let polls = SharedPolls::default();
+    let answer = watch_with_requests(
+        &repo, &context, &options, request, checker, polls, print_news,
+    )?;
     reply(answer, summary, never)
 }
 

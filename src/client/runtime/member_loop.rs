@@ -13,6 +13,7 @@ use serde::Serialize;
 use super::events::Event;
 use super::jobs::{CheckNews, Checker};
 use super::landing::{Lander, needs_repair};
+use super::shared_polls::SharedPolls;
 use super::subscription::Subscription;
 use super::tick::{Node, Tick, Ticker};
 use crate::backoff::time_between;
@@ -24,7 +25,7 @@ use crate::client::session::author::Author;
 use crate::client::session::participant::Participant;
 use crate::client::session::service::with_limits_for;
 use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
-use crate::client::session::{Session, choose_remote};
+use crate::client::session::{Session, choose_remote, configured_member};
 use crate::client::{Code, Context, GitRemote, Identity, MemberClone, Retry, WriteOptions, Writer};
 use crate::consensus::{Slot, Tally, Waiting};
 use crate::id::{EntryId, Oid};
@@ -94,6 +95,8 @@ pub(crate) struct LoopOptions {
     pub ticks_at_once: bool,
     /// Whether the loop outlasts every failure but the end of its member, as a watcher does.
     pub persists: bool,
+    /// The polls of the other members that this process watches for.
+    pub polls: SharedPolls,
     /// Limits the next sleep.
     pub longest_pause: Option<Duration>,
 }
@@ -308,6 +311,20 @@ impl<'a> CloneNode<'a> {
         Ok(())
     }
 
+    /// Reads the settings again, because somebody may have cured a failure there. Keeps the old ones
+    /// if the new ones would make the loop sign for another member, or decide without its remote.
+    pub fn reread_settings(&mut self) -> Result<()> {
+        let repo = self.repo.with_present_settings();
+        if self.remote.is_some()
+            && configured_member(&repo)? == configured_member(&self.repo)?
+            && let Some(remote) = choose_remote(&repo, self.options.remote.as_deref())?
+        {
+            self.repo = repo;
+            self.remote = Some(remote);
+        }
+        Ok(())
+    }
+
     /// Opens this clone for a member, and fetches.
     pub fn open_writer(&self, options: &WriteOptions) -> Result<Writer> {
         let session = Session::open(self.repo.clone(), self.context)?;
@@ -444,18 +461,16 @@ impl<'a> CloneNode<'a> {
     }
 
     /// Returns whether neither the remote nor this clone has changed since the last tick.
-    fn is_unchanged(&self) -> Result<bool> {
+    fn is_unchanged(&mut self) -> Result<bool> {
         let (Some(remote), Some(shown)) = (&self.remote, &self.shown) else {
             return Ok(false);
         };
-        if self.repo.has_postponed_tracking() {
+        if self.repo.has_postponed_tracking() || self.session.has_moved()? {
             return Ok(false);
         }
         let repo = with_limits_for(&self.repo, remote);
-        Ok(
-            !self.session.has_moved()?
-                && shown_refs(&repo, &self.session.loaded, remote)? == *shown,
-        )
+        let list = || Ok(shown_refs(&repo, &self.session.loaded, remote)?);
+        Ok(self.plan.polls.get_or_list(&repo, remote, list)? == *shown)
     }
 
     /// Returns whether a watcher tries again after a failure that would end another command.
@@ -571,7 +586,7 @@ impl Node for CloneNode<'_> {
 
     fn may_pass(&self, error: &Error) -> bool {
         // Only the caller can look for a directory that has moved.
-        if self.plan.persists && !self.repo.work_dir().exists() {
+        if self.plan.persists && self.repo.is_gone() {
             return false;
         }
         match error.code {

@@ -15,6 +15,7 @@ mod lane_ends;
 pub(crate) mod member_loop;
 pub(crate) mod propose_wait;
 pub(crate) mod seen_tasks;
+pub(crate) mod shared_polls;
 pub(crate) mod subscription;
 pub mod sync;
 pub mod tick;

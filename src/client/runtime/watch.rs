@@ -1,6 +1,7 @@
 //! `watch`: ticks for ever, and reports what happens. Never judges a proposal.
 
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::time::Duration;
 
 use schemars::JsonSchema;
@@ -11,6 +12,7 @@ pub use super::events::{Event, EventKind};
 use super::jobs::Checker;
 use super::landing::Lander;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
+use super::shared_polls::SharedPolls;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
 use crate::client::changes::state::pending::record_owed;
@@ -76,9 +78,16 @@ pub fn watch_and_check(
     checker: Option<Checker>,
     mut report: impl FnMut(News) -> ControlFlow<()>,
 ) -> Result<Answer<Watched>> {
-    watch_with_requests(repo, context, options, request, checker, |news, _| {
-        report(news)
-    })
+    let polls = SharedPolls::default();
+    watch_with_requests(
+        repo,
+        context,
+        options,
+        request,
+        checker,
+        polls,
+        |news, _| report(news),
+    )
 }
 
 /// The same as [`watch_and_check`], and `report` also gets the pull requests that events are about.
@@ -88,12 +97,18 @@ pub(crate) fn watch_with_requests(
     options: &WriteOptions,
     request: Watch,
     checker: Option<Checker>,
+    polls: SharedPolls,
     mut report: impl FnMut(News, &Requests) -> ControlFlow<()>,
 ) -> Result<Answer<Watched>> {
     if checker.is_some() {
         // An observer would wait for ever.
         Identity::resolve(repo, options)?;
     }
+    // Each tick opens the key, and nobody sits there to type its passphrase again.
+    let context = &Context {
+        passphrase: Arc::new(context.passphrase.asking_once()),
+        ..context.clone()
+    };
     let mut marks = Vec::new();
     if !request.once {
         marks.extend(mark_watching(repo, options, Mark::Runs));
@@ -107,6 +122,7 @@ pub(crate) fn watch_with_requests(
         lander: request.land.then(Lander::default),
         checker: checker.map(|it| it.on_machine(context)),
         persists: !request.once,
+        polls,
         ..LoopOptions::default()
     };
     let member = CloneNode::open(&repo.yielding_to_fetches(), context, options, plan)?;
@@ -119,6 +135,10 @@ pub(crate) fn watch_with_requests(
             && let Some(name) = &signer
         {
             report_of(&step).publish(repo, name);
+        }
+        if !request.once && step.tick.failure.is_some() {
+            // If the new settings are wrong, the old ones stay, and the failure is reported already.
+            let _ = step.member.reread_settings();
         }
         let session = &step.member.session;
         // A ref that no decision can move is for `verify`, and no failure of this command.
@@ -189,8 +209,10 @@ fn report_of(step: &AfterTick<'_, '_>) -> WatchReport {
             .map(|why| format!("cannot land: {why}")),
     };
     let checker = step.member.plan.checker.as_ref();
+    let code = step.tick.failure.as_ref().map(|it| it.code);
     WatchReport {
         failure,
+        lacks_agent: matches!(code, Some(Code::Agent | Code::Passphrase)),
         run: checker.and_then(Checker::running),
     }
 }

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use super::service::step_to_a_member;
-use crate::charter::{MemberName, PublicKey};
+use crate::charter::{Charter, MemberName, PublicKey};
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
@@ -284,8 +284,7 @@ pub(crate) fn file_or_agent_signer(path: &Path, context: &Context) -> Result<Sig
 }
 
 /// Warns if the ssh-agent holds the key of an owner.
-pub(crate) fn note_on_owner_keys(session: &Session, context: &Context) -> Option<Note> {
-    let (_, charter) = session.charter().ok()?;
+pub(crate) fn note_on_owner_keys(charter: &Charter, context: &Context) -> Option<Note> {
     let mut owners = charter
         .members()
         .iter()

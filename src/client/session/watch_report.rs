@@ -19,6 +19,9 @@ use crate::time::rfc3339_of_millis;
 pub(crate) struct WatchReport {
     /// What keeps failing, as the end of a sentence about the watcher.
     pub failure: Option<String>,
+    /// Whether an ssh-agent with the key would cure that.
+    #[serde(default)]
+    pub lacks_agent: bool,
     pub run: Option<RunningCheck>,
 }
 
@@ -46,6 +49,7 @@ impl WatchReport {
     /// Ignores failures, because a full disk must not end the watcher. The next tick tries again.
     pub fn publish(&self, repo: &Repo, member: &MemberName) {
         if *self != Self::read(repo, member)
+            && !repo.is_gone()
             && let Ok(sharing) = repo.sharing()
             && let Ok(bytes) = serde_json::to_vec(self)
         {
@@ -59,6 +63,12 @@ impl WatchReport {
             let failure = quote::line(&failure);
             sentences.push(format!(
                 "The watcher of {member} keeps trying, but {failure}"
+            ));
+        }
+        if self.lacks_agent {
+            sentences.push(format!(
+                "Load the key of {member} with `ssh-add`, or unlock the ssh-agent. If you have a new \
+                 agent since the watcher started, start it again: git quorum team watch --background"
             ));
         }
         if let Some(run) = self.run {

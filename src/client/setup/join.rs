@@ -68,7 +68,8 @@ pub fn join(repo: &Repo, context: &Context, request: &Join) -> Result<Answer<Joi
     } else {
         choose_remote(repo, request.options.remote.as_deref())?
     };
-    let (ledger, pinned) = choose_ledger(repo, request.genesis.as_deref(), remote.as_deref())?;
+    let (ledger, pinned) = choose_ledger(repo, request.genesis.as_deref(), remote.as_deref())
+        .map_err(needing_remote)?;
     let before = pinned_ledger(&repo.with_lasting_settings())?;
     remember(repo, ledger, None)?;
     let joined = fetch_and_join(repo, context, request, ledger, pinned, remote.as_deref());
@@ -78,6 +79,15 @@ pub fn join(repo: &Repo, context: &Context, request: &Join) -> Result<Answer<Joi
         Err(_) => {}
     }
     joined
+}
+
+/// Replaces the usual advice to work offline and sync later, because that sets nothing up.
+pub(super) fn needing_remote(error: Error) -> Error {
+    if error.code != Code::Unreachable {
+        return error;
+    }
+    let next = "`git remote -v` shows its address; repeat this command when it can be reached";
+    error.next(NextStep::Do(next.to_owned()))
 }
 
 /// Fetches the genesis entries of the remote. Returns the ledger to pin, and how it was chosen.
@@ -110,7 +120,7 @@ fn choose_ledger(
         return Err(not_published(named));
     }
     let ledger = find_id(&typed, "ledger", here.into_iter()).map_err(|error| {
-        if error.code == Code::NotFound {
+        if matches!(error.code, Code::NotFound | Code::BadId) {
             error.next(NextStep::AskFounder)
         } else {
             error
@@ -251,7 +261,16 @@ fn check_member(
     options: &WriteOptions,
 ) -> Result<MemberName> {
     let identity = Identity::resolve(&session.repo, options)?;
-    let (key, signer) = identity.signer(session, context)?;
+    let (key, signer) = match identity.signer(session, context) {
+        Err(error) if error.code == Code::NotAMember => {
+            let advice = format!(
+                "`git quorum charter show` lists the members; to become one: git quorum join --as {} --request",
+                identity.member
+            );
+            return Err(Error::new(error.code, error.message).remedied(Some(advice)));
+        }
+        opened => opened?,
+    };
     if matches!(signer, Signer::Agent(_))
         && session.charter()?.1.votes(&identity.member)
         && let Err(error) = signer.try_long_signature()

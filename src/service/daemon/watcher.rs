@@ -15,19 +15,40 @@ use super::units::Unit;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, json_line, remove_if_present, replace};
 use crate::client::{Code, Error, Exit, NextStep, Note, Result};
-use crate::repo::Repo;
+use crate::repo::{Repo, remove_all};
 use crate::reviewer::isolation::Host;
 use crate::service::state::home::Home;
 use crate::service::state::lock;
 
 /// The variables that lead to the member's key and sign state. One key must have one sign state.
 const OF_MEMBER: [&str; 5] = [
-    "GIT_QUORUM_PASSPHRASE_FILE",
+    PASSPHRASE_FILE,
     "GIT_QUORUM_STATE",
     "SSH_AUTH_SOCK",
     "XDG_CACHE_HOME",
     "XDG_STATE_HOME",
 ];
+
+const PASSPHRASE_FILE: &str = "GIT_QUORUM_PASSPHRASE_FILE";
+
+/// The variables with which Git reaches the server. A service manager reads no profile of a shell.
+const OF_GIT: [&str; 12] = [
+    "ALL_PROXY",
+    "GIT_CONFIG_GLOBAL",
+    "GIT_SSH",
+    "GIT_SSH_COMMAND",
+    "GIT_SSL_CAINFO",
+    "HTTPS_PROXY",
+    "NO_PROXY",
+    "SSL_CERT_FILE",
+    "all_proxy",
+    "http_proxy",
+    "https_proxy",
+    "no_proxy",
+];
+
+/// The file in which a clone keeps where its git directory was when its watcher started.
+const STARTED_AT: &str = "quorum/watcher-path";
 
 /// A wrong option, a clone or member that is gone, and a newer ledger do not pass with time.
 const FINAL_STATUSES: [u8; 4] = [
@@ -49,6 +70,7 @@ pub(crate) struct WatcherOptions {
 /// The watcher of a clone and its worktrees.
 pub(crate) struct BackgroundWatcher<'a> {
     host: &'a Host,
+    git_dir: PathBuf,
     /// The working tree in which it runs.
     tree: PathBuf,
     /// Tells its unit from those of other clones.
@@ -60,10 +82,29 @@ pub(crate) struct BackgroundWatcher<'a> {
 
 impl<'a> BackgroundWatcher<'a> {
     pub fn of(repo: &Repo, home: &Home, host: &'a Host) -> Self {
-        let digest = Sha256::digest(repo.git_dir().as_os_str().as_encoded_bytes());
+        Self::at(repo.git_dir(), repo, home, host)
+    }
+
+    /// Returns the watcher that was started last in this clone, which may have moved since.
+    pub fn last_of(repo: &Repo, home: &Home, host: &'a Host) -> Self {
+        let own = Self::of(repo, home, host);
+        // Whoever can write in the clone must not choose other options for its watcher.
+        if own.is_known() {
+            return own;
+        }
+        // Without the file, none was started. A copy must not take the watcher of its original.
+        match fs::read_to_string(repo.git_dir().join(STARTED_AT)).map(PathBuf::from) {
+            Ok(former) if !former.join("HEAD").exists() => Self::at(&former, repo, home, host),
+            _ => own,
+        }
+    }
+
+    fn at(git_dir: &Path, repo: &Repo, home: &Home, host: &'a Host) -> Self {
+        let digest = Sha256::digest(git_dir.as_os_str().as_encoded_bytes());
         let id = String::from_iter(hex::encode(digest).chars().take(12));
         Self {
             host,
+            git_dir: git_dir.to_owned(),
             tree: repo.work_dir().to_owned(),
             directory: home.0.join("watchers").join(&id),
             id,
@@ -92,10 +133,17 @@ impl<'a> BackgroundWatcher<'a> {
         })
     }
 
-    /// Replaces a running watcher by one with these options. Returns what keeps it running.
-    pub fn start(&self, notes: &mut Vec<Note>) -> Result<Manager> {
+    /// Replaces the `last` watcher by one with these options. Returns what keeps it running.
+    pub fn start(&self, last: &Self, notes: &mut Vec<Note>) -> Result<Manager> {
         let _turn = lock::wait_for(&self.directory.join("start.lock"))?;
         replace(&self.options_file(), json_line(&self.options)?.as_ref())?;
+        if last.id != self.id {
+            last.stop()?;
+            remove_all(&last.directory).map_err(|error| Error::file(&last.directory, error))?;
+        }
+        let record = self.git_dir.join(STARTED_AT);
+        // A watcher also works in a clone that cannot take this record, until that is moved.
+        let _ = replace(&record, self.git_dir.as_os_str().as_encoded_bytes());
         let registration = Registration::of(self);
         // `launch` meets the same manager, and reports it if it hangs.
         let _ = registration.halt();
@@ -139,6 +187,21 @@ impl<'a> BackgroundWatcher<'a> {
         format!("git-quorum-team-{}", self.id)
     }
 
+    fn variables(&self) -> Vec<(String, String)> {
+        let mut further = [&OF_MEMBER[..], &OF_GIT].concat();
+        further.extend(self.options.variables.iter().map(String::as_str));
+        let mut variables = passed_variables(self.host, &further);
+        for (name, value) in &mut variables {
+            // The watcher may run in another directory than this command. An empty value is no path.
+            if name == PASSPHRASE_FILE
+                && let Ok(file) = std::path::absolute(&*value)
+            {
+                *value = file.display().to_string();
+            }
+        }
+        variables
+    }
+
     fn options_file(&self) -> PathBuf {
         self.directory.join("options.json")
     }
@@ -168,8 +231,6 @@ impl Daemon for BackgroundWatcher<'_> {
     fn unit(&self) -> Unit {
         let tree = self.tree.display().to_string();
         let command = ["-C", &tree, "team", "watch", "--detached"].map(str::to_owned);
-        let mut further = Vec::from(OF_MEMBER);
-        further.extend(self.options.variables.iter().map(String::as_str));
         Unit {
             name: self.unit_name(),
             label: format!("git-quorum.team.{}", self.id),
@@ -177,7 +238,7 @@ impl Daemon for BackgroundWatcher<'_> {
             description: "tests, votes and lands for a team",
             program: self.host.program.display().to_string(),
             arguments: [&command[..], &self.options.arguments].concat(),
-            variables: passed_variables(self.host, &further),
+            variables: self.variables(),
             log: self.log().display().to_string(),
             restart_seconds: 30,
             final_statuses: &FINAL_STATUSES,

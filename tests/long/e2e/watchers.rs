@@ -1,21 +1,19 @@
 //! A watcher outlasts failures, follows its members, and is visible to other commands.
 
 use std::fs;
-use std::process::Stdio;
 use std::time::Duration;
 
-use testutils::fixtures::team::{NEW, Watcher, app, has_landed, seats, soon};
+use testutils::fixtures::team::{NEW, Watcher, app, seats, soon};
 use testutils::world::{Seat, id};
 
 /// Returns the clone of a new team of two, and the worktrees of its members.
-fn team(options: &[&str]) -> [Seat; 3] {
+pub fn team(options: &[&str]) -> [Seat; 3] {
     let app = app();
     let [alice, bob] = seats(&app, &app.ok(&[&NEW[..], options].concat()));
     [app, alice, bob]
 }
 
-fn approved_change(author: &Seat, reviewer: &Seat, file: &str) -> String {
-    // A plain `git fetch` can still lose a race with the watcher for a ref.
+pub fn approved_change(author: &Seat, reviewer: &Seat, file: &str) -> String {
     author.sync();
     author.git(&["switch", "-q", "--detach", "origin/main"]);
     author.commit(file, file);
@@ -149,37 +147,66 @@ fn no_further_member_starts_a_test_while_one_runs_on_this_machine() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
-fn a_slow_pull_succeeds_beside_a_sync_of_the_watcher() {
-    let [app, alice, bob] = team(&["--clones"]);
-    let reader = app
-        .world
-        .seat("reader", app.world.path("server.git").to_str().unwrap());
-    reader.ok(&["join"]);
-    approved_change(&alice, &bob, "one");
-    testutils::fixtures::team::watch_until(&app, || has_landed(&app, "one"));
+fn status_knows_the_branch_after_each_step_of_a_watchers_first_sync() {
+    let app = app();
+    let bob = format!("bob={}.pub", app.world.key("bob").display());
+    app.ok(&["team", "new", "alice", &bob]);
+    let main = app.git(&["rev-parse", "--short=7", "HEAD"]);
+    for step in 1..=3 {
+        app.works(&format!("cp -a . ../{step}"));
+        let copy = app.at(app.world.path(&step.to_string()));
+        copy.sh(&format!(
+            "GIT_QUORUM_FAULT=refs.moved:{step} git quorum team watch --once; true"
+        ));
+        let status = copy.run(&["status"]).out;
+        assert!(status.contains(&main), "{step}: {status}");
+    }
+}
 
-    // The pack for the pull arrives only after the watcher has synced.
-    let wait = r#"touch "$HOME/asked"; until [ -e "$HOME/go" ]; do sleep 0.1; done; exec "$@""#;
-    app.world.script("slow", wait);
-    let slow = app.world.path("slow");
-    let upload = format!(
-        "git -c uploadpack.packObjectsHook={} upload-pack",
-        slow.display()
-    );
-    let mut pull = app.world.command("git", &reader.dir);
-    pull.args(["pull", "-q", "--upload-pack", &upload, "origin"])
-        .stderr(Stdio::piped());
-    let pull = pull.spawn().unwrap();
-    soon(|| app.world.path("home/asked").exists(), String::new);
-    let synced = reader.run(&["watch", "--once"]);
-    fs::write(app.world.path("home/go"), "").unwrap();
-    let pulled = pull.wait_with_output().unwrap();
-    assert!(synced.out.contains("landed"), "{synced:?}");
-    assert!(
-        pulled.status.success() && reader.dir.join("one").exists(),
-        "{pulled:?}"
-    );
+#[test]
+fn the_idle_members_of_a_clone_poll_as_one() {
+    let app = app();
+    app.ok(&[&NEW[..], &["carol", "dave"]].concat());
+    app.git(&[
+        "config",
+        "remote.origin.uploadpack",
+        "echo >>~/polls; git upload-pack",
+    ]);
+    let watcher = Watcher::start(&app, &[]);
+    // The file is missing until the first poll.
+    let polls = || {
+        fs::read(app.world.path("home/polls"))
+            .unwrap_or_default()
+            .len()
+    };
+    soon(|| polls() >= 8, || watcher.output());
+    let is_quiet = || {
+        let before = polls();
+        std::thread::sleep(Duration::from_secs(3));
+        (1..=4).contains(&(polls() - before))
+    };
+    soon(is_quiet, || format!("{} polls", polls()));
+}
+
+#[test]
+fn a_watcher_follows_a_renamed_remote_and_ends_with_its_clone() {
+    let [_, alice, bob] = team(&["--clones"]);
+    let mut watcher = Watcher::start(&bob, &[]);
+    alice.propose("one");
+    watcher.wait_for("\"one\"");
+    bob.git(&[
+        "config",
+        "--rename-section",
+        "remote.origin",
+        "remote.upstream",
+    ]);
+    alice.propose("two");
+    watcher.wait_for("\"two\"");
+
+    bob.works("mv .git ../trash");
+    let log = || fs::read_to_string(bob.dir.with_extension("log")).unwrap();
+    soon(|| watcher.process.try_wait().unwrap().is_some(), log);
+    assert!(!watcher.process.wait().unwrap().success());
 }
 
 /// Ends a watcher in the background, also when the test fails.
@@ -217,6 +244,27 @@ fn a_watcher_in_the_background_notifies_remembers_its_options_and_stops() {
     assert_eq!(app.ok(&["stop"])["ended"], true);
 }
 
+#[test]
+fn a_moved_clone_still_controls_its_watcher_and_a_copy_does_not() {
+    let [app, _, bob] = team(&["--clones"]);
+    let [copy, moved, last] = ["copy", "moved", "last"].map(|it| app.at(app.world.path(it)));
+    bob.works("cp -a . ../copy");
+    bob.ok(&["team", "watch", "--background", "--interval=2"]);
+    bob.works("cp .git/quorum/watcher-path ../copy/.git/quorum");
+    assert_eq!(copy.ok(&["stop"])["ended"], false);
+
+    fs::rename(&bob.dir, &moved.dir).unwrap();
+    let (_, notes) = moved.noted(&["team", "watch", "--background"]);
+    assert!(notes.contains("--interval=2"), "{notes}");
+    let mark = fs::File::create(moved.dir.join(".git/quorum/running-bob")).unwrap();
+    fs::rename(&moved.dir, &last.dir).unwrap();
+    assert_eq!(last.ok(&["stop"])["ended"], true);
+    soon(
+        || mark.try_lock().is_ok(),
+        || "a watcher still runs".to_owned(),
+    );
+}
+
 /// Stands in for `systemctl`. It runs the command of the unit, as systemd would.
 #[cfg(target_os = "linux")]
 const SYSTEMCTL: &str = r#"
@@ -244,7 +292,10 @@ fn systemd_gets_the_unit_of_the_manual_and_stop_takes_it_away() {
         world.path("bin").display(),
         world.path_with_program()
     );
-    let app = app.with("PATH", &path);
+    let app = app
+        .with("PATH", &path)
+        .with("GIT_SSH_COMMAND", "ssh -i work")
+        .with("GIT_QUORUM_PASSPHRASE_FILE", "secret");
     let _stop = Stop(&app);
     assert_eq!(
         app.ok(&["team", "watch", "--background"])["service"],
@@ -253,11 +304,22 @@ fn systemd_gets_the_unit_of_the_manual_and_stop_takes_it_away() {
 
     let mut units = fs::read_dir(world.path("home/.config/systemd/user")).unwrap();
     let file = units.next().unwrap().unwrap().path();
-    let state = format!("Environment=\"GIT_QUORUM_STATE={}\"\n", app.state.display());
-    let unit = fs::read_to_string(&file).unwrap();
-    assert!(unit.contains(&state), "{unit}");
+    app.works(&format!(
+        "XDG_RUNTIME_DIR=~ systemd-analyze --user verify {}",
+        file.display()
+    ));
+    let mut unit = fs::read_to_string(&file).unwrap();
+    for variable in [
+        format!("GIT_QUORUM_STATE={}", app.state.display()),
+        format!("GIT_QUORUM_PASSPHRASE_FILE={}/secret", app.dir.display()),
+        format!("GIT_CONFIG_GLOBAL={}", world.path("gitconfig").display()),
+        "GIT_SSH_COMMAND=ssh -i work".to_owned(),
+    ] {
+        let line = format!("Environment=\"{variable}\"\n");
+        assert!(unit.contains(&line), "{variable}: {unit}");
+        unit = unit.replace(&line, "");
+    }
     let of_alice = unit
-        .replace(&state, "")
         .replace(&path, "/home/alice/.cargo/bin:/usr/local/bin:/usr/bin:/bin")
         .replace(testutils::program(), "/home/alice/.cargo/bin/git-quorum")
         .replace(app.dir.to_str().unwrap(), "/home/alice/project");

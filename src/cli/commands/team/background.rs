@@ -38,16 +38,18 @@ pub(super) fn start(
         check_key(session, directory, options)?;
     }
     let host = host(false)?;
-    let mut watcher = BackgroundWatcher::of(&session.repo, &environment::home()?, &host);
+    let home = environment::home()?;
+    let last = BackgroundWatcher::last_of(&session.repo, &home, &host);
+    let mut watcher = BackgroundWatcher::of(&session.repo, &home, &host);
     let mut reminder = None;
     if given.arguments.is_empty() {
-        watcher.options = watcher.remembered_options()?;
+        watcher.options = last.remembered_options()?;
         reminder = note_on_options(&watcher.options);
     } else {
         watcher.options = given;
     }
     let mut notes = Vec::from_iter(reminder.or(exposure.map(Note::ToDo)));
-    let manager = watcher.start(&mut notes)?;
+    let manager = watcher.start(&last, &mut notes)?;
     let linger = watcher
         .lacks_lingering(manager)
         .then(|| linger_command(&host));
@@ -85,7 +87,7 @@ fn check_key(session: &Session, directory: &MemberDirectory, options: &WriteOpti
                           let GIT_QUORUM_PASSPHRASE_FILE name a file with the passphrase";
             Err(error.remedied(Some(remedy.to_owned())))
         }
-        Err(error) => Err(error),
+        Err(error) => Err(directory.with_hint_for_here(error, &session.repo)),
     }
 }
 

@@ -37,6 +37,9 @@ impl Members {
             }
             let key = pasted_key(text).map_err(|mut error| {
                 error.message = format!("The key of {name} cannot be used. {}", error.message);
+                error.remedy.get_or_insert_with(|| {
+                    format!("take the line that this prints for {name}: git quorum join --as {name} --request")
+                });
                 error
             })?;
             members.elsewhere.push(Elsewhere { name, key });

@@ -16,6 +16,7 @@ use crate::cli::output::{note_if_possible, print_one};
 use crate::cli::texts::event::goes_on;
 use crate::cli::{Failure, Reply, hints, notes, shell};
 use crate::client::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
+use crate::client::runtime::shared_polls::SharedPolls;
 use crate::client::runtime::watch::{EventKind, News, Watched, watch_with_requests};
 use crate::client::setup::team::MemberDirectory;
 use crate::client::{Code, Error, Note, WriteOptions};
@@ -56,6 +57,7 @@ pub(super) struct Supervisor<'a> {
     pub each: &'a LoopArgs,
     /// The options of all members, without a name.
     pub options: WriteOptions,
+    pub polls: SharedPolls,
 }
 
 impl Supervisor<'_> {
@@ -119,7 +121,7 @@ impl Supervisor<'_> {
         // This fails only if the command is ending anyway.
         let _ = sender.send(Report::Ended(
             directory.member.clone(),
-            failure.map(Box::new),
+            failure.map(|error| Box::new(directory.with_hint_for_here(error, repo))),
         ));
     }
 
@@ -143,6 +145,7 @@ impl Supervisor<'_> {
             &options,
             request,
             checker,
+            self.polls.clone(),
             |news, requests| {
                 let report = match news {
                     News::Note(note) => Report::Note(Box::new(note)),

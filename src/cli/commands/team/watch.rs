@@ -12,6 +12,7 @@ use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, notes, shell};
 use crate::client::charter::workflow::parse_names;
+use crate::client::runtime::shared_polls::SharedPolls;
 use crate::client::setup::join::Join;
 use crate::client::setup::team::{enrol, member_directories};
 use crate::client::{Code, Note, Session, WriteOptions};
@@ -181,6 +182,7 @@ pub fn run(mut args: TeamWatchArgs) -> CommandResult {
     let supervisor = Supervisor {
         each: &args.each,
         options: args.write_options(None),
+        polls: SharedPolls::default(),
     };
     let watched = supervisor.run(&repo, directories, notifier)?;
     Reply::new(&watched, summary(&watched))

@@ -40,6 +40,21 @@ impl MemberDirectory {
         })
     }
 
+    /// Makes the hint for a missing key name this directory, because only its settings count.
+    pub fn with_hint_for_here(&self, error: Error, repo: &Repo) -> Error {
+        if error.code != Code::NoKey || self.is_tree_of(repo) {
+            return error;
+        }
+        let member = &self.member;
+        let message = format!("In {}: {}", quote::path(&self.path), error.message);
+        let remedy = format!(
+            "name the key there, or ask for a new one with --request in place of --key: \
+             git -C {} quorum join --as {member} --key FILE",
+            quote::shell_path(&self.path)
+        );
+        Error::new(Code::NoKey, message).remedied(Some(remedy))
+    }
+
     /// Looks for the member again, whose directory may have moved. If her key was replaced by one that
     /// this directory has asked for, it joins with that key. Returns `None` if she is gone.
     pub fn find_again(&self, repo: &Repo, context: &Context) -> Result<Option<Self>> {

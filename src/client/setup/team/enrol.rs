@@ -121,7 +121,8 @@ fn no_team(repo: &Repo) -> Result<Error> {
     let remedy = if OwnKey::requested(repo)?.is_some() {
         JOIN_WITH_ID
     } else if repo.has_remotes()? {
-        "create one with `git quorum team new NAME...`, or ask to join one: git quorum join --as NAME --request"
+        "a member adds --genesis ID, with the ledger id; otherwise create a team with \
+         `git quorum team new NAME...`, or ask to join one: git quorum join --as NAME --request"
     } else {
         "create one: git quorum team new NAME..."
     };

@@ -26,7 +26,7 @@ use crate::client::setup::init::{
     Founded, Init, founded, init, init_as, matches_request, refuse_second_ledger,
 };
 use crate::client::setup::install::{Install, install};
-use crate::client::setup::join::{Join, join};
+use crate::client::setup::join::{Join, join, needing_remote};
 use crate::client::setup::keygen::keygen;
 use crate::client::{
     Answer, Code, Context, Error, NextStep, Note, Outcome, Result, WriteOptions, check_whole,
@@ -176,9 +176,9 @@ pub(crate) fn new_team_with(
 ) -> Result<Answer<Team>> {
     let program = options.program.as_deref();
     let adopted = adopt_own_team(repo, context, request)?;
-    let plan = TeamPlan::make(repo, context, request, options)?;
+    let plan = TeamPlan::make(repo, context, request, options).map_err(needing_remote)?;
     plan.check_address()?;
-    plan.check_ledger()?;
+    plan.check_ledger().map_err(needing_remote)?;
     let mut waiting = Vec::new();
     for member in &plan.members {
         if !plan.is_own_clone && !plan.is_ready(member)? {
