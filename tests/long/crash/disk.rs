@@ -18,12 +18,12 @@ fn run(program: &str, args: &[&str]) -> bool {
 }
 
 /// A directory with a file system of its own.
-struct Mount(PathBuf);
+pub struct Mount(PathBuf);
 
 impl Mount {
     /// Mounts a small file system in memory on the directory, with the former content of the
     /// directory.
-    fn small(folder: &Path, kilobytes: usize) -> Mount {
+    pub fn small(folder: &Path, kilobytes: usize) -> Mount {
         let aside = folder.with_extension("aside");
         if folder.exists() {
             std::fs::rename(folder, &aside).unwrap();
@@ -66,7 +66,7 @@ impl Mount {
     }
 
     /// Fills the file system, except for this number of pages of four kilobytes.
-    fn fill_but(&self, pages: usize) {
+    pub fn fill_but(&self, pages: usize) {
         self.empty();
         let filler = self.0.join("filler");
         let of = format!("of={}", filler.display());
@@ -80,7 +80,7 @@ impl Mount {
             .unwrap();
     }
 
-    fn empty(&self) {
+    pub fn empty(&self) {
         let _ = std::fs::remove_file(self.0.join("filler"));
     }
 }

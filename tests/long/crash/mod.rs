@@ -2,7 +2,7 @@
 #![cfg(unix)]
 
 mod client;
-mod disk;
+pub mod disk;
 mod gate;
 mod install;
 mod points;

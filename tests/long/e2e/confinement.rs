@@ -1,10 +1,12 @@
 //! `--confine` and the line in `doctor`. `tests/program/confine.rs` tests the single rules.
 
 use std::fs;
+use std::os::unix::net::UnixListener;
 
 use serde_json::Value;
 use testutils::fixtures::checks::reports;
 use testutils::fixtures::confinement::{team, watch, with_landlock};
+use testutils::test_dir::TestDir;
 use testutils::world::{Seat, Team, id};
 
 #[test]
@@ -62,6 +64,26 @@ fn where_the_keys_are_not_protected_nothing_runs() {
     team.seats[0].git(&["config", "quorum.runner", "env"]);
     team.seats[0].no(2, "USAGE", &["check", &proposal, "tests", "--confine"]);
     assert_eq!(reports(&team, &proposal), 0);
+}
+
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn the_socket_of_an_ssh_agent_is_hidden_outside_of_tmp_too() {
+    let team = Team::new(&["alice", "bob"]);
+    let outside = TestDir::within(env!("CARGO_TARGET_TMPDIR"));
+    let socket = outside.path().join("agent").display().to_string();
+    let _agent = UnixListener::bind(&socket).unwrap();
+    let alice = team.seats[0].with("SSH_AUTH_SOCK", &socket);
+    alice.ok(&[
+        "try",
+        &alice.propose("a"),
+        "--confine",
+        "--",
+        "test",
+        "!",
+        "-S",
+        &socket,
+    ]);
 }
 
 fn finding(seat: &Seat) -> Value {

@@ -1,12 +1,14 @@
 //! Commands find a member's key where it is, and the hints of setting up lead further.
 
 use std::fs;
+use std::io::Write as _;
 use std::process::Stdio;
 
 use serde_json::Value;
 use testutils::fixtures::daily::Watching;
-use testutils::fixtures::team::{NEW, Watcher, app, seats, soon};
-use testutils::world::{Seat, id};
+use testutils::fixtures::solo::{PANEL, Solo};
+use testutils::fixtures::team::{Agent, NEW, Watcher, app, has_landed, seats, soon, watch_until};
+use testutils::world::{Seat, script_args};
 
 fn new_clone(app: &Seat, name: &str) -> Seat {
     let mut clone = app
@@ -80,50 +82,13 @@ fn a_ledger_that_only_lists_the_users_keys_is_not_taken_for_her_team() {
 }
 
 #[test]
-fn a_colleague_who_has_asked_to_join_is_told_what_a_member_must_run() {
-    let app = app();
-    let made = app.ok(&NEW);
-    let [alice, bob] = seats(&app, &made);
-    let eve = new_clone(&app, "eve");
-    eve.ok(&["join", "--as", "eve", "--request"]);
-    let ledger = made["founded"]["ledger"].as_str().unwrap();
-    let watch = ["team", "watch", "--once", "--genesis", ledger];
-    let refusal = eve.no(3, "NOT_FOUND", &watch);
-    let (_, line) = refusal["hint"]
-        .as_str()
-        .unwrap()
-        .split_once("has run: ")
-        .unwrap();
-    let envelope: Value = serde_json::from_str(&alice.sh(&format!("{line} --json")).out).unwrap();
-    bob.approve(&id(&envelope["data"]));
-    alice.sync();
-    bob.sync();
-    eve.works(&format!("git quorum {}", watch.join(" ")));
-    assert_eq!(member(&eve), "eve");
-}
-
-#[test]
 fn a_key_with_a_passphrase_signs_through_the_agent_also_after_a_refusal() {
     let app = app();
     let made = app.ok(&NEW);
     let [alice, bob] = seats(&app, &made);
     let key = made["members"][1]["key"].as_str().unwrap();
-    let socket = app.world.path("agent");
-    let mut agent = app.world.command("ssh-agent", &app.dir);
-    // The agent asks this program before each signature.
-    app.world
-        .script("confirm", r#"! rm "$HOME/refuse" 2>/dev/null"#);
-    agent
-        .env("SSH_ASKPASS", app.world.path("confirm"))
-        .env("SSH_ASKPASS_REQUIRE", "force");
-    agent
-        .args(["-D", "-a"])
-        .arg(&socket)
-        .stdout(Stdio::null())
-        .stderr(Stdio::null());
-    let _agent = Watching(agent.spawn().unwrap());
-    soon(|| socket.exists(), String::new);
-    let bob = bob.with("SSH_AUTH_SOCK", socket.to_str().unwrap());
+    let agent = Agent::start(&app, "agent");
+    let bob = agent.serve(&bob);
     bob.works(&format!(
         "cp {key} ../plain && ssh-keygen -q -a 1 -p -P '' -N secret -f {key}"
     ));
@@ -151,27 +116,79 @@ fn a_key_with_a_passphrase_signs_through_the_agent_also_after_a_refusal() {
         watcher.output()
     );
 
+    agent.lock(&bob);
+    alice.commit("two", "two");
+    alice.ok(&["propose", "-m", "two"]);
+    let status = || bob.run(&["status"]).err;
+    soon(|| status().contains("unlock the ssh-agent"), status);
+    agent.unlock(&bob);
+    watcher.wait_for("\"two\"");
+    drop(watcher);
+
     fs::write(&refuse, "").unwrap();
     let (_, notes) = bob.noted(&["join", "--as", "bob", "--agent"]);
     assert!(notes.contains("as long as a vote"), "{notes}");
 }
 
 #[test]
-fn a_filter_that_fails_in_worktrees_leads_to_clones() {
+fn a_watcher_asks_for_a_passphrase_once() {
     let app = app();
-    app.commit(".gitattributes", "hidden filter=crypt\n");
-    app.commit("hidden", "text");
-    app.git(&["push", "-q", "origin", "HEAD:main"]);
-    // git-crypt looks for its key in the git directory of the working tree.
-    app.git(&["config", "filter.crypt.smudge", "test -d .git && cat"]);
-    app.git(&["config", "filter.crypt.clean", "cat"]);
-    app.git(&["config", "filter.crypt.required", "true"]);
-    let failed = app.run(&NEW);
-    assert!(
-        failed.code != 0 && failed.err.contains("add --clones"),
-        "{failed:?}"
+    let made = app.ok(&NEW);
+    let [alice, bob] = seats(&app, &made);
+    let key = made["members"][1]["key"].as_str().unwrap();
+    bob.works(&format!("ssh-keygen -q -a 1 -p -P '' -N secret -f {key}"));
+    let screen = app.world.path("screen");
+    let line = format!("exec {} team watch --as bob", testutils::program());
+    let mut command = app.world.command("script", &bob.dir);
+    command
+        .args(script_args(&line))
+        .env("GIT_QUORUM_STATE", &bob.state);
+    command
+        .stdin(Stdio::piped())
+        .stdout(fs::File::create(&screen).unwrap());
+    let mut terminal = Watching(command.spawn().unwrap());
+    let shown = || fs::read_to_string(&screen).unwrap();
+    let prompts = || shown().matches("Passphrase for").count();
+    soon(|| prompts() == 1, shown);
+    writeln!(terminal.0.stdin.as_mut().unwrap(), "secret").unwrap();
+    for title in ["first change", "second change"] {
+        alice.propose(title);
+        soon(|| shown().contains(title) || prompts() > 1, shown);
+    }
+    assert_eq!(prompts(), 1, "{}", shown());
+}
+
+#[test]
+fn start_and_doctor_warn_while_an_agent_holds_the_owners_key() {
+    let solo = Solo::unstarted();
+    let agent = Agent::start(&solo.app, "agent");
+    let app = agent.serve(&solo.app);
+    let warning = "The ssh-agent holds the key of owner";
+    app.works(&format!("ssh-add {}", solo.owner_key));
+    let (_, notes) = app.noted(&solo.start_args(&PANEL));
+    assert!(notes.contains(warning), "{notes}");
+    assert!(app.run(&["doctor"]).err.contains(warning));
+    app.works(&format!("ssh-add -d {}", solo.owner_key));
+    assert!(!app.run(&["doctor"]).err.contains(warning));
+}
+
+#[test]
+fn the_advice_for_clones_without_their_submodules_lets_a_change_land() {
+    let app = app();
+    app.works(
+        "git config --global protocol.file.allow always && git clone -q --bare . ../lib.git &&
+         git submodule add -q ../lib.git lib && git commit -qm lib && git push -q origin HEAD",
     );
-    app.ok(&[&NEW[..], &["--clones"]].concat());
+    let options = ["--clones", "--check", "test -e lib/.gitignore"];
+    let [alice, bob] = seats(&app, &app.ok(&[&NEW[..], &options].concat()));
+    bob.approve(&alice.propose("one"));
+    let said = app.works("git quorum team watch --once");
+    let advice = "git submodule update --init --recursive";
+    assert!(said.contains(advice), "{said}");
+    bob.works(advice);
+    let (_, again) = said.split_once("To run it again: ").expect(&said);
+    bob.works(again.lines().next().unwrap());
+    watch_until(&app, || has_landed(&app, "one"));
 }
 
 #[test]

@@ -1,0 +1,129 @@
+//! A watcher leaves the user's own Git commands alone.
+#![cfg(target_os = "linux")]
+
+use std::fs;
+use std::process::{Child, Stdio};
+
+use testutils::fixtures::team::{Watcher, has_landed, soon, watch_until};
+use testutils::world::Seat;
+
+use super::watchers::{approved_change, team};
+
+/// A `git pull` that has read its refs, and gets no pack until it is told to finish.
+struct SlowPull<'a> {
+    seat: &'a Seat,
+    process: Child,
+}
+
+impl<'a> SlowPull<'a> {
+    fn start(seat: &'a Seat) -> Self {
+        let world = &seat.world;
+        let wait = r#"touch ~/asked; while [ -e ~/asked ]; do sleep 0.1; done; exec "$@""#;
+        world.script("slow", wait);
+        let slow = world.path("slow");
+        let upload = format!(
+            "git -c uploadpack.packObjectsHook={} upload-pack",
+            slow.display()
+        );
+        seat.git(&["switch", "-q", "main"]);
+        let mut pull = world.command("git", &seat.dir);
+        pull.args(["pull", "--upload-pack", &upload, "origin"]);
+        pull.stdout(Stdio::null()).stderr(Stdio::piped());
+        let process = pull.spawn().unwrap();
+        soon(|| world.path("home/asked").exists(), String::new);
+        Self { seat, process }
+    }
+
+    fn finish(self) -> std::process::Output {
+        fs::remove_file(self.seat.world.path("home/asked")).unwrap();
+        self.process.wait_with_output().unwrap()
+    }
+}
+
+#[test]
+fn a_slow_pull_succeeds_beside_a_sync_that_would_move_its_branch() {
+    let [app, alice, bob] = team(&["--clones"]);
+    let reader = app.elsewhere("reader", &app.world.path("server.git"), false);
+    reader.ok(&["join"]);
+    approved_change(&alice, &bob, "one");
+    watch_until(&app, || has_landed(&app, "one"));
+
+    let pull = SlowPull::start(&reader);
+    let synced = reader.run(&["watch", "--once"]);
+    let pulled = pull.finish();
+    assert!(synced.out.contains("landed"), "{synced:?}");
+    assert!(
+        pulled.status.success() && reader.dir.join("one").exists(),
+        "{pulled:?}"
+    );
+}
+
+#[test]
+fn a_slow_pull_succeeds_beside_a_sync_that_would_move_its_lanes() {
+    let [_, alice, bob] = team(&["--clones"]);
+    alice.propose("one");
+    bob.sync();
+    alice.propose("two");
+
+    let pull = SlowPull::start(&bob);
+    let watcher = Watcher::start(&bob, &[]);
+    let has_fetched = || {
+        !bob.git(&["for-each-ref", "refs/git-quorum-fetch"])
+            .is_empty()
+            || watcher.output().contains("\"two\"")
+    };
+    soon(has_fetched, || watcher.output());
+    // A watcher that did not wait would move the lanes now.
+    std::thread::sleep(std::time::Duration::from_secs(1));
+    let pulled = pull.finish();
+    assert!(pulled.status.success(), "{pulled:?}");
+    watcher.wait_for("\"two\"");
+    assert_eq!(bob.git(&["for-each-ref", "refs/git-quorum-fetch"]), "");
+}
+
+#[test]
+fn a_pull_that_hangs_does_not_stop_the_watcher() {
+    let [_, alice, bob] = team(&["--clones"]);
+    alice.propose("one");
+    let pull = SlowPull::start(&bob);
+    Watcher::start(&bob.in_haste(), &[]).wait_for("\"one\"");
+    pull.finish();
+}
+
+#[test]
+fn neither_a_fetch_nor_a_push_of_a_watcher_moves_a_ref_that_a_pull_writes() {
+    let [app, alice, bob] = team(&["--clones"]);
+    approved_change(&alice, &bob, "one");
+    for seat in [&alice, &bob] {
+        seat.works("rm -r .git/logs; git reflog expire --expire=all --all");
+        seat.git(&["config", "core.logAllRefUpdates", "always"]);
+    }
+    watch_until(&app, || has_landed(&app, "one"));
+    let mut moves = String::new();
+    for seat in [&alice, &bob] {
+        moves += &seat.works(
+            "git log -g --format='%gD %gs' --remotes --glob='refs/quorum/*/incoming/*/lane*'",
+        );
+    }
+    assert!(
+        moves.contains("origin/main") && moves.contains("/lane/"),
+        "{moves}"
+    );
+    assert!(
+        moves.lines().all(|it| it.ends_with(" git-quorum")),
+        "{moves}"
+    );
+}
+
+#[test]
+fn a_hook_that_needs_the_upstream_branch_lets_a_landing_pass() {
+    let [app, alice, bob] = team(&[]);
+    app.ok(&["uninstall"]);
+    app.git(&["branch", "--set-upstream-to=origin/main", "main"]);
+    app.world.script(
+        "app/.git/hooks/pre-push",
+        "git rev-parse 'main@{upstream}' >&2",
+    );
+    approved_change(&alice, &bob, "one");
+    watch_until(&app, || has_landed(&app, "one"));
+}
