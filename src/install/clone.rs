@@ -21,7 +21,10 @@ use crate::gate::clone::lines_of;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
-use crate::repo::{FileKind, HOOK_EVENTS, Repo, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, is_executable};
+use crate::repo::{
+    FileKind, HOOK_EVENTS, REF_TIMEOUT, REF_TIMEOUT_KEY, Repo, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY,
+    is_executable,
+};
 use crate::store::{LoadError, Trust, load};
 
 /// What helps with a Git that starts hooks for each fetched ref.
@@ -234,6 +237,13 @@ impl ClonePlan<'_> {
         let timeout = self.repo.config(TABLE_TIMEOUT_KEY)?;
         if timeout.is_none_or(|it| it == TABLE_TIMEOUT) {
             text.push_str(&format!("[reftable]\n\tlockTimeout = {TABLE_TIMEOUT}\n"));
+        }
+        if self
+            .repo
+            .config(REF_TIMEOUT_KEY)?
+            .is_none_or(|it| it == REF_TIMEOUT)
+        {
+            text.push_str(&format!("[core]\n\tfilesRefLockTimeout = {REF_TIMEOUT}\n"));
         }
         match self.manner {
             Manner::Config => {

@@ -13,6 +13,13 @@ pub(crate) const TABLE_TIMEOUT_KEY: &str = "reftable.lockTimeout";
 /// Our value for it, in milliseconds. Git's 100 are too few when hooks run under that lock.
 pub(crate) const TABLE_TIMEOUT: &str = "5000";
 
+/// The same two for the lock of one ref in a file.
+pub(crate) const REF_TIMEOUT_KEY: &str = "core.filesRefLockTimeout";
+pub(crate) const REF_TIMEOUT: &str = "2000";
+
+/// Git's default for that lock.
+const DEFAULT_REF_TIMEOUT: &str = "100";
+
 /// The age at which a lock is not worth another wait. Callers retry at several levels, so their waits
 /// would add up.
 const OVERDUE_AFTER: Duration = Duration::from_secs(5);
@@ -38,6 +45,10 @@ impl Repo {
             {
                 settings.push((key, "0"));
             }
+        }
+        // The longer wait is for the user's commands. Ours retry, and report a stale lock soon.
+        if self.config(REF_TIMEOUT_KEY)?.as_deref() == Some(REF_TIMEOUT) {
+            settings.push((REF_TIMEOUT_KEY, DEFAULT_REF_TIMEOUT));
         }
         Ok(settings)
     }

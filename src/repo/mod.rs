@@ -47,7 +47,8 @@ pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
 pub(crate) use hosting::{GitService, HttpCall};
 pub(crate) use left_locks::{
-    TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, git_processes_in, locks_in, remove_stale_locks,
+    REF_TIMEOUT, REF_TIMEOUT_KEY, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, git_processes_in, locks_in,
+    remove_stale_locks,
 };
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};
