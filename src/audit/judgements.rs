@@ -55,7 +55,8 @@ pub(crate) fn said_about(tally: &Tally, id: EntryId) -> Vec<Said<'_>> {
 fn in_lane_order(tally: &Tally, id: EntryId) -> Vec<Said<'_>> {
     let versions: Vec<_> = tally.versions(id).collect();
     let mut found = Vec::new();
-    for (_, entry) in tally.dag().entries() {
+    for index in BTreeSet::from_iter(versions.iter().flat_map(|it| tally.mentions(*it))) {
+        let entry = tally.dag().entry(index);
         for statement in &entry.statements {
             let about = statement.proposal();
             if statement.vote().is_none() && about.is_some_and(|id| versions.contains(&id)) {

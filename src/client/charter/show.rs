@@ -93,7 +93,7 @@ pub fn show_charter(session: &Session, typed: Option<&str>) -> Result<Answer<Cha
 /// The charter or charter proposal whose id begins with these digits.
 fn find_charter(session: &Session, typed: &str) -> Result<EntryId> {
     let dag = session.loaded.tally.dag();
-    let ids = dag.entries().map(|(_, entry)| entry.id);
+    let ids = dag.ids_beginning_with(typed).into_iter();
     find_id(
         typed,
         "charter",

@@ -136,7 +136,7 @@ fn read_bound(moments: &Moments<'_>, text: &str, is_end: bool) -> Result<Bound> 
         return Err(Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned())));
     }
     let tally = moments.tally;
-    let ids = tally.dag().entries().map(|(_, entry)| entry.id);
+    let ids = tally.dag().ids_beginning_with(text).into_iter();
     let id = find_id(text, "entry", ids)?;
     match moments.of_decision_or_entry(id) {
         Some(moment) => Ok(Bound::Place(moment.place)),

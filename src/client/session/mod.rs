@@ -394,14 +394,9 @@ impl Session {
         if let Some(id) = self.proposal_of_request(typed)? {
             return Ok(id);
         }
-        let digits = typed.to_ascii_lowercase();
-        // Ids are sorted by their digits, so the search starts at the lowest id with this prefix.
-        let lowest = format!("{digits:0<64}").parse().ok();
-        let ids = lowest
-            .into_iter()
-            .flat_map(|lowest| self.loaded.tally.proposals_from(lowest))
-            .map(|proposal| proposal.id)
-            .take_while(|id| id.to_string().starts_with(&digits));
+        let tally = &self.loaded.tally;
+        let entries = tally.dag().ids_beginning_with(typed).into_iter();
+        let ids = entries.filter(|id| tally.proposal(*id).is_some());
         find_id(typed, "proposal", ids).or_else(|error| self.proposal_of_stacked(typed, error))
     }
 

@@ -315,6 +315,19 @@ impl Dag {
         self.by_id.get(&id).copied()
     }
 
+    /// Returns the ids of the entries that begin with these hexadecimal digits, in order.
+    pub fn ids_beginning_with(&self, digits: &str) -> Vec<EntryId> {
+        let digits = digits.to_ascii_lowercase();
+        let Ok(lowest) = format!("{digits:0<64}").parse() else {
+            return Vec::new();
+        };
+        self.by_id
+            .iter_from(&lowest)
+            .map(|(id, _)| *id)
+            .take_while(|id| id.to_string().starts_with(&digits))
+            .collect()
+    }
+
     /// Returns the entry that this commit holds.
     pub fn find_oid(&self, oid: Oid) -> Option<EntryIndex> {
         self.by_oid.get(&oid).copied()

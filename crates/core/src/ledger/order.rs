@@ -146,10 +146,27 @@ impl Dag {
                 let (_, index) = pending.pop_last()?;
                 pending.extend(self.entry(index).parents.iter().copied().map(key));
                 group.insert(index);
+                // After one entry with a wrong clock, all later ones have the same such time.
+                let rest = pending.range((time, EntryIndex::GENESIS)..);
+                if self.all_build_on(&group, rest.map(|(_, index)| *index)) {
+                    break;
+                }
             }
             Some(self.parents_first(&group).into_iter().rev())
         });
         groups.flatten()
+    }
+
+    /// Returns whether each of a few entries builds on all the earlier ones, and so comes after them
+    /// in any order. Returns `false` where that would take long to find out.
+    fn all_build_on(
+        &self,
+        later: &BTreeSet<EntryIndex>,
+        mut earlier: impl Iterator<Item = EntryIndex>,
+    ) -> bool {
+        const FEW: usize = 256;
+        let is_below = |index| later.iter().all(|it| self.reaches(index, *it));
+        later.len() <= FEW && earlier.by_ref().take(FEW).all(is_below) && earlier.next().is_none()
     }
 
     /// Sorts some entries as [`Dag::history`] does, as if all others came before them.

@@ -136,7 +136,7 @@ pub(super) fn show_to(
     member: Option<&MemberName>,
 ) -> Result<Answer<Shown>> {
     let tally = &session.loaded.tally;
-    let ids = tally.dag().entries().map(|(_, entry)| entry.id);
+    let ids = tally.dag().ids_beginning_with(typed).into_iter();
     let id = match session.proposal_of_request(typed)? {
         Some(id) => id,
         None => find_id(typed, "entry", ids)

@@ -113,9 +113,8 @@ tally! {
     pub(super) overrides: LazyMap<EntryId, Vec<Place>>,
     /// The same for overrulings.
     pub(super) overrulings: LazyMap<EntryId, Vec<Place>>,
-    /// The entries that review or check each proposal, whether or not that counts, in the order of
-    /// insertion.
-    judging: LazyMap<EntryId, Vec<EntryIndex>>,
+    /// The entries of [`Tally::mentions`].
+    mentions: LazyMap<EntryId, Vec<EntryIndex>>,
     /// The withdrawals of each proposal by its author.
     pub(super) withdrawals: LazyMap<EntryId, Marks<Place>>,
     /// The renewals that were withdrawn by the member that made them, who is not their author.

@@ -202,6 +202,17 @@ impl Tally {
     /// Returns the entries that review or check a proposal, whether or not that counts, in the
     /// order of insertion.
     pub fn judging(&self, proposal: EntryId) -> impl Iterator<Item = EntryIndex> {
-        self.judging.get(&proposal).into_iter().flatten().copied()
+        self.mentions(proposal).filter(move |index| {
+            self.dag.entry(*index).statements.iter().any(|it| {
+                matches!(it, Statement::Review(_) | Statement::Check(_))
+                    && it.proposal() == Some(proposal)
+            })
+        })
+    }
+
+    /// Returns the entries with a statement about a proposal, votes aside, whether or not it counts.
+    /// They are in the order of insertion.
+    pub fn mentions(&self, proposal: EntryId) -> impl Iterator<Item = EntryIndex> {
+        self.mentions.get(&proposal).into_iter().flatten().copied()
     }
 }

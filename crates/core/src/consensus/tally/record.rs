@@ -87,19 +87,16 @@ impl Tally {
         let Some(statement) = entry.statements.get(place.statement).cloned() else {
             return Ok(());
         };
+        if let (Some(proposal), None) = (statement.proposal(), statement.vote()) {
+            self.record_mention(proposal, place.entry);
+        }
         match statement {
             Statement::Propose(_) | Statement::ProposeCharter(_) | Statement::ProposeAnswer(_) => {
                 self.record_proposal(place)
             }
             Statement::Ask(_) => self.record_question(place),
-            Statement::Review(review) => {
-                self.record_judging(review.proposal, place.entry);
-                self.record_review(&review, place)
-            }
-            Statement::Check(report) => {
-                self.record_judging(report.proposal, place.entry);
-                self.record_check(&report, place)
-            }
+            Statement::Review(review) => self.record_review(&review, place),
+            Statement::Check(report) => self.record_check(&report, place),
             Statement::Comment(comment) => {
                 self.judge_review(comment.proposal, place)?;
                 self.comments.or_default(comment.proposal).push(place);
@@ -204,8 +201,8 @@ impl Tally {
         Ok(())
     }
 
-    fn record_judging(&mut self, proposal: EntryId, entry: EntryIndex) {
-        let entries = self.judging.or_default(proposal);
+    fn record_mention(&mut self, proposal: EntryId, entry: EntryIndex) {
+        let entries = self.mentions.or_default(proposal);
         if entries.last() != Some(&entry) {
             entries.push(entry);
         }
