@@ -114,6 +114,7 @@ impl Objects {
     pub(crate) fn hashing_once(&self) -> Objects {
         Objects {
             repo: self.repo.clone(),
+            commits: Mutex::default(),
             reader: OnceLock::new(),
             writer: OnceLock::new(),
             has_empty_tree: OnceLock::new(),

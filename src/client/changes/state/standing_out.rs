@@ -107,7 +107,7 @@ fn recent_cases(tally: &Tally) -> Vec<(&MemberName, Habit)> {
         }
     }
     for change in called_slow.into_iter().filter_map(|id| tally.proposal(id)) {
-        let is_open = !was_decided(tally, change.id) && !tally.is_withdrawn(change.id);
+        let is_open = !tally.was_decided(change.id) && !tally.is_withdrawn(change.id);
         if is_open && yields(tally, &change.author, change.id) > 0 {
             cases.push((&change.author, Habit::SlowTests));
         }
@@ -119,12 +119,12 @@ fn habit_of(tally: &Tally, member: &MemberName, statement: &Statement) -> Option
     match statement {
         Statement::Review(it)
             if it.verdict == Verdict::Reject
-                && was_decided(tally, it.proposal)
+                && tally.was_decided(it.proposal)
                 && rejecters(tally, it.proposal).contains(member) =>
         {
             Some(Habit::OutvotedRejections)
         }
-        Statement::Check(it) if !it.passed && was_decided(tally, it.proposal) => {
+        Statement::Check(it) if !it.passed && tally.was_decided(it.proposal) => {
             Some(Habit::OutvotedFailures)
         }
         Statement::Check(it)
@@ -143,10 +143,6 @@ fn habit_of(tally: &Tally, member: &MemberName, statement: &Statement) -> Option
         Statement::Ask(_) => Some(Habit::Questions),
         _ => None,
     }
-}
-
-fn was_decided(tally: &Tally, id: EntryId) -> bool {
-    tally.is_decided(tally.current_version(id))
 }
 
 fn rejecters(tally: &Tally, id: EntryId) -> Vec<MemberName> {

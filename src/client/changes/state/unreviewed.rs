@@ -54,7 +54,7 @@ pub(crate) fn follows_unapproved_changes(tally: &Tally, id: EntryId) -> bool {
         .collect();
     earlier.last_chunk::<EARLY_TESTS>().is_some_and(|last| {
         last.iter()
-            .all(|it| !tally.is_reviewed(it.id) && !tally.is_decided(tally.current_version(it.id)))
+            .all(|it| !tally.is_reviewed(it.id) && !tally.was_decided(it.id))
     })
 }
 
