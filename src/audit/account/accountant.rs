@@ -92,11 +92,13 @@ impl<'a> Accountant<'a> {
             let start = self.books.floor(name, first);
             let floor = start.and_then(|it| self.ancestry.peel(it).ok());
             let account = self.account(name.clone(), must_be_whole(name), floor, &mut heritage);
-            let lowest = account.rows.iter().find(|it| Some(it.commit) == floor);
+            let is_floor_sound = match account.rows.iter().find(|it| Some(it.commit) == floor) {
+                Some(lowest) => lowest.cause.status == CommitStatus::BeforeLedger,
+                // Later accounts rely on the floor of the first one.
+                None => name != first || floor.is_none(),
+            };
             // What looks like a bypass of a later ref may inherit from a commit that was left out.
-            if lowest.is_some_and(|it| it.cause.status != CommitStatus::BeforeLedger)
-                || account.has_concern_beyond(first)
-            {
+            if !is_floor_sound || account.has_concern_beyond(first) {
                 return self.accounts(must_be_whole);
             }
             accounts.push(account);

@@ -1,5 +1,6 @@
 //! The findings about what refs hold or held: one for each incident, and for each other violation.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::kind::FindingKind;
@@ -60,8 +61,8 @@ impl Classifier<'_> {
     /// copy of the ledger may be too old to judge them.
     pub fn of_branch(&self, branch: &BranchView) -> Vec<AuditFinding> {
         let mut records = self.found.arrived().filter(|it| it.name == branch.name);
-        let gaps = &branch.open_gaps.shown;
-        let has_judged_gap = records.any(|it| gaps.iter().any(|gap| it.commit == Some(gap.commit)));
+        let gaps = BTreeSet::from_iter(branch.open_gaps.shown.iter().map(|it| Some(it.commit)));
+        let has_judged_gap = records.any(|it| gaps.contains(&it.commit));
         let mut findings = Vec::new();
         for problem in branch.problems() {
             let failure = branch.failure(&problem);
@@ -128,10 +129,15 @@ impl Classifier<'_> {
         let value = incident.value.or(commits.first().copied());
         let start = incident.left.as_ref().and_then(|it| it.value);
         let is_proven = matches!(incident.outcome, Outcome::Proven(_));
+        let own = MoveContent::of_commits(objects, &incident.commits);
         let content = match &incident.moved {
             Some(moved) => moved.content.clone(),
-            None if is_proven && start.is_some() => MoveContent::of(objects, start, value),
-            None => MoveContent::of_commits(objects, &incident.commits),
+            // The start can also lack commits that an earlier ledger has approved.
+            None if is_proven && start.is_some() => MoveContent {
+                commits: own.commits,
+                ..MoveContent::of(objects, start, value)
+            },
+            None => own,
         };
         let kind = kind_of(&key, &incident);
         AuditFinding {

@@ -90,13 +90,11 @@ pub fn summary(finding: &AuditFinding) -> String {
 /// Returns the further lines of a finding, without those that the record of its change has.
 pub fn details(finding: &AuditFinding) -> Vec<String> {
     match &finding.basis {
-        _ if matches!(
-            finding.kind,
-            FindingKind::NotSynced | FindingKind::RulesChanged
-        ) =>
-        {
-            Vec::new()
+        // An old copy of the ledger accuses no commit.
+        Basis::Incident(_, incident, _) if finding.kind == FindingKind::NotSynced => {
+            incidents::signed_sightings(incident)
         }
+        _ if finding.kind == FindingKind::RulesChanged => Vec::new(),
         Basis::Incident(key, incident, content) => incidents::details(key, incident, content),
         Basis::Sighting {
             sighted,

@@ -79,10 +79,14 @@ pub(super) fn details(key: &Key, incident: &Incident, content: &MoveContent) -> 
         }
         Outcome::Open | Outcome::Unbacked(_) | Outcome::Undone => {}
     }
-    // What only this clone saw adds nothing to an incident that has other evidence.
-    let signed = incident.sightings.iter().filter(|it| !it.signed.is_empty());
-    lines.extend(signed.map(|it| sighting_line(it)));
+    lines.extend(signed_sightings(incident));
     lines
+}
+
+/// What only this clone saw adds nothing to an incident that has other evidence.
+pub(super) fn signed_sightings(incident: &Incident) -> Vec<String> {
+    let signed = incident.sightings.iter().filter(|it| !it.signed.is_empty());
+    signed.map(|it| sighting_line(it)).collect()
 }
 
 /// Says how the members end an incident that fails a verification.
