@@ -155,8 +155,3 @@ impl<'a> DecidingVotes<'a> {
             .is_some_and(|index| self.entries.iter().any(|vote| dag.reaches(index, *vote)))
     }
 }
-
-/// Returns whether the change of a proposal is decided: in any version, or in a batch.
-pub(crate) fn is_change_decided(tally: &Tally, id: EntryId) -> bool {
-    tally.versions(id).any(|it| tally.is_decided(it)) || tally.deciding_batch(id).is_some()
-}

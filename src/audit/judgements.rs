@@ -7,6 +7,12 @@ use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Entry, Statement, Verdict};
 
+/// Returns a number that puts an entry after all that its author knew. It is 0 for an unknown entry.
+pub(crate) fn causal_rank(tally: &Tally, entry: EntryId) -> u64 {
+    let dag = tally.dag();
+    dag.find(entry).map_or(0, |it| dag.ancestor_count(it))
+}
+
 /// A statement about a proposal.
 pub(crate) struct Said<'a> {
     /// The entry that contains the statement.

@@ -250,6 +250,7 @@ impl<'a> Ancestry<'a> {
         }
         frontier.add(start, Reachable::FROM_START, self.time(start));
         while let Some((commit, from)) = frontier.next() {
+            tracing::trace!("commit walked");
             let is_new = from == Reachable::FROM_START;
             if is_new && visit(commit).is_break() {
                 return Ok(false);

@@ -1,5 +1,6 @@
 //! Teams with a long past. These tests count work, and measure no time.
 
+mod audits;
 mod daily;
 mod limits;
 mod refill;

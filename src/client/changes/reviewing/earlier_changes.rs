@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::earlier_rejections::{EarlierRejection, Link, RejectionSearch};
 use super::request_versions::{SignedReview, rejections_of_version, reviews_of_version};
 use super::shown_rejections::ShownRejections;
+use crate::audit::judgements::causal_rank;
 use crate::charter::{MemberName, RefName};
 use crate::client::changes::messages::notices::standing_comments;
 use crate::client::changes::state::successor::replaced_changes;
@@ -80,14 +81,13 @@ impl SignedText {
     }
 
     fn new(tally: &Tally, entry: &Entry, text: &str) -> Self {
-        let dag = tally.dag();
         Self {
             entry: entry.id,
             member: entry.member.clone(),
             time: rfc3339(entry.time),
             verdict: None,
             text: text.to_owned(),
-            position: dag.find(entry.id).map_or(0, |it| dag.ancestor_count(it)),
+            position: causal_rank(tally, entry.id),
         }
     }
 }

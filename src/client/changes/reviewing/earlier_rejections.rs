@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::request_versions::{SignedReview, rejections_of_version};
-use crate::audit::grounds::is_change_decided;
+use crate::audit::judgements::causal_rank;
 use crate::client::changes::state::successor::earlier_versions;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
@@ -127,7 +127,7 @@ impl<'a> RejectionSearch<'a> {
         }
         // A new ref has the whole history, with every change that landed against a rejection.
         if change.from.is_none() {
-            found.retain(|old| !is_change_decided(tally, *old));
+            found.retain(|old| !tally.was_decided(*old));
         }
         Ok(found)
     }
@@ -196,13 +196,7 @@ impl<'a> RejectionSearch<'a> {
             return Vec::new();
         };
         let mut linked = Vec::from_iter(links);
-        linked.sort_by_cached_key(|(old, _)| {
-            let ancestors = tally
-                .dag()
-                .find(**old)
-                .map(|it| tally.dag().ancestor_count(it));
-            std::cmp::Reverse(ancestors)
-        });
+        linked.sort_by_cached_key(|(old, _)| std::cmp::Reverse(causal_rank(tally, **old)));
         // Equal proposals of a pull request share their rejections, so each is listed once.
         let key = |it: &SignedReview<'_>| (it.entry.id, it.review.proposal);
         let own = rejections_of_version(tally, tally.first_version(id));

@@ -9,7 +9,7 @@ use super::background::{Background, review_base};
 use super::cited_answers::CitedAnswer;
 use super::merged::shown_paths;
 use super::request_versions::{equal_proposals, rejections_of_version};
-use crate::audit::judgements::said_about;
+use crate::audit::judgements::{causal_rank, said_about};
 use crate::charter::{MemberName, ProposedCharter};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::repeated::Repeatable;
@@ -216,8 +216,7 @@ fn judgements(tally: &Tally, id: EntryId) -> Vec<JudgementView> {
     all.extend(said_about(tally, id));
     // Times have whole seconds, and within one an answer must still follow its question.
     for same_second in all.chunk_by_mut(|a, b| a.entry.time == b.entry.time) {
-        let dag = tally.dag();
-        same_second.sort_by_key(|it| dag.find(it.entry.id).map(|index| dag.ancestor_count(index)));
+        same_second.sort_by_key(|it| causal_rank(tally, it.entry.id));
     }
     let mut views = Vec::new();
     for said in all {

@@ -4,6 +4,7 @@ use git_quorum_forge::Account;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::audit::judgements::causal_rank;
 use crate::charter::MemberName;
 use crate::client::changes::forge::team_settings::notices_of_owners;
 use crate::client::changes::messages::notice_format::Notice;
@@ -43,17 +44,12 @@ impl From<Account> for Maintainer {
 
 /// Returns each list that differs from the one before it, the earliest first.
 pub(crate) fn maintainer_lists(tally: &Tally) -> Vec<MaintainerList> {
-    let dag = tally.dag();
     let charters = Vec::from_iter(notices_of_owners(tally, tally.charter_in_force()));
     let mut lists: Vec<MaintainerList> = Vec::new();
     for mut notices in charters.into_iter().rev() {
         notices.sort_by_cached_key(|(entry, notice)| match notice {
             Notice::TeamSettings(settings) => (Some(settings.version), None, entry.id),
-            _ => (
-                None,
-                dag.find(entry.id).map(|it| dag.ancestor_count(it)),
-                entry.id,
-            ),
+            _ => (None, Some(causal_rank(tally, entry.id)), entry.id),
         });
         for (entry, notice) in notices {
             let named = match notice {

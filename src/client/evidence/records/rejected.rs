@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::record::ChangeRecord;
-use crate::audit::grounds::is_change_decided;
 use crate::client::changes::forge::clearance::forge_state;
 use crate::client::changes::reviewing::request_versions::rejections_of_version;
 use crate::client::changes::state::successor::replaced_changes;
@@ -68,7 +67,7 @@ pub(super) fn is_accepted(tally: &Tally, proposal: &Proposal) -> bool {
     if proposal.is_for_forge() {
         return forge_state(tally, proposal).is_decided();
     }
-    is_change_decided(tally, proposal.id)
+    tally.was_decided(proposal.id)
 }
 
 /// Returns a change, the ones that it replaces, and the other proposals for its request.

@@ -23,18 +23,18 @@ use super::violation::{note_on_published_copy, verify_with_progress};
 use crate::analysis::flow::Flow;
 use crate::analysis::reviewers::reviewers;
 use crate::audit::Strictness;
-use crate::audit::grounds::is_change_decided;
 use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
 use crate::client::answer::Answer;
+use crate::client::changes::landing::renewable::next_move;
 use crate::client::changes::state::proposal::ProposalState;
 use crate::client::error::Result;
 use crate::client::session::published::Refresh;
 use crate::client::session::ref_choice::choose_audited_ref;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Context, NextStep, Note};
-use crate::consensus::{Subject, Tally};
-use crate::id::EntryId;
+use crate::consensus::{Proposal, Subject, Tally};
+use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
 use crate::time::rfc3339;
 
@@ -344,7 +344,7 @@ fn undecided(
     let mut all = Vec::new();
     for proposal in tally.proposals() {
         if let Some(state) = tally.state(proposal.id)
-            && !is_change_decided(tally, proposal.id)
+            && !tally.was_decided(proposal.id)
             && is_wanted(proposal.id, &proposal.slot.subject)
         {
             all.push((proposal, state));
@@ -361,6 +361,7 @@ fn undecided(
         let state = if tally.is_withdrawn(proposal.id) {
             ProposalState::Withdrawn
         } else {
+            remember_branch(session, proposal, standing.value(proposal));
             session.proposal_state(proposal.id, state, &standing)
         };
         found.push(Undecided {
@@ -374,4 +375,16 @@ fn undecided(
     }
     found.sort_by(|a, b| (&a.proposed, a.proposal).cmp(&(&b.proposed, b.proposal)));
     Ok(found)
+}
+
+/// Reads the history of a proposal's branch, once for all its proposals. The state of each depends on
+/// whether the branch has its commit, and a walk for each would grow with the square of the ledger.
+fn remember_branch(session: &Session, proposal: &Proposal, value: Option<Oid>) {
+    if let Some(name) = proposal.slot.subject.ref_name()
+        && name.as_str().starts_with("refs/heads/")
+        && let Some(tip) = next_move(&session.loaded.tally, name, value).map_or(value, |it| it.from)
+    {
+        // If this fails, each proposal takes a walk of its own.
+        let _ = session.loaded.objects().remember_history(tip);
+    }
 }

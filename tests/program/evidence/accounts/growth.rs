@@ -1,39 +1,32 @@
-//! Counts how often commands open loose objects, to show what their work grows with.
+//! Counts the objects that commands read, to show that neither old history nor tags add work.
 
-use std::mem::MaybeUninit;
+use std::process::Output;
 
 use git_quorum::id::Oid;
-use rustix::fs::inotify::{self, CreateFlags, ReadFlags, Reader, WatchFlags};
-use testutils::forge_lab::git_objects::loose_path;
 use testutils::world::World;
 
 use super::ledger::{Ledger, MAIN, Refs};
 
-/// More than the 256 commits of a new ref in which the audit looks for rejected ones.
-const OLD_COMMITS: usize = 280;
-
-/// A project whose ledger began after many commits and a tag.
 struct Project {
     ledger: Ledger,
     refs: Refs,
-    /// The earliest first.
-    old: Vec<Oid>,
 }
 
 impl Project {
-    fn new() -> Self {
+    /// Begins a ledger after so many commits, with a tag in their middle.
+    fn after(commits: usize) -> Self {
         let mut ledger = Ledger::new(1);
         let mut old = vec![ledger.commit(None, false)];
-        for parent in 0..OLD_COMMITS {
+        for parent in 0..commits {
             ledger.tick();
             old.push(ledger.empty_commit(old[parent]));
         }
         let refs = Refs::from([
-            (MAIN.to_owned(), old[OLD_COMMITS]),
-            ("refs/tags/v0".to_owned(), old[8]),
+            (MAIN.to_owned(), old[commits]),
+            ("refs/tags/v0".to_owned(), old[commits / 2]),
         ]);
         ledger.sign_start(0, ledger.lab.ledger, &refs);
-        Self { ledger, refs, old }
+        Self { ledger, refs }
     }
 
     fn land(&mut self, name: &str, to: Oid) {
@@ -54,53 +47,62 @@ impl Project {
         self.land(&format!("refs/heads/release/{number}"), commit);
     }
 
-    /// Runs a command that must succeed, and returns how often it opens these objects.
-    fn opens(&self, args: &[&str], objects: &[Oid]) -> usize {
+    fn run(&self, args: &[&str]) -> Output {
         let world = World::new();
         let server = world.path("server.git");
         self.ledger.write(&server, &self.refs);
-        let watcher = inotify::init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).unwrap();
-        // The kernel merges equal events in a row, so those of closing must come between them.
-        let events = WatchFlags::OPEN | WatchFlags::CLOSE_NOWRITE;
-        for oid in objects {
-            inotify::add_watch(&watcher, loose_path(&server, *oid), events).unwrap();
-        }
         let mut command = world.command(testutils::program(), &server);
-        let output = command.env("GIT_DIR", &server).args(args).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
+        command
+            .env("GIT_DIR", &server)
+            .env("GIT_QUORUM_LOG", "trace");
+        command.args(args).output().unwrap()
+    }
 
-        let mut buffer = [MaybeUninit::uninit(); 4096];
-        let mut reader = Reader::new(&watcher, &mut buffer);
-        let mut count = 0;
-        while let Ok(event) = reader.next() {
-            count += usize::from(event.events().contains(ReadFlags::OPEN));
-        }
-        count
+    /// Runs a command that must succeed, and returns how many objects of a kind it reads.
+    fn reads(&self, args: &[&str], kind: &str) -> usize {
+        let output = self.run(args);
+        assert!(output.status.success(), "{output:?}");
+        let log = String::from_utf8(output.stderr).unwrap();
+        log.matches(&format!("object read kind={kind}")).count()
     }
 }
 
 #[test]
 fn verify_reads_the_history_from_before_the_ledger_only_to_count_it() {
-    let mut project = Project::new();
-    project.release(1);
-    let bypass = project.commit_on_main();
-    project.refs.insert(MAIN.to_owned(), bypass);
-    project.release(2);
-    let oldest = &project.old[..4];
-    assert_eq!(project.opens(&["verify"], oldest), 0);
-    assert!(project.opens(&["verify", "--json"], oldest) >= oldest.len());
+    // The audit looks for rejected commits among the last 256 of a new ref.
+    let [short, long] = [260, 360].map(|commits| {
+        let mut project = Project::after(commits);
+        project.release(1);
+        let bypass = project.commit_on_main();
+        project.refs.insert(MAIN.to_owned(), bypass);
+        project.release(2);
+        project
+    });
+    // Two threads can both read one of the few decided commits, so the counts may differ a little.
+    let grows = |args: &[&str]| long.reads(args, "Commit") > short.reads(args, "Commit") + 25;
+    assert!(!grows(&["verify"]));
+    assert!(grows(&["verify", "--json"]));
 }
 
 #[test]
-fn further_releases_hash_no_blob_again() {
-    let mut project = Project::new();
-    // Every file has this content.
-    let blob = project.ledger.objects.store("blob", b"text\n".to_vec());
-    let commands = [&["verify"][..], &["audit"], &["export", "../evidence"]];
+fn a_blob_is_read_once_however_many_releases_have_it() {
+    // All files have the same content.
+    let mut project = Project::after(0);
     project.release(1);
-    let before = commands.map(|it| project.opens(it, &[blob]));
-    assert!(!before.contains(&0));
     project.release(2);
-    project.release(3);
-    assert_eq!(commands.map(|it| project.opens(it, &[blob])), before);
+    for args in [&["verify"][..], &["audit"], &["export", "../evidence"]] {
+        assert_eq!(project.reads(args, "Blob"), 1, "{args:?}");
+    }
+}
+
+#[test]
+fn a_forged_tag_does_not_make_old_commits_look_like_a_bypass() {
+    let mut project = Project::after(6);
+    let old = project.ledger.objects.parents(project.refs[MAIN])[0];
+    project.refs.insert("refs/tags/v9".to_owned(), old);
+    let output = project.run(&["verify"]);
+    assert_eq!(output.status.code(), Some(7));
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(text.contains("v9 was created without a decision"), "{text}");
+    assert!(!text.contains("came in without approval"), "{text}");
 }

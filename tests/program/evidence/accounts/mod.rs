@@ -2,7 +2,6 @@
 //! operator (`docs/internals/truth.md`).
 
 mod classes;
-#[cfg(target_os = "linux")]
 mod growth;
 mod history;
 mod judge;
