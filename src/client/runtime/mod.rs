@@ -19,6 +19,7 @@ pub(crate) mod shared_polls;
 pub(crate) mod subscription;
 pub mod sync;
 pub mod tick;
+mod upkeep;
 pub mod wait;
 pub(crate) mod wait_for_code;
 pub mod watch;

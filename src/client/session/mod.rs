@@ -23,7 +23,6 @@ mod seen;
 pub(crate) mod service;
 pub(crate) mod test_queue;
 pub(crate) mod timer_file;
-mod upkeep;
 pub(crate) mod watch_mark;
 pub(crate) mod watch_report;
 pub(crate) mod witnesses;

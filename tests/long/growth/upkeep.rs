@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
+use git_quorum::id::Digest;
+use serde_json::json;
 use testutils::past::Shape;
 use testutils::world::{Seat, id};
 
@@ -113,4 +115,42 @@ fn a_long_sign_state_is_trimmed_once_the_server_has_its_last_entry() {
     assert!(kept.len() < long.len() / 2 && long.trim_end().ends_with(kept));
     assert!(kept.starts_with('{') && !comment.contains("buries"));
     alice.sync();
+}
+
+#[test]
+fn the_records_of_branches_are_retired_only_long_after_their_changes_have_ended() {
+    let [team] = team_after(Shape::Format2, [170]);
+    let alice = &team.seats[0];
+    let tally = alice.world.load(&team.server).tally;
+    let records = alice
+        .dir
+        .join(format!(".git/quorum-stacks/{}", tally.dag().ledger()));
+    let file = |branch: &str| Digest::of(branch.as_bytes()).to_string();
+    fs::create_dir_all(records.join("branches")).unwrap();
+    for id in tally.proposals().map(|it| it.id) {
+        let name = format!("refs/heads/b{id}");
+        let record = json!({"name": name, "tip": tally.ref_change(id).unwrap().to, "change": id});
+        fs::write(
+            records.join("branches").join(file(&name)),
+            record.to_string(),
+        )
+        .unwrap();
+    }
+    alice.sync();
+    for proposal in tally
+        .proposals()
+        .filter(|it| !(40..50).contains(&it.height))
+    {
+        let is_retired = proposal.height < 40 && !tally.is_unsettled(proposal.id);
+        let directory = records.join(if is_retired {
+            "old-branches"
+        } else {
+            "branches"
+        });
+        assert!(
+            directory
+                .join(file(&format!("refs/heads/b{}", proposal.id)))
+                .exists()
+        );
+    }
 }

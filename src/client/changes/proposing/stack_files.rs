@@ -24,8 +24,12 @@ const WAITING: &str = "waiting";
 const CLOSED: &str = "closed";
 const SOURCES: &str = "sources";
 
-/// The directory of the records of branches.
+/// The directories of the records of branches, and of retired ones.
 const BRANCHES: &str = "branches";
+const OLD_BRANCHES: &str = "old-branches";
+
+/// For how many decisions a settled change is at least shown with its branch.
+const RECENT_DECISIONS: usize = 128;
 
 /// What was last proposed from a branch.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -176,16 +180,47 @@ impl<'a> StackFiles<'a> {
     }
 
     pub fn branch(&self, name: &str) -> Result<Option<BranchRecord>> {
-        self.read(BRANCHES, &Digest::of(name.as_bytes()).to_string())
+        match self.read(BRANCHES, &file_of_branch(name))? {
+            Some(record) => Ok(Some(record)),
+            None => self.read(OLD_BRANCHES, &file_of_branch(name)),
+        }
     }
 
+    /// Returns the records of all branches, except those that were retired.
     pub fn branches(&self) -> Result<Vec<BranchRecord>> {
         self.read_all(BRANCHES)
     }
 
     pub fn save_branch(&self, record: &BranchRecord) -> Result<()> {
-        let name = Digest::of(record.name.as_bytes()).to_string();
-        self.write(BRANCHES, &name, &json_line(record)?)
+        self.write(BRANCHES, &file_of_branch(&record.name), &json_line(record)?)
+    }
+
+    /// Puts aside the records of branches whose changes were settled long ago, if there are many.
+    /// Agents make a branch for each change, and most commands read all records.
+    pub fn retire_branches(&self) -> Result<()> {
+        if self.names(BRANCHES)?.len() <= 2 * RECENT_DECISIONS {
+            return Ok(());
+        }
+        let tally = &self.session.loaded.tally;
+        let retired = self.root.join(OLD_BRANCHES);
+        let failed = |error| Error::file(&retired, error);
+        self.session
+            .repo
+            .sharing()?
+            .create_folder(&retired)
+            .map_err(failed)?;
+        for record in self.branches()? {
+            let change = match self.get(record.change)?.map(|it| it.stage) {
+                Some(Stage::Proposed(id)) => id,
+                _ => record.change,
+            };
+            if !tally.is_unsettled(change) && tally.decisions_since(change) > RECENT_DECISIONS {
+                let file = file_of_branch(&record.name);
+                fs::rename(self.root.join(BRANCHES).join(&file), retired.join(file))
+                    .map_err(failed)?;
+            }
+        }
+        Ok(())
     }
 
     /// Moves the ref that keeps the commit from `git gc`.
@@ -234,6 +269,10 @@ impl<'a> StackFiles<'a> {
         write_durably(self.session.repo.sharing()?, &path, text)
             .map_err(|error| Error::file(&path, error))
     }
+}
+
+fn file_of_branch(name: &str) -> String {
+    Digest::of(name.as_bytes()).to_string()
 }
 
 fn write_durably(sharing: Sharing, path: &Path, text: &str) -> io::Result<()> {

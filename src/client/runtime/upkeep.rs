@@ -1,7 +1,8 @@
 //! Keeps the refs and the files of a clone few. Removes no object, and makes none unreachable.
 
-use super::Session;
 use crate::client::Result;
+use crate::client::changes::proposing::stack_files::StackFiles;
+use crate::client::session::Session;
 use crate::ledger::LaneRef;
 use crate::store::{Loaded, Purpose, purpose_of_ref};
 
@@ -16,6 +17,9 @@ impl Session {
         }
         if let Err(error) = self.archive_settled() {
             tracing::warn!(code = %error.code, "settled proposals not archived");
+        }
+        if let Err(error) = StackFiles::of(self).retire_branches() {
+            tracing::warn!(code = %error.code, "records of old branches not retired");
         }
         if self.repo.pack_if_due().is_err() {
             tracing::warn!("objects not packed");
