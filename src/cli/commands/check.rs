@@ -67,7 +67,7 @@ pub struct CheckArgs {
         conflicts_with = "name"
     )]
     check: Option<String>,
-    /// The same as an option.
+    /// The name of the check, if you prefer to give it as an option.
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
     /// The check passed.

@@ -36,7 +36,8 @@ pub struct InstallArgs {
     #[arg(long, requires = "server")]
     auto_land: bool,
     /// With --server: the forge that owns the repository: gitea, forgejo, gitlab or gogs. Default:
-    /// the one whose files are here. Always name forgejo, which may leave none.
+    /// the one whose files are here. Always name forgejo, because it may keep no files in the
+    /// repository.
     #[arg(long, value_name = "NAME", requires = "server", value_parser = parse_forge)]
     forge: Option<Forge>,
     /// With --forge: write the hooks below this directory, as for `gitaly hooks set`.

@@ -54,8 +54,9 @@ const NEW_TASKS_SHOWN: usize = 6;
 /// votes and landings.
 ///
 /// With --wait it syncs, votes, renews and lands, until something new needs your judgement, or your
-/// last open change ends. It names your changes that have landed since the last wait. If the remote is
-/// unreachable, it keeps trying. Beside your `git quorum watch` in the same clone it only reads.
+/// last open change ends. It names your changes that have landed since the last wait. If the remote
+/// is unreachable, it keeps trying. While your watcher runs in the same clone, it leaves the
+/// syncing, voting and landing to that watcher.
 ///
 /// In a clone with a panel of its own, the command fetches from the panel first. It also lists what
 /// needs the owner.

@@ -41,22 +41,24 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 ///
 /// The command signs the proposal, approves it, and pushes it.
 ///
-/// If the branch has moved and Git merges cleanly, the command builds that merge; the working tree stays
-/// as it is. A conflict has exit status 4. So do an amended commit that has landed, and a merge that
-/// would bring another protected branch along. The same proposal again adds nothing.
+/// If the branch has moved and Git merges cleanly, the command builds that merge; the working tree
+/// stays as it is. A conflict has exit status 4. So do an amended commit that has landed, and a
+/// merge that would bring another protected branch along. Repeating the command creates no second
+/// proposal.
 ///
-/// Under linear history, one commit is made of your commits, on top of that value. Their messages
-/// become the description. A commit that is built on an open proposal is stacked: nothing is signed
-/// until that one is decided. Then your next sync proposes it.
+/// Under linear history, your commits are squashed into one, on top of the protected branch. Their
+/// messages become the description. A commit that is built on an open proposal is stacked: nothing
+/// is signed until that one is decided. Then your next sync proposes it.
 ///
-/// New commits revise your change instead if it has a rejection or a failed check and you repeat its
-/// title, or if it cannot land and you give no title. With --replaces, the new proposal takes the place of an own one that was reviewed, rejected or
-/// overtaken. One entry withdraws the old proposal and makes the new one.
+/// New commits revise your change instead if it has a rejection or a failed check and you repeat
+/// its title, or if it cannot land and you give no title. With --replaces, the new proposal takes
+/// the place of an earlier proposal of yours. One entry withdraws the old proposal and makes the
+/// new one.
 ///
-/// With --wait, the command returns when the change has landed (exit status 0). It returns earlier if a
-/// member objects or a check fails (6), the time is over (8), or the change needs the owner (9). Run
-/// again, it waits for the same change, or replaces it if the branch has new commits. After the
-/// landing, a clean branch moves to the landed commit.
+/// With --wait, the command returns when the change has landed (exit status 0). It returns earlier
+/// if a member objects or a check fails (6), the time is over (8), or the change needs the owner
+/// (9). If you run it again, it waits for the same change, or replaces it if the branch has new
+/// commits. After the landing, a clean branch moves to the landed commit.
 ///
 /// After `start`, changes of the same lines take turns. Yours is pending (8) until its turn comes,
 /// and only then are you told to resolve a conflict (4). Do not merge before that.
@@ -77,11 +79,12 @@ pub struct ProposeArgs {
     /// its id are enough. Implies --merge, unless that proposal rewrites history.
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
-    /// A title for reviewers: one line, at most 200 bytes [default: the title of the replaced
-    /// change, or the subject of a commit]. After `start`, a single commit keeps its own.
+    /// A title for reviewers: one line, at most 200 bytes
+    /// [default: the title of the replaced change, or the subject of a commit]. After `start`, a
+    /// single commit keeps its subject.
     #[arg(short = 'm', long, value_name = "TITLE", value_parser = parse_line)]
     title: Option<String>,
-    /// Wait until the change has landed, or needs you or the person.
+    /// Wait until the change has landed, or needs you or the owner.
     #[arg(long, conflicts_with = "local")]
     wait: bool,
     /// With --wait: return after this many seconds [default: 90].

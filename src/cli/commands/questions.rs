@@ -15,7 +15,7 @@ use crate::wording::approved_by;
 pub struct QuestionsArgs {
     /// The short name of one question, or the first digits of its id.
     question: Option<String>,
-    /// How to write the answers: text or md. Markdown is made to be put before an agent.
+    /// How to write the answers: text or md. Markdown is meant for an agent's prompt.
     #[arg(long, value_name = "FORMAT", default_value = "text", value_parser = ["text", "md"], hide_possible_values = true)]
     format: String,
     /// List all questions, not only fifty.

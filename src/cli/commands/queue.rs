@@ -14,9 +14,9 @@ use crate::wording::and_more;
 
 /// Show the queued changes of each protected ref, and which of them conflict.
 ///
-/// Approved changes on other files wait while one is decided. Then they go in together, as one
-/// batch, and nobody reviews them again. If two changes touch the same file, the author of the
-/// later one proposes it again. Reads only this clone; `git quorum sync` fetches first.
+/// While one change is being decided, other approved changes wait. Then they go in together, as one
+/// batch, and nobody reviews them again. If two changes conflict, the author of the later one
+/// proposes it again. Reads only this clone; `git quorum sync` fetches first.
 ///
 /// In a clone of `git quorum start`, the command fetches from the panel first. It also shows the
 /// conflict queue, in which changes of the same lines take turns.

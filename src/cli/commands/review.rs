@@ -31,7 +31,8 @@ use crate::service::panel::{ByHand, review_by_program};
 /// Votes that become due are cast at once. An approval needs all commits of the proposal in this
 /// clone, and they must be what the proposal says. It is refused when the author has withdrawn or
 /// replaced the proposal, and when the rules permit no renewal after another decision. If the
-/// proposal conflicts with a decision, the output says so. The same review again adds nothing.
+/// proposal conflicts with a decision, the output says so. Repeating the same review signs nothing
+/// new.
 ///
 /// The output ends with your next task, or with the command that waits for one.
 #[derive(Debug, clap::Args)]

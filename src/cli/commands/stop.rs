@@ -30,7 +30,8 @@ pub struct StopArgs {
     /// Asks the owner.
     #[arg(long, value_name = "FILE", group = "as_owner")]
     export: Option<PathBuf>,
-    /// Show the owner's key, and ask nothing. For scripts and tests.
+    /// Prove with this key that you are the owner, so that the command asks nothing. For scripts
+    /// and tests.
     #[arg(long, value_name = "FILE", requires = "as_owner")]
     owner_key: Option<PathBuf>,
 }

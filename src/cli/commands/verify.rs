@@ -38,8 +38,9 @@ use crate::wording::{counted, override_clause};
 /// `git quorum sync` is a violation if no known decision backs it.
 ///
 /// A move without a decision stays listed after the members have accepted or undone it. It is then
-/// an exception, which fails only --strict. So is a move before a ref's first decision that only dates
-/// or too few members show. A note, such as a new member, fails nothing.
+/// an exception, which fails only --strict. So is a move before a ref's first decision, if the only
+/// evidence is a commit's date or the word of too few members. A note, such as a new member, fails
+/// nothing.
 ///
 /// For a branch in pull-request mode, it verifies the forge's value, as this clone has fetched it
 /// last, and recomputes each merge from the trees. A commit that no clearance explains is a gap.

@@ -15,11 +15,11 @@ use crate::quote;
 /// Wait until a proposal is settled.
 ///
 /// A proposal is settled when it is decided, contained, rejected, withdrawn, stale or superseded.
-/// Meanwhile the command casts the votes that are due; a clone without a member only watches. If the
-/// remote is unreachable, it keeps trying. Exit status 0: it is decided, or its ref has everything
-/// that it would bring. 6: it will not be decided, or not in time. Your own change also ends the
-/// wait if a reviewer program rejects it, or leaves it to the person. The id may be that of a
-/// stacked change. After `start`, a conflict ends the wait only when its turn has come.
+/// Meanwhile the command casts the votes that are due; a clone without a member only watches. If
+/// the remote is unreachable, it keeps trying. Exit status 0: it is decided, or its ref has
+/// everything that it would bring. 6: it will not be decided, or not in time. Your own change also
+/// ends the wait if a reviewer program rejects it, or leaves it to the owner. The id may be that of
+/// a stacked change. After `start`, a conflict ends the wait only when its turn has come.
 ///
 /// If a forge merges the branch, the wait goes on until the merge, and ends earlier on an objection,
 /// a failed check or a conflict. With '#17', it follows each new version of that pull request.

@@ -26,8 +26,9 @@ enum Format {
 
 /// Show the steps of a change: who acts after whom.
 ///
-/// The steps are the checks and requirements of the charter, the reviews of the quorum, and the votes.
-/// `git quorum next` offers a step when those before it are done. What a member does early counts.
+/// The steps are the checks and requirements of the charter, the reviews of the quorum, and the
+/// votes. `git quorum next` offers a step when those before it are done. A step still counts if a
+/// member takes it early.
 #[derive(Debug, clap::Args)]
 pub struct FlowArgs {
     /// The id of a charter or of a charter proposal [default: the charter in force].

@@ -16,7 +16,7 @@ pub struct SettingsArgs {
     /// Review the requests for this branch too. Repeat for each.
     #[arg(long, value_name = "BRANCH")]
     protect: Vec<String>,
-    /// End the protection of such a further branch.
+    /// Stop protecting a branch that you have added with --protect.
     #[arg(long, value_name = "BRANCH")]
     unprotect: Vec<String>,
     /// How many seconds the machines wait for each other.

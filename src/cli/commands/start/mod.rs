@@ -34,9 +34,10 @@ const MOVING: &str = "Moving and recovery";
 /// user runs the reviewers and the tests, lands changes, and pushes them to `origin`. Your coding
 /// agents then use `git quorum propose --wait`, as a new line in AGENTS.md tells them.
 ///
-/// It finds the reviewers and the tests that you do not name, and asks once. Run again, it changes
-/// what the options name, and starts the service if that is down. A change needs the owner's
-/// passphrase. In the clone of a team's member, it proposes the reviewers as members.
+/// It finds the reviewers and the tests that you do not name, and asks you to confirm its plan. If
+/// you run it again, it changes what the options name, and starts the service if that is down. A
+/// change needs the owner's passphrase. In the clone of a team's member, it proposes the reviewers
+/// as members.
 ///
 /// With --pull-requests, the forge merges instead: the reviewers read its pull requests, and its CI
 /// tests them. A list such as --expect replaces the earlier one, and an empty value clears it.
@@ -166,7 +167,7 @@ struct BranchArgs {
     /// for each branch, or add one later.
     #[arg(long, value_name = "BRANCH", help_heading = MEMBERS)]
     protect: Vec<String>,
-    /// End the protection of such a further branch.
+    /// Stop protecting a branch that you have added with --protect.
     #[arg(long, value_name = "BRANCH", conflicts_with = "again", help_heading = MEMBERS)]
     unprotect: Vec<String>,
 }

@@ -28,10 +28,10 @@ use crate::wording::{counted, with_and};
 
 /// Create a team: its ledger, its hooks, and keys for the members on this machine.
 ///
-/// A member that you give as NAME=KEY works elsewhere, and gets that line from `git quorum join --as
-/// NAME --request`. If you are the only other member, this clone becomes yours. Otherwise each member
-/// on this machine gets a worktree. New keys go to the directory of the sign state, and have no
-/// passphrase.
+/// A member that you give as NAME=KEY works elsewhere, and gets that line from
+/// `git quorum join --as NAME --request`. If you give only one name without a key, this clone
+/// belongs to that member. Otherwise each member on this machine gets a worktree. New keys go to
+/// the directory of the sign state, and have no passphrase.
 ///
 /// With --check, two changes of one file keep their approvals if their lines merge and the tests
 /// pass. That leaves out the files that steer CI, agents and reviews, such as CODEOWNERS.

@@ -26,8 +26,9 @@ use crate::wording::with_and;
 /// Vote, run the checks and land changes for the members whose keys this clone has.
 ///
 /// This runs `git quorum watch --land --checks` for the member of this clone, for those of its
-/// worktrees, and in each directory that `git quorum team new` made. It prints what happens once. It
-/// never approves a change: the members do that themselves.
+/// worktrees, and in each directory that `git quorum team new` made. It prints each event only
+/// once, even if several members see it. It never approves a change: the members do that
+/// themselves.
 ///
 /// After `git quorum join --as NAME --request`, it first joins with that key, and installs the hooks.
 /// In a new clone, it finds the key that you have made for this team.
@@ -49,8 +50,8 @@ pub struct TeamWatchArgs {
     /// The key file of this clone's only member [default: the one that it has made or joined with].
     #[arg(long, value_name = "FILE", env = "GIT_QUORUM_KEY")]
     key: Option<PathBuf>,
-    /// Run in the background, and start again after a reboot. Without other options, it takes those of
-    /// the last time. `git quorum stop` ends it.
+    /// Run in the background, and start again after a reboot. Given alone, it reuses your earlier
+    /// options. `git quorum stop` ends it.
     #[arg(long, conflicts_with = "once")]
     background: bool,
     /// Be the watcher that --background has started.

@@ -31,8 +31,8 @@ use text::Story;
 /// Line numbers are those of the file that is checked out here. Without such a file they are those
 /// of the protected ref. Times are claims of whoever signed, and so are the authors of commits.
 ///
-/// Exit status 6: no decision let a part of it in. It is older than the first decision, not in the
-/// protected ref, or came there without a decision.
+/// Exit status 6 means that some part has no decision behind it. That part is older than the first
+/// decision, not in the protected ref, or came there without a decision.
 #[derive(Debug, clap::Args)]
 pub struct WhyArgs {
     /// A file, lines of it as an editor or a compiler prints them, a commit, a protected tag, or the
