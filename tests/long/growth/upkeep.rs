@@ -39,7 +39,7 @@ fn settled_refs_are_archived_and_no_commit_is_lost_wherever_a_sync_is_killed() {
     alice.sync();
     assert_eq!(
         (count_refs(), archived()),
-        (6, 60),
+        (6, 72),
         "only the rejected ones keep their refs"
     );
 
@@ -52,13 +52,13 @@ fn settled_refs_are_archived_and_no_commit_is_lost_wherever_a_sync_is_killed() {
             .with("GIT_QUORUM_FAULT", point)
             .sh("git quorum sync || echo killed");
         assert_eq!(killed.out.trim(), "killed", "{point}");
-        assert!(count_refs() == 90 || archived() == 60, "{point}");
+        assert!(count_refs() == 90 || archived() == 72, "{point}");
         std::thread::scope(|scope| {
             for seat in &team.seats {
                 scope.spawn(|| seat.sync());
             }
         });
-        assert_eq!((count_refs(), archived()), (6, 60), "{point}");
+        assert_eq!((count_refs(), archived()), (6, 72), "{point}");
     }
     assert!(reachable(alice).is_superset(&commits));
     alice.works("git fsck --strict && git quorum export ../evidence");

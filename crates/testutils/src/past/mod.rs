@@ -2,7 +2,7 @@
 //! `bench/flat.rs` times them.
 //!
 //! Each ten decisions come with a rejection that nobody withdraws, a comment, a withdrawal, a
-//! revision, and four changes that need renewals or a batch. Every decision has two checks.
+//! revision, a renewal, and a batch of three changes. Every decision has two checks.
 
 mod story;
 

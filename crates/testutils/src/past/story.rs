@@ -120,12 +120,7 @@ impl Story {
         }
         self.decide(revised);
         self.renew(waiting[0]);
-        // Only from format 3 on can a batch pass the checks of its parts.
-        if self.charter.version().checks_batches {
-            self.batch(&waiting[1..]);
-        } else {
-            waiting[1..].iter().for_each(|id| self.renew(*id));
-        }
+        self.batch(&waiting[1..]);
         while !self.decisions.is_multiple_of(10) {
             let plain = self.change(None);
             self.decide(plain);
@@ -200,8 +195,6 @@ impl Story {
             ..self.bound(MAIN, merged.to, RefProposal::batch_title(parts.len()))
         };
         let id = self.propose(self.author(parts[0]), batch, None);
-        // Each part needs two checks by others than its author.
-        self.say(self.author(id), vec![pass_tests(id)]);
         self.decide(id);
     }
 
