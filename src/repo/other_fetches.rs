@@ -1,13 +1,12 @@
 //! Finds the user's own `git fetch` and `git pull` among the running processes, and waits for them.
 //! Finds none on a system without `/proc`.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-
-use crate::interrupt::running;
 
 const POLL: Duration = Duration::from_millis(20);
 
@@ -32,16 +31,21 @@ impl OtherFetches {
 
     /// Returns the ids of their processes.
     pub fn running(&self) -> Vec<u32> {
+        // Reading all names takes long enough for a fetch to begin. So a second listing follows,
+        // of which only Git's processes and the new ones are read.
+        let mut others = process_ids();
+        others.retain(|id| !is_git(*id));
         let mut ids = Vec::new();
-        for process in running() {
+        for id in process_ids() {
             // A process that cannot be read has ended, or belongs to another user.
-            if process.name == "git"
-                && let Ok(arguments) = fs::read(format!("/proc/{}/cmdline", process.id))
+            if !others.contains(&id)
+                && is_git(id)
+                && let Ok(arguments) = fs::read(format!("/proc/{id}/cmdline"))
                 && is_plain_fetch(&arguments)
-                && let Ok(git_dir) = git_dir_of(process.id)
+                && let Ok(git_dir) = git_dir_of(id)
                 && (git_dir == self.git_dir || git_dir.starts_with(self.git_dir.join("worktrees")))
             {
-                ids.push(process.id);
+                ids.push(id);
             }
         }
         ids
@@ -66,6 +70,20 @@ impl OtherFetches {
     fn overdue(&self) -> MutexGuard<'_, Vec<u32>> {
         self.overdue.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn process_ids() -> BTreeSet<u32> {
+    let mut ids = BTreeSet::new();
+    for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {
+        if let Ok(id) = entry.file_name().to_string_lossy().parse::<u32>() {
+            ids.insert(id);
+        }
+    }
+    ids
+}
+
+fn is_git(process: u32) -> bool {
+    fs::read_to_string(format!("/proc/{process}/comm")).is_ok_and(|name| name == "git\n")
 }
 
 /// `git pull` starts a `git fetch`. Our own fetches have `--refmap=`.
