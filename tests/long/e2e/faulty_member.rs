@@ -47,7 +47,7 @@ fn reviewers_take_authors_in_turn_and_a_removal_ends_all_tasks_about_the_member(
     dave.ok(&["comment", &good, "-m", "Never."]);
     dave.ok(&["ask", "why", "-m", "Why?"]);
     dave.ok(&["ask", "how", "-m", "How?"]);
-    dave.ok(&["answer", "how", "-m", "Somehow."]);
+    dave.ok(&["answer", "how", "Somehow."]);
     let removal = id(&alice.ok(&["charter", "remove-member", "dave"]));
     bob.approve(&removal);
     carol.approve(&removal);
@@ -121,7 +121,7 @@ fn no_text_of_a_member_brings_a_token_into_the_ledger() {
         &["reject", &other, "-m", text],
         &["withdraw", &own, "-m", text],
         &["ask", "why", "-m", text, "--option", text],
-        &["answer", "why", "-m", text],
+        &["answer", "why", text, "-m", text],
         &["charter", "protect", "refs/tags/*", "-m", text],
     ] {
         let (_, notes) = alice.noted(command);
@@ -223,8 +223,9 @@ fn a_flaky_test_runs_twice_and_once_more_if_the_author_asks() {
         unreachable!()
     };
     let change = alice.propose("a");
+    bob.approve(&change);
+    carol.approve(&change);
     for seat in [bob, carol] {
-        seat.approve(&change);
         seat.run(&["check", &change, "tests"]);
     }
     let wait = |more: &[&str]| {

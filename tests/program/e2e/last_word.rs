@@ -14,6 +14,6 @@ fn waiting_says_who_is_against_the_proposal_and_why() {
     let message = late["message"].as_str().unwrap();
     assert!(message.contains("objection by bob: It panics."), "{late}");
     assert_eq!(late["data"]["objection"], "bob: It panics.");
-    let hint = late["hint"].as_str().unwrap();
-    assert!(hint.starts_with("commit the revision, then: "), "{late}");
+    let notes = late["notes"].to_string();
+    assert!(notes.contains("carol and dave can still approve"), "{late}");
 }

@@ -122,10 +122,11 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
     pub fn give_way(&mut self, attempt: &Attempt) -> Result<Vec<Statement>> {
         let id = &attempt.id;
         let took = time_between(attempt.since, self.now);
-        let is_overdue = took
-            >= self
-                .turns
-                .allowed(&id.check, self.round_timeout, attempt.yields)
+        // A batch begins with twice the time, because splitting it costs a run for each part.
+        let doublings = attempt
+            .yields
+            .max(u32::from(!self.tally.parts(id.proposal).is_empty()));
+        let is_overdue = took >= self.turns.allowed(&id.check, self.round_timeout, doublings)
             && (self.turns.has_measured(&id.check) || is_called_slow(self.tally, id.proposal));
         if !is_overdue || !self.keeps_others_waiting(id)? {
             return Ok(Vec::new());

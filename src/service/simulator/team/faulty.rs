@@ -1,7 +1,7 @@
 //! What the faulty member does. `bench/faulty/` has the same table with real processes.
 
 use super::member::open_changes;
-use super::work::{Work, open_slot, report, say};
+use super::work::{Work, open_slot, report};
 use crate::charter::ProposedCharter;
 use crate::charter::Removal;
 use crate::client::Workspace as _;
@@ -104,6 +104,7 @@ impl Misbehaviour {
             Self::ProposesCharters => said.push(removal(writer, "alice", "junk")),
             _ => {}
         }
+        said.retain(|it| writer.check_counts(it.clone()).is_ok());
         if !said.is_empty() {
             writer.append(said, None).unwrap();
         }

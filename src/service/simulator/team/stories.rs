@@ -4,7 +4,7 @@
 
 use super::faulty::Misbehaviour;
 use super::member::open_changes;
-use super::work::{RUN, Work, is_decided};
+use super::work::{RUN, TIME_LIMIT, Work, is_decided};
 use super::world::{DAVE, World};
 use crate::charter::Version;
 use crate::client::changes::checks::giving_way::is_called_slow;
@@ -45,8 +45,13 @@ fn add_change(world: &mut World) -> EntryId {
 }
 
 fn land_ten_changes(world: &mut World) {
+    let start = world.now;
     let changes = Vec::from_iter((0..10).map(|_| add_change(world)));
     world.decide(&changes);
+    assert!(
+        world.now - start < TIME_LIMIT,
+        "they have waited for a test that hangs"
+    );
     let tally = world.tally();
     for decided in tally.proposals().filter(|it| tally.is_decided(it.id)) {
         for bad in [Work::Junk, Work::Hanging, Work::Failing] {
@@ -151,11 +156,7 @@ fn a_change_that_makes_the_tests_five_times_slower_lands_in_a_stream_of_others()
                 others.push(add_change(&mut world));
             }
             world.decide(&others);
-            println!(
-                "{misbehaviour:?} {is_released} {} {}",
-                others.len(),
-                is_called_slow(world.tally(), slow)
-            );
+            assert!(is_called_slow(world.tally(), slow));
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::service::simulator::panel::{MAIN, SimWriter, TESTS, commit, name};
 pub const RUN: i64 = 60_000;
 
 /// The time limit of a run.
-const TIME_LIMIT: i64 = 3_600_000;
+pub const TIME_LIMIT: i64 = 3_600_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Work {

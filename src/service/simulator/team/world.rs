@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::faulty::{Misbehaviour, removal};
 use super::member::{Machine, Watcher, review_next};
-use super::work::{Work, is_decided};
+use super::work::{TIME_LIMIT, Work, is_decided};
 use crate::charter::{MemberKind, Policy, Version, Workflow};
 use crate::client::Timers;
 use crate::client::changes::landing::renew::vote_and_renew;
@@ -136,17 +136,35 @@ impl World {
             .max(self.seats[number].junk_in_a_row);
     }
 
-    /// Runs until these proposals are decided. Fails well before a run would reach its time limit.
+    /// Runs until these proposals are decided.
     pub fn decide(&mut self, ids: &[EntryId]) {
-        let end = self.now + 45 * 60_000;
+        let end = self.now + 2 * TIME_LIMIT;
         while !ids.iter().all(|id| is_decided(self.tally(), *id)) {
             assert!(
                 self.now < end,
-                "the team is stuck beside {:?}",
-                self.misbehaviour
+                "the team is stuck beside {:?}, after:\n{}",
+                self.misbehaviour,
+                self.last_entries()
             );
             self.step();
         }
+    }
+
+    /// Returns the times and the subjects of the last entries.
+    fn last_entries(&self) -> String {
+        let entries = self
+            .tally()
+            .dag()
+            .entries()
+            .skip(1)
+            .zip(&self.ledger.entries);
+        let mut lines = Vec::new();
+        for ((_, entry), raw) in entries.skip(self.ledger.len().saturating_sub(80)) {
+            let text = String::from_utf8_lossy(raw);
+            let subject = text.lines().find(|it| it.starts_with("quorum ")).unwrap();
+            lines.push(format!("{} {} {subject}", entry.time, entry.id.short()));
+        }
+        lines.join("\n")
     }
 
     pub fn remove_dave(&mut self) {
