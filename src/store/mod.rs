@@ -44,6 +44,7 @@ mod read_ahead;
 mod reading;
 mod recall;
 mod receipt;
+mod ref_update;
 mod refill;
 mod refused;
 mod renewal;
@@ -103,9 +104,10 @@ pub(crate) use proposal_refs::{
     Purpose, holds_first_versions, is_exempt_from_ref, picked_versions, purpose_of_ref,
 };
 pub(crate) use push::push_kept;
-pub use push::{RefUpdate, push_others, push_own};
+pub use push::{push_others, push_own};
 pub use push_outcome::{Detour, PushOutcome};
 pub use receipt::receipt_for;
+pub use ref_update::RefUpdate;
 pub(crate) use refused::MemberPush;
 pub use refused::RefusedProposal;
 pub use renewal::RenewalCommit;

@@ -10,6 +10,7 @@ use super::kept_refs::update_kept;
 use super::lacking::{fit_to_upgrades, others_refs_to_push, own_refs_to_push};
 use super::loaded::Loaded;
 use super::push_outcome::{Detour, PushOutcome};
+use super::ref_update::RefUpdate;
 use super::refill::first_half;
 use super::upgrade::lane_of;
 use crate::charter::MemberName;
@@ -19,17 +20,6 @@ use crate::repo::{
     Expect, PushReport, RefEdit, RefPush, Repo, RepoError, TransportError, public_address,
     remote_label,
 };
-
-/// A protected ref to move along with a push.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RefUpdate {
-    /// The ref.
-    pub name: String,
-    /// Its new value. `None` deletes the ref.
-    pub value: Option<Oid>,
-    /// Whether the new value does not descend from the old one.
-    pub rewrite: bool,
-}
 
 /// The pauses before a remote is asked whether it shows a push.
 const PAUSES: [Duration; 4] = [

@@ -8,7 +8,7 @@ use super::kept_chain::KeptChain;
 use super::lacking::{first_versions_to_push, is_pending};
 use super::loaded::Loaded;
 use super::proposal_refs::is_exempt_from_ref;
-use super::push::RefUpdate;
+use super::ref_update::RefUpdate;
 use super::upgrade::{lane_end, lane_refs};
 use crate::consensus::landing::path;
 use crate::consensus::{Admission, leads_to, own_tips};

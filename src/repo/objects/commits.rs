@@ -2,7 +2,10 @@
 //!
 //! Reads raw objects only. Ignores replace refs, grafts, commit graphs and shallow boundaries.
 
+use std::sync::{MutexGuard, PoisonError};
+
 use super::ancestry::Ancestry;
+use super::commit_cache::CommitCache;
 use super::database::{ObjectKind, Objects};
 use super::tree::{self, Links};
 use crate::id::Oid;
@@ -99,6 +102,20 @@ impl Objects {
     /// Returns the tree of a commit, from its raw bytes.
     pub fn tree_of(&self, commit: Oid) -> Result<Oid, RepoError> {
         Ok(self.links(commit)?.tree)
+    }
+
+    /// Reads the whole history of a commit, so that questions about its ancestors need no walk.
+    pub(crate) fn remember_history(&self, commit: Oid) -> Result<(), RepoError> {
+        let is_known = self.commit_cache().contains(commit, commit).is_some();
+        if !is_known {
+            let ancestors = Ancestry::new(self).ancestors(commit)?;
+            self.commit_cache().add_history(commit, ancestors);
+        }
+        Ok(())
+    }
+
+    pub(super) fn commit_cache(&self) -> MutexGuard<'_, CommitCache> {
+        self.commits.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns what the headers of a commit name.
