@@ -7,7 +7,6 @@ use serde::Serialize;
 
 use super::attest_merges::{AttestedMerges, attest_merges};
 use super::certificate::pem;
-use super::compat::violations::violations;
 use super::derivation::{Detail, Material, derive};
 use super::examination::Examination;
 use super::merges::report::ForgeReport;
@@ -15,6 +14,7 @@ use super::selection::Selection;
 use super::values::audited_values;
 use super::violation::verify_with_progress;
 use super::wording::findings;
+use super::wording::labels::label;
 use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
 use crate::audit::grounds::grounds;
@@ -283,10 +283,12 @@ fn verified(session: &Session, name: &RefName) -> Result<Examination> {
     };
     let selection = Selection::new(session, [name.clone()].into(), None, None)?;
     let examination = derive(&selection, &material, forge.forge_branches)?;
-    match violations(&examination).into_iter().next() {
-        Some(first) => Err(Error::new(Code::VerificationFailed, first.text).next(NextStep::Verify)),
-        None => Ok(examination),
+    if let Some((worst, _)) = examination.failures().next() {
+        let summary = findings::summary(worst);
+        let message = format!("{name} does not pass. {}: {summary}", label(worst));
+        return Err(Error::new(Code::VerificationFailed, message).next(NextStep::Verify));
     }
+    Ok(examination)
 }
 
 /// Returns the present value of a ref: as the remote shows it, or as it is here without a remote.
