@@ -2,7 +2,9 @@
 
 import json
 import os
+import re
 import subprocess
+import time
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
@@ -34,9 +36,15 @@ class Member:
         self.git("config", "quorum.patience", "2")
 
     def run(self, *command: str, text: str = "") -> subprocess.CompletedProcess[str]:
-        return subprocess.run(
-            command, cwd=self.clone, env=self.variables, input=text, capture_output=True, text=True, check=False
-        )
+        """Runs a command. Repeats it if it fails in the moment in which a test has filled the disk."""
+        for _ in range(10):
+            ran = subprocess.run(
+                command, cwd=self.clone, env=self.variables, input=text, capture_output=True, text=True, check=False
+            )
+            if ran.returncode == 0 or not re.search("space|is full", ran.stdout + ran.stderr):
+                break
+            time.sleep(1)
+        return ran
 
     def git(self, *args: str, text: str = "") -> str:
         ran = self.run("git", *args, text=text)
@@ -58,7 +66,7 @@ class Member:
         self.git("commit", "-qm", title)
 
     def propose(self, title: str, path: str, content: bytes = b"text\n") -> str:
-        self.git("switch", "-q", "--no-track", "-c", path, "origin/main")
+        self.git("switch", "-q", "--no-track", "-fC", path, "origin/main")
         self.commit(path, content, title)
         return str(self.quorum("propose", "--merge", "-m", title)["id"])
 

@@ -19,7 +19,7 @@ mod proposed_value;
 pub(super) mod squash;
 pub(crate) mod squash_text;
 pub(super) mod stack;
-pub(super) mod stack_files;
+pub(crate) mod stack_files;
 pub(crate) mod stacking;
 mod undone;
 mod way_to_change;
