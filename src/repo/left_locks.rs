@@ -27,7 +27,31 @@ const OVERDUE_AFTER: Duration = Duration::from_secs(5);
 /// The age at which a lock is stale, unless a git process may hold it.
 const STALE_AFTER: Duration = Duration::from_secs(20);
 
+/// The directories of the refs that a sync moves. No person commits to them.
+const SYNCED_REFS: [&str; 3] = ["refs/git-quorum-fetch", "refs/quorum", "refs/remotes"];
+
 impl Repo {
+    /// Removes the locks that a sync has left in a person's clone, when the power failed or the clone
+    /// was moved. Returns whether there were any. Does nothing where processes cannot be seen.
+    pub(crate) fn remove_stale_sync_locks(&self) -> Result<bool, RepoError> {
+        let git_dir = self.git_dir();
+        let synced = SYNCED_REFS.map(|it| git_dir.join(it));
+        let mut locks = locks_in(git_dir)?;
+        locks.retain(|lock| is_old(lock) && synced.iter().any(|it| lock.starts_with(it)));
+        if locks.is_empty() || git_processes_in(git_dir).is_none() {
+            return Ok(false);
+        }
+        for tree in self.working_tree_paths()? {
+            if !outlast_git_processes(&tree) {
+                return Ok(false);
+            }
+        }
+        // A transaction that deletes a ref holds these too. Alone, they may be anybody's.
+        locks.extend(["packed-refs.new", "packed-refs.lock"].map(|it| git_dir.join(it)));
+        remove_if_old(&locks)?;
+        Ok(true)
+    }
+
     /// Returns the settings with which Git does not wait for an overdue lock of many refs. A timeout
     /// that the user has chosen stays.
     pub(super) fn lock_timeouts(&self) -> Result<Vec<(&str, &str)>, RepoError> {
@@ -86,12 +110,19 @@ pub(crate) fn remove_stale_locks(git_dir: &Path) -> Result<(), RepoError> {
         Some(parent) if git_dir.ends_with(".git") => parent,
         _ => git_dir,
     };
-    let is_old = |lock: &Path| age(lock) >= STALE_AFTER;
     let mut locks = locks_in(git_dir)?;
     locks.retain(|it| is_old(it));
     if locks.is_empty() || !outlast_git_processes(top) {
         return Ok(());
     }
+    remove_if_old(&locks)
+}
+
+fn is_old(lock: &Path) -> bool {
+    age(lock) >= STALE_AFTER
+}
+
+fn remove_if_old(locks: &[PathBuf]) -> Result<(), RepoError> {
     // A new lock may have taken the name meanwhile.
     for lock in locks.iter().filter(|it| is_old(it)) {
         match fs::remove_file(lock) {

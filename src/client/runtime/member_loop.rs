@@ -311,6 +311,15 @@ impl<'a> CloneNode<'a> {
         Ok(())
     }
 
+    /// Removes the locks that a dead sync has left. The next tick then syncs, even without news.
+    pub fn remove_stale_locks(&mut self) -> Result<()> {
+        let has_removed = self.repo.remove_stale_sync_locks()?;
+        if has_removed {
+            self.shown = None;
+        }
+        Ok(())
+    }
+
     /// Reads the settings again, because somebody may have cured a failure there. Keeps the old ones
     /// if the new ones would make the loop sign for another member, or decide without its remote.
     pub fn reread_settings(&mut self) -> Result<()> {

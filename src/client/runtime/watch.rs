@@ -136,9 +136,9 @@ pub(crate) fn watch_with_requests(
         {
             report_of(&step).publish(repo, name);
         }
-        if !request.once && step.tick.failure.is_some() {
-            // If the new settings are wrong, the old ones stay, and the failure is reported already.
-            let _ = step.member.reread_settings();
+        if !request.once {
+            // The tick's own failure is reported, and the next tick tries this again.
+            let _ = prepare_retry(&mut step);
         }
         let session = &step.member.session;
         // A ref that no decision can move is for `verify`, and no failure of this command.
@@ -194,6 +194,18 @@ pub(crate) fn watch_with_requests(
         }
     })?;
     Ok(Answer::yes(Watched { events: count }))
+}
+
+/// Removes the causes of a failure that waiting would not end: stale locks, and outdated settings.
+fn prepare_retry(step: &mut AfterTick<'_, '_>) -> Result<()> {
+    let has_failed = step.tick.failure.is_some();
+    if has_failed || step.member.session.has_notes_on_fetch() {
+        step.member.remove_stale_locks()?;
+    }
+    if has_failed {
+        step.member.reread_settings()?;
+    }
+    Ok(())
 }
 
 /// Returns what other commands of this clone should know after a tick.

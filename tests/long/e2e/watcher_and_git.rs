@@ -116,6 +116,21 @@ fn neither_a_fetch_nor_a_push_of_a_watcher_moves_a_ref_that_a_pull_writes() {
 }
 
 #[test]
+fn a_watcher_removes_the_locks_of_a_dead_sync_and_no_others() {
+    let [_, alice, bob] = team(&["--clones"]);
+    alice.propose("one");
+    bob.sync();
+    alice.propose("two");
+    bob.works(
+        "cd .git && touch -t 202001010000 packed-refs.lock index.lock refs/heads/main.lock \
+         $(echo refs/quorum/*/incoming/origin/lane/alice).lock",
+    );
+    Watcher::start(&bob, &[]).wait_for("\"two\"");
+    let left = bob.works("cd .git && ls *.lock refs/heads/*.lock");
+    assert_eq!(left, "index.lock\nrefs/heads/main.lock\n");
+}
+
+#[test]
 fn a_hook_that_needs_the_upstream_branch_lets_a_landing_pass() {
     let [app, alice, bob] = team(&[]);
     app.ok(&["uninstall"]);
