@@ -15,9 +15,9 @@ export GIT_QUORUM_PYTHON=$cache/python/bin/python
 features=(--features "ci,mcp")
 everything=(--locked --workspace "${features[@]}")
 
-# The slowest stories of the service, which .ci/run leaves to .ci/full. The simulators and the main
+# The slowest stories, which .ci/run leaves to .ci/full. The simulators and the main
 # stories of `cargo test` cover their subjects in every run.
-slowest_stories=(e2e::{panel,solo}:: growth::daily::other_charters:: released::{export,machines,panel}:: requests::)
+slowest_stories=(e2e::{panel,solo}:: growth::{daily::other_charters,refill}:: released::{export,machines,panel}:: requests::)
 
 # Prints the tests that this kernel cannot run, because its Landlock does not block socket files.
 # No script can install a kernel, so CI names these tests and skips them.
