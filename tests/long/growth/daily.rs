@@ -45,7 +45,7 @@ fn assert_flat(shape: Shape) -> OldTeam {
     for (what, count) in &after {
         // A search in a longer table takes a few more steps.
         assert!(
-            *count <= before[what] * 3 / 2 + 20,
+            *count <= before[what] * 5 / 4 + 150,
             "{what}: {before:#?} {after:#?}"
         );
     }
