@@ -371,7 +371,7 @@ pub fn lost(session: &Session, lost: &Bounded<LostProposal>, is_shared: bool) ->
 /// Counts the dormant changes that a list leaves out.
 pub fn dormant(count: NonZeroUsize) -> Text {
     let changes = counted(count.get(), "old change");
-    let line = format!("not listed: {changes} without a decision (git quorum status --all)");
+    let line = format!("not listed: {changes} without a decision; see: git quorum status --all");
     Text::of(Role::Faint, line)
 }
 

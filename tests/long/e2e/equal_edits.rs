@@ -125,6 +125,11 @@ fn equal_edits_and_lists_merge_and_nothing_deleted_comes_back() {
     bob.sync();
     alice.sync();
     for (case, change) in CASES.iter().zip(&changes) {
+        // So many unapproved changes are renewed only for a member that checks them.
+        if case.expected.is_ok() {
+            alice.ok(&["check", change, "tests"]);
+            bob.sync();
+        }
         let proposal = alice.ok(&["status", change])["proposal"].take();
         assert_eq!(
             proposal["state"],
@@ -142,7 +147,7 @@ fn equal_edits_and_lists_merge_and_nothing_deleted_comes_back() {
                 case.title
             );
             // Another member finds that the renewal matches its objects.
-            alice.ok(&["diff", change]);
+            bob.ok(&["diff", change]);
         }
     }
 }

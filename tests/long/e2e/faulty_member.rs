@@ -47,7 +47,7 @@ fn reviewers_take_authors_in_turn_and_a_removal_ends_all_tasks_about_the_member(
     dave.ok(&["comment", &good, "-m", "Never."]);
     dave.ok(&["ask", "why", "-m", "Why?"]);
     dave.ok(&["ask", "how", "-m", "How?"]);
-    dave.ok(&["answer", "how", "Somehow."]);
+    dave.ok(&["answer", "how", "Somehow.", "-m", "Because."]);
     let removal = id(&alice.ok(&["charter", "remove-member", "dave"]));
     bob.approve(&removal);
     carol.approve(&removal);
@@ -143,6 +143,9 @@ fn a_change_that_has_stayed_behind_is_renewed_for_whoever_checks_it() {
         unreachable!()
     };
     let behind = alice.propose("behind");
+    for number in 0..5 {
+        alice.propose(&format!("other{number}"));
+    }
     bob.approve(&alice.propose("first"));
     watch(bob);
     team.sync(2);

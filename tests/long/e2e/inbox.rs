@@ -87,7 +87,8 @@ fn comments_rejections_and_questions_reach_those_whom_they_concern() {
     alice.commit("one", "no panic");
     let new = id(&alice.ok(&["propose", "--replaces", &one]));
     let second_look = format!("git quorum show {} --since {}", &new[..12], &one[..12]);
-    assert_eq!(tasks(&look(bob), "command")[0], second_look);
+    // Carol has her turn first, because Bob's last review was for Alice.
+    assert_eq!(tasks(&look(bob), "command")[1], second_look);
 }
 
 #[test]

@@ -296,7 +296,12 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
         writer,
         unsettled.filter(|id| tally.first_version(*id) == *id),
     );
-    due.retain(|id| !can_stay_behind(writer.workspace(), *id) || is_stuck_on_its_base(tally, *id));
+    due.retain(|id| tally.slot_for_renewal(*id).is_some() && !tally.is_reviewed(*id));
+    if due.len() > UNREVIEWED_RENEWALS || writer.workspace().has_panel() {
+        due.retain(|id| {
+            !can_stay_behind(writer.workspace(), *id) || is_stuck_on_its_base(tally, *id)
+        });
+    }
     due.sort_by_cached_key(|id| {
         tally
             .proposal(tally.current_version(*id))

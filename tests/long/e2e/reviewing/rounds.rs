@@ -46,8 +46,8 @@ fn a_verdict_ends_with_the_next_task_and_then_with_a_wait_that_repeats_nothing()
     assert_in_order(
         &fix,
         &[
-            "your next task: fix \"two\"",
-            "next: commit the revision, then",
+            "your next task: \"two\" has a rejection",
+            "next: alice and dave can still approve it",
         ],
     );
 }
