@@ -20,7 +20,7 @@ class Member:
         disk = top / name
         disk.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=200m", "none", disk], check=True)
-        stack.callback(subprocess.run, ["umount", "--lazy", disk])
+        stack.callback(subprocess.run, ["umount", "--lazy", str(disk)])
         self.clone = disk / "home/app"
         self.clone.mkdir(parents=True)
         (disk / "tmp").mkdir()
