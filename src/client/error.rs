@@ -266,6 +266,7 @@ impl From<SignerError> for Error {
             SignerError::NoRandomness(_) => Code::NoRandomness,
             SignerError::NoAgent
             | SignerError::AgentUnreachable { .. }
+            | SignerError::AgentSilent { .. }
             | SignerError::NotHeld { .. }
             | SignerError::AgentRefused { .. }
             | SignerError::AgentAnswer { .. } => Code::Agent,
@@ -313,8 +314,11 @@ pub(crate) fn path_setting(path: &std::path::Path) -> Result<String> {
         let message = format!("{} is not an absolute path.", path.display());
         return Err(Error::new(Code::BadPath, message));
     }
-    let text = path.to_str().map(str::to_owned);
-    text.ok_or_else(|| Error::new(Code::BadPath, format!("{path:?} is not UTF-8.")))
+    let Some(text) = path.to_str() else {
+        let error = Error::new(Code::BadPath, format!("{path:?} is not UTF-8."));
+        return Err(error.remedied(Some("use a path in UTF-8".to_owned())));
+    };
+    Ok(text.to_owned())
 }
 
 #[cfg(test)]

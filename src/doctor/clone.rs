@@ -45,6 +45,14 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
     };
     // This comes before the hooks, which cannot be installed without a ledger.
     findings.need("pinned", pinned.is_some(), wording, mend);
+    let is_unfetched = match pinned {
+        // `examine_ledger` reports refs that cannot be read.
+        Some(ledger) => find_ledgers(repo).is_ok_and(|here| !here.contains(&ledger)),
+        None => false,
+    };
+    if is_unfetched {
+        findings.missing("ledger", "the pinned ledger is not in this clone", mend);
+    }
     report_silenced(&ForeignHooks::of(repo)?, INSTALL, &mut findings);
     examine_installation(repo, &mut findings);
     if is_used_by_jj(repo) {
@@ -56,7 +64,7 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
             "",
         );
     }
-    if let Some(ledger) = pinned {
+    if !is_unfetched && let Some(ledger) = pinned {
         examine_ledger(repo, ledger, remote, &mut findings)?;
     }
     examine_sharing(repo, &mut findings)?;

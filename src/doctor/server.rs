@@ -178,7 +178,10 @@ fn examine_ledger(
         holds: "the ledger is intact",
         missing: &found,
     };
-    findings.need("ledger", damaged.is_empty(), wording, mend);
+    // No push can repair a ref while the gate refuses everything.
+    let repair = "if a member's clone has their entries, delete the damaged refs here with \
+                  `git update-ref -d REF`, and then run in that clone: git quorum sync";
+    findings.need("ledger", damaged.is_empty(), wording, repair);
     let dag = loaded.tally.dag();
     let (Some(charter), Some(genesis)) = (loaded.charter(), dag.find(ledger)) else {
         findings.not_tested("ledger", "the charter in force is not known", mend);

@@ -11,6 +11,9 @@ use ssh_key::Fingerprint;
 
 use crate::quote::shell_path;
 
+/// The action of a [`SignerError::File`] for which another key would not help.
+pub(super) const READ_PASSPHRASE_FILE: &str = "read the passphrase file";
+
 /// Why a key cannot be read, created or used.
 #[derive(Debug, thiserror::Error)]
 pub enum SignerError {
@@ -250,6 +253,12 @@ impl SignerError {
     /// Returns what the user can do next. `None` if the error itself says all there is to say.
     pub fn remedy(&self) -> Option<String> {
         let remedy = match self {
+            Self::File { path, .. } if path.iter().any(|part| part == "~") => {
+                "your shell has not expanded the ~ in this path, so write $HOME in its place".into()
+            }
+            Self::File { what, .. } if *what == READ_PASSPHRASE_FILE => {
+                "let GIT_QUORUM_PASSPHRASE_FILE name a readable file with the passphrase".into()
+            }
             Self::File { .. } | Self::Keygen(_) | Self::Encoding(_) | Self::NotPae => return None,
             Self::NoRandomness(_) => "try again".into(),
             Self::NotAFile(_) | Self::TooLarge { .. } => "name the file that holds the key".into(),

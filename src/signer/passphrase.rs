@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use zeroize::Zeroizing;
 
 use super::SignerError;
+use super::error::READ_PASSPHRASE_FILE;
 use crate::reader::to_text;
 
 /// The largest passphrase file that is read, in bytes.
@@ -130,7 +131,7 @@ impl PassphraseSource {
             return Ok(given.clone());
         }
         if let Some(path) = &self.file {
-            let failed = SignerError::file("read the passphrase file", path);
+            let failed = SignerError::file(READ_PASSPHRASE_FILE, path);
             let secret = read_file(path).map_err(failed)?;
             let origin = path.display().to_string();
             return Ok(Passphrase { secret, origin });

@@ -275,12 +275,19 @@ pub(crate) fn file_or_agent_signer(path: &Path, context: &Context) -> Result<Sig
         Err(SignerError::NoPassphrase { .. }) => {}
         result => return Ok(result?),
     }
-    if let Some(socket) = &context.agent_socket
-        && let Ok(signer) = Signer::from_agent(socket, read_public(path)?)
-    {
-        return Ok(signer);
+    let mut timeout = None;
+    if let Some(socket) = &context.agent_socket {
+        match Signer::from_agent(socket, read_public(path)?) {
+            Ok(signer) => return Ok(signer),
+            Err(error @ SignerError::AgentSilent { .. }) => timeout = Some(error),
+            Err(_) => {}
+        }
     }
-    Ok(Signer::from_file(path, &context.passphrase)?)
+    match Signer::from_file(path, &context.passphrase) {
+        // A frozen agent may hold the key, and the advice to load it there would hang too.
+        Err(error @ SignerError::NoPassphrase { .. }) => Err(timeout.unwrap_or(error).into()),
+        result => Ok(result?),
+    }
 }
 
 /// Warns if the ssh-agent holds the key of an owner.

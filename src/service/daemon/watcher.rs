@@ -15,6 +15,7 @@ use super::units::Unit;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, json_line, remove_if_present, replace};
 use crate::client::{Code, Error, Exit, NextStep, Note, Result};
+use crate::quote::shell_word;
 use crate::repo::{Repo, remove_all};
 use crate::reviewer::isolation::Host;
 use crate::service::state::home::Home;
@@ -218,7 +219,11 @@ impl<'a> BackgroundWatcher<'a> {
         // Under systemd there is no such file.
         let log = fs::read_to_string(self.log()).unwrap_or_default();
         let message = format!("The watcher did not start. {}", start_of(&log, REASON));
-        let next = "to see why, run the command without --background".to_owned();
+        // The options may be those of an earlier start, which only --background reuses.
+        let mut next = "to see why, run it without --background: git quorum team watch".to_owned();
+        for argument in &self.options.arguments {
+            next += &format!(" {}", shell_word(argument));
+        }
         Error::new(Code::Io, message.trim_end()).next(NextStep::Do(next))
     }
 }

@@ -21,7 +21,7 @@ use crate::client::charter::workflow::parse_paths;
 use crate::client::runtime::jobs::describe_exposure;
 use crate::client::session::own_key::OwnKey;
 use crate::client::setup::team::{NewTeam, Team, TeamOptions, new_team_with};
-use crate::client::{Code, Note, Result, Session};
+use crate::client::{Code, Error, Note, Result, Session};
 use crate::quote;
 use crate::repo::Repo;
 use crate::wording::{counted, with_and};
@@ -127,7 +127,7 @@ pub fn run(args: NewArgs) -> CommandResult {
         names: members.here,
         protect: None,
         check: args.check,
-        lines: parse_paths(&args.lines)?,
+        lines: parse_paths(&args.lines).map_err(blame_arguments)?,
         parent: args.dir.as_deref().map(shell::absolute).transpose()?,
         clones: args.clones,
         nonce: shell::new_nonce()?,
@@ -141,11 +141,11 @@ pub fn run(args: NewArgs) -> CommandResult {
             .iter()
             .map(|it| parse_pattern(it))
             .collect::<Result<_>>()?,
-        policy: args.policy.edits()?,
+        policy: args.policy.edits().map_err(blame_arguments)?,
         has_defaults: true,
         program: Some(install::this_program()?),
     };
-    let made = new_team_with(&repo, &context, &request, &options)?;
+    let made = new_team_with(&repo, &context, &request, &options).map_err(blame_arguments)?;
     let session = Session::open(repo, &context)?;
     let (_, charter) = session.charter()?;
     let mut answer = made.map(|team| MadeTeam {
@@ -171,6 +171,15 @@ pub fn run(args: NewArgs) -> CommandResult {
             .retain(|note| !matches!(note, Note::NeedsGate | Note::NoPolicy | Note::NoLines(_)));
     }
     reply(answer, |made| text(&made.team, charter, &steps), never)
+}
+
+/// Replaces the usual advice for a bad charter, because there is no charter to show yet.
+fn blame_arguments(error: Error) -> Error {
+    if error.code != Code::BadCharter || error.remedy.is_some() {
+        return error;
+    }
+    let remedy = "correct that argument; to see what each one takes: git quorum team new -h";
+    error.remedied(Some(remedy.to_owned()))
 }
 
 /// Says what the set-up does not protect.

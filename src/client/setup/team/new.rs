@@ -666,7 +666,8 @@ fn directory_for(repo: &Repo, name: &MemberName, parent: Option<&Path>) -> Resul
     if let Some(parent) = parent {
         // Git would make such a directory, but its output about it could not be parsed.
         if parent.as_os_str().as_encoded_bytes().contains(&b'\n') {
-            return Err(RepoError::LineFeed(parent.to_owned()).into());
+            let error = Error::from(RepoError::LineFeed(parent.to_owned()));
+            return Err(error.remedied(Some("name another directory with --dir".to_owned())));
         }
         return Ok(parent.join(name.as_str()));
     }
