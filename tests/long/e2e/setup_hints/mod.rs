@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use serde_json::Value;
+use testutils::fixtures::solo::REVIEWER;
 use testutils::fixtures::team::app;
 use testutils::world::{Run, Seat};
 
@@ -33,6 +34,7 @@ fn step(app: &Seat, line: &str) -> Run {
 impl Case {
     fn run(&self) -> Result<(), String> {
         let app = app();
+        app.world.script("review.sh", REVIEWER);
         let succeeds = |seat: &Seat, line: &str| match step(seat, line) {
             Run { code: 0, .. } => Ok(()),
             run => Err(format!("{line}: {run:?}")),

@@ -45,3 +45,59 @@ decide() {
 with_agent() {
     ssh-agent sh -c 'ssh-add "$KEY" && "$@"' sh "$@"
 }
+
+# gate [OPTION...]: makes a team, enters its server, and installs the gate.
+gate() {
+    team
+    cd ../server.git
+    export GIT_DIR=.
+    git quorum install --server "$@"
+}
+
+# The same for a server that has the hook of a forge.
+forge_gate() {
+    mkdir -p ../server.git/hooks
+    echo '#!/bin/sh' >../server.git/hooks/pre-receive
+    chmod +x ../server.git/hooks/pre-receive
+    gate --forge gitea
+}
+
+delete_ledger() {
+    git for-each-ref --format='delete %(refname)' refs/quorum |
+        git -c core.hooksPath=/dev/null update-ref --stdin
+}
+
+# Protects the clone with `start`. SERVICE is the process of its service.
+panel() {
+    ssh-keygen -t ed25519 -N '' -f ../owner
+    git quorum start --port=0 --owner-key ../owner --unconfined --reviewer=a=../review.sh --check=true
+    SERVICE=$(jq -e .process ~/.local/share/git-quorum/service.json)
+    export SERVICE
+}
+
+# Enters the worktree of a team of one, lands a change, and pushes a commit that nobody has decided.
+bypass() {
+    git quorum team new alice
+    cd ../app-alice
+    git switch -c topic
+    touch file
+    git add file
+    git commit -m Decided
+    git quorum propose -m Decided
+    git quorum land
+    git commit --allow-empty -m Undecided
+    git push --no-verify origin HEAD:main
+    git quorum sync
+}
+
+# Runs the command with which the output of the next step keeps an undecided commit.
+ratify() {
+    command=$(follow 2>&1 | grep -o -m1 'git quorum propose.*--ratify.*')
+    (
+        unset GIT_DIR
+        cd ../app-alice
+        git commit --allow-empty -m Keep
+        eval "$command"
+        git quorum land
+    )
+}
