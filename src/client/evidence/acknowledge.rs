@@ -114,10 +114,12 @@ pub(crate) fn acknowledge(
         mut view,
         note,
     } = plan(writer.session(), remote, request)?;
+    let mut reason = reason.to_owned();
+    writer.mask([&mut reason]);
     for part in statements.chunks(PER_ENTRY) {
         let with_reason = part.iter().map(|statement| {
             Statement::Forge(ForgeStatement::Acknowledge(Acknowledge {
-                text: reason.to_owned(),
+                text: reason.clone(),
                 ..statement.clone()
             }))
         });

@@ -119,6 +119,8 @@ pub(crate) fn acknowledge(
     request: &AcknowledgeMove,
     reason: &str,
 ) -> Result<Answer<AcknowledgedMove>> {
+    let mut reason = reason.to_owned();
+    writer.mask([&mut reason]);
     let session = writer.session();
     if session.charter()?.1.version() == Version::ONE {
         let message = "A ledger in format 1 has no comments, so nobody can sign this notice.";
@@ -130,7 +132,7 @@ pub(crate) fn acknowledge(
             .acknowledgement()
             .reasons
             .contains_key(writer.member());
-        Ok((!is_signed).then(|| first.accepted_for(reason)))
+        Ok((!is_signed).then(|| first.accepted_for(&reason)))
     })?;
     if let Some(notice) = notice {
         let charter = session.loaded.tally.charter_in_force();
