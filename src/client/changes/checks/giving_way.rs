@@ -57,13 +57,24 @@ pub(crate) fn is_called_slow(tally: &Tally, id: EntryId) -> bool {
 
 /// Returns whether a change must be tested alone, or a batch carries such a change.
 pub(crate) fn is_set_apart(tally: &Tally, member: &MemberName, id: EntryId) -> bool {
-    let has_given_way = |id| yields(tally, member, id) > 0;
-    let is_unexplained =
-        |batch| has_given_way(batch) && !tally.parts(batch).iter().copied().any(has_given_way);
     tally
         .parts_or_itself(tally.first_version(id))
         .into_iter()
-        .any(|change| has_given_way(change) || tally.batches_with(change).any(is_unexplained))
+        .any(|change| {
+            yields(tally, member, change) > 0
+                || tally
+                    .batches_with(change)
+                    .any(|batch| is_unexplained(tally, member, batch))
+        })
+}
+
+/// Returns whether a batch has given way, and none of its parts has done so alone.
+fn is_unexplained(tally: &Tally, member: &MemberName, batch: EntryId) -> bool {
+    yields(tally, member, batch) > 0
+        && tally
+            .parts(batch)
+            .iter()
+            .all(|part| yields(tally, member, *part) == 0)
 }
 
 /// Returns whether a renewal or a batch leaves its slot to other changes.

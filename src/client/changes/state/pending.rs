@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::proposal::ProposalView;
-use super::status::{Duty, is_pending};
+use super::status::{Duty, can_go_on};
 use crate::charter::MemberName;
 use crate::client::clock::Clock;
 use crate::client::list::{Bounded, SHOWN};
@@ -88,7 +88,8 @@ pub fn record_owed<'a>(
 
     // The caller may list only some of the open proposals.
     for (action, since) in &before {
-        if !listed.contains(&action.change_id) && can_go_on(session, action.change_id) {
+        if !listed.contains(&action.change_id) && can_go_on(&session.loaded.tally, action.change_id)
+        {
             after.insert(action.clone(), *since);
         }
     }
@@ -100,11 +101,6 @@ pub fn record_owed<'a>(
         let _ = sharing.write(&path, &bytes);
     }
     Bounded::first(owed, SHOWN)
-}
-
-fn can_go_on(session: &Session, change: EntryId) -> bool {
-    let tally = &session.loaded.tally;
-    is_pending(tally, tally.current_version(change)) || tally.slot_for_renewal(change).is_some()
 }
 
 fn actions(proposal: &ProposalView) -> impl Iterator<Item = PendingAction> {

@@ -10,7 +10,7 @@ use super::objection::{FailedCheck, failed_checks};
 use super::open_steps::OpenSteps;
 use super::rivals::KnownRivals;
 pub use super::status::ProposalState;
-use super::status::{Origin, Status, rejections};
+use super::status::{Origin, Status, rejecters};
 use crate::charter::MemberName;
 use crate::client::changes::forge::clearance::{forge_state, present_report};
 use crate::client::changes::landing::ref_standing::RefStanding;
@@ -201,7 +201,7 @@ impl Session {
             batch,
             accepts,
             quorum: report.quorum,
-            rejections: rejections(&report),
+            rejections: rejecters(&report.opinions),
             failures: failed_checks(&report),
             approvals: report.approvals,
             // The first condition is the quorum, which has fields of its own.

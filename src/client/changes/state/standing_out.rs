@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::unreviewed::unreviewed_by;
+use super::status::rejecters;
+use super::unreviewed::awaits_first_review;
 use crate::charter::MemberName;
 use crate::client::changes::checks::giving_way::{run_in, yields};
 use crate::client::changes::messages::notice_format::{Notice, NoticeKind};
 use crate::consensus::Tally;
-use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
 use crate::store::charter_in_force;
 
@@ -68,9 +68,11 @@ pub(crate) fn standing_out(tally: &Tally) -> Vec<StandsOut> {
         return Vec::new();
     }
     let mut cases = recent_cases(tally);
-    for member in members {
-        let open = unreviewed_by(tally, &member.name);
-        cases.extend(open.iter().map(|it| (&it.author, Habit::Unreviewed)));
+    for proposal in tally.unsettled() {
+        let is_by_member = members.iter().any(|it| it.name == proposal.author);
+        if is_by_member && awaits_first_review(tally, proposal) {
+            cases.push((&proposal.author, Habit::Unreviewed));
+        }
     }
     let mut found = Vec::new();
     for member in members {
@@ -120,7 +122,7 @@ fn habit_of(tally: &Tally, member: &MemberName, statement: &Statement) -> Option
         Statement::Review(it)
             if it.verdict == Verdict::Reject
                 && tally.was_decided(it.proposal)
-                && rejecters(tally, it.proposal).contains(member) =>
+                && rejecters(&tally.opinions(it.proposal)).contains(member) =>
         {
             Some(Habit::OutvotedRejections)
         }
@@ -136,20 +138,11 @@ fn habit_of(tally: &Tally, member: &MemberName, statement: &Statement) -> Option
                 .any(|other| other.check == it.name && !other.passed);
             has_failed.then_some(Habit::OutvotedPasses)
         }
-        Statement::Withdraw(it) if rejecters(tally, it.proposal).is_empty() => {
+        Statement::Withdraw(it) if rejecters(&tally.opinions(it.proposal)).is_empty() => {
             Some(Habit::Withdrawals)
         }
         Statement::Comment(it) if NoticeKind::of(&it.text).is_none() => Some(Habit::Comments),
         Statement::Ask(_) => Some(Habit::Questions),
         _ => None,
     }
-}
-
-fn rejecters(tally: &Tally, id: EntryId) -> Vec<MemberName> {
-    tally
-        .opinions(id)
-        .into_iter()
-        .filter(|it| it.verdict == Verdict::Reject)
-        .map(|it| it.member)
-        .collect()
 }

@@ -23,7 +23,9 @@ use crate::client::changes::landing::known_queue::known_queue;
 use crate::client::changes::landing::ref_standing::{RefStanding, Route};
 use crate::client::changes::messages::notices::{could_not_review, needs_person};
 use crate::client::session::Session;
-use crate::consensus::{ConditionKind, Need, Proposal, ProposalReport, State, Subject, Tally};
+use crate::consensus::{
+    ConditionKind, Need, Opinion, Proposal, ProposalReport, State, Subject, Tally,
+};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 use crate::store::charter_in_force;
@@ -255,7 +257,7 @@ impl Status {
             ProposalState::Approved => {
                 status.blocker = Some(Blocker::Votes);
                 status.lacks = (report.needs, report.missing.clone());
-                status.ask(&report.missing - &rejections(report), &Duty::Vote);
+                status.ask(&report.missing - &rejecters(&report.opinions), &Duty::Vote);
             }
             _ => {}
         }
@@ -349,7 +351,9 @@ impl Status {
         } else {
             // With all approvals a change goes on, whoever else rejects it.
             self.overridden_by.is_empty()
-                && rejections(report).iter().any(|it| !is_removed(tally, it))
+                && rejecters(&report.opinions)
+                    .iter()
+                    .any(|it| !is_removed(tally, it))
                 && !tally.is_reviewed(report.id)
         };
         self.objections = objections
@@ -596,11 +600,18 @@ pub(crate) fn is_pending(tally: &Tally, id: EntryId) -> bool {
     }
 }
 
-/// Returns the members whose latest review rejects a proposal.
-pub(super) fn rejections(report: &ProposalReport) -> BTreeSet<MemberName> {
-    let opinions = report.opinions.iter();
-    let against = opinions.filter(|opinion| opinion.verdict == Verdict::Reject);
-    against.map(|opinion| opinion.member.clone()).collect()
+/// Returns whether a change can still be decided, as it is or after a renewal.
+pub(crate) fn can_go_on(tally: &Tally, change: EntryId) -> bool {
+    is_pending(tally, tally.current_version(change)) || tally.slot_for_renewal(change).is_some()
+}
+
+/// Returns the members whose latest review is a rejection.
+pub(super) fn rejecters(opinions: &[Opinion]) -> BTreeSet<MemberName> {
+    opinions
+        .iter()
+        .filter(|it| it.verdict == Verdict::Reject)
+        .map(|it| it.member.clone())
+        .collect()
 }
 
 /// Returns the members that a proposal waits for. It waits for no owner who holds a check only to

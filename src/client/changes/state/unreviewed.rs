@@ -27,12 +27,15 @@ pub(crate) fn is_unreviewed(tally: &Tally, proposal: &Proposal) -> bool {
 pub(crate) fn unreviewed_by<'a>(tally: &'a Tally, author: &MemberName) -> Vec<&'a Proposal> {
     tally
         .unsettled()
-        .filter(|it| it.author == *author && is_change(tally, it) && is_unreviewed(tally, it))
-        .filter(|it| {
-            tally.state(tally.current_version(it.id)) == Some(State::Open)
-                || tally.slot_for_renewal(it.id).is_some()
-        })
+        .filter(|it| it.author == *author && awaits_first_review(tally, it))
         .collect()
+}
+
+pub(super) fn awaits_first_review(tally: &Tally, proposal: &Proposal) -> bool {
+    is_change(tally, proposal)
+        && is_unreviewed(tally, proposal)
+        && (tally.state(tally.current_version(proposal.id)) == Some(State::Open)
+            || tally.slot_for_renewal(proposal.id).is_some())
 }
 
 /// Returns whether a proposal is an author's own work, and no renewal, batch or pull request.

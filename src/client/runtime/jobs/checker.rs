@@ -73,7 +73,6 @@ pub struct Checker {
 
 /// A check that was started, and is not reported yet.
 struct Run {
-    check: CheckOf,
     attempt: Attempt,
     job: Job<CheckOutcome>,
     shown: RunningCheck,
@@ -172,14 +171,18 @@ impl Checker {
         let took = run.job.started.elapsed();
         let signed = match run.job.wait(Duration::ZERO) {
             Some(Ok(outcome)) => sign(writer, &run.attempt, outcome, took).map(Some),
-            Some(Err(error)) => return self.give_up(writer, &run.check, error, now).map(Some),
+            Some(Err(error)) => {
+                return self
+                    .give_up(writer, &run.attempt.check(), error, now)
+                    .map(Some);
+            }
             None => give_way(writer, &run.attempt, now),
         };
         match signed {
             Ok(Some(news)) => Ok(Some(news)),
-            Err(error) if !may_sign_later(&error) => {
-                self.give_up(writer, &run.check, &error, now).map(Some)
-            }
+            Err(error) if !may_sign_later(&error) => self
+                .give_up(writer, &run.attempt.check(), &error, now)
+                .map(Some),
             unfinished => {
                 self.run = Some(run);
                 unfinished
@@ -236,7 +239,6 @@ impl Checker {
                 since: now,
             },
             _mark: mark,
-            check: check.clone(),
             attempt: Attempt::new(&session.loaded.tally, writer.member(), check, now),
             job: Job::start(move |stop| run.run(stop)),
         });
@@ -257,7 +259,8 @@ impl Checker {
     ) -> Result<CheckNews> {
         let backoff = self.given_up.entry(check.clone()).or_default();
         backoff.fail(now, CHECK_BACKOFF.0, CHECK_BACKOFF.1);
-        let (proposal, name) = (check.0, &check.1);
+        let proposal = check.0;
+        let name = &check.1;
         announce_no_result(writer, proposal, name, error)?;
         let id = writer.session().change_id(proposal).short();
         let mut why = error.message.clone();
@@ -295,20 +298,19 @@ impl Checker {
             Some(confinement) => confinement.holds().sockets,
             None => runner(&session.repo)?.is_some(),
         };
-        let running = self.run.as_ref().map(|run| run.check.0);
+        let running = self.run.as_ref().map(|run| run.attempt.id.proposal);
         let mut machine = Machine {
             checker: self,
             session,
             is_isolated,
             now,
         };
-        let file = turns_file(writer)?;
-        let mut turns = Turns::read(&file);
-        let mut schedule = Schedule::new(writer, &mut turns, now)?;
-        let due = schedule.next(&mut machine, awaited, running)?;
-        self.is_waiting = schedule.is_waiting;
-        turns.save(&file)?;
-        Ok(due)
+        Turns::edit(&turns_file(writer)?, |turns| {
+            let mut schedule = Schedule::new(writer, turns, now)?;
+            let due = schedule.next(&mut machine, awaited, running)?;
+            machine.checker.is_waiting = schedule.is_waiting;
+            Ok(due)
+        })
     }
 }
 
@@ -353,8 +355,9 @@ fn may_sign_later(error: &Error) -> bool {
 
 /// Signs that a run gives way, if it must. Returns `None` if it goes on.
 fn give_way(writer: &mut Writer, attempt: &Attempt, now: i64) -> Result<Option<CheckNews>> {
-    let mut turns = Turns::read(&turns_file(writer)?);
-    let notices = Schedule::new(writer, &mut turns, now)?.give_way(attempt)?;
+    let notices = Turns::edit(&turns_file(writer)?, |turns| {
+        Schedule::new(writer, turns, now)?.give_way(attempt)
+    })?;
     if notices.is_empty() {
         return Ok(None);
     }
@@ -390,10 +393,10 @@ fn sign(
         check(writer, report)?;
     }
     if outcome.passed {
-        let file = turns_file(writer)?;
-        let mut turns = Turns::read(&file);
-        turns.record_run(name, took);
-        turns.save(&file)?;
+        Turns::edit(&turns_file(writer)?, |turns| {
+            turns.record_run(name, took);
+            Ok(())
+        })?;
     }
     Ok(CheckNews {
         proposal,

@@ -13,7 +13,7 @@ use crate::client::changes::checks::no_result::notices_with_cause;
 use crate::client::changes::checks::retry::requested_runs;
 use crate::client::changes::landing::renew::{Merges, orders_steps};
 use crate::client::changes::state::former_members::is_closed_now;
-use crate::client::changes::state::status::is_pending;
+use crate::client::changes::state::status::{can_go_on, is_pending};
 use crate::client::changes::state::unreviewed::follows_unapproved_changes;
 use crate::client::error::Result;
 use crate::client::session::remote::Remote;
@@ -39,6 +39,10 @@ impl Attempt {
             since: now,
             yields: yields(tally, member, check.0),
         }
+    }
+
+    pub fn check(&self) -> CheckOf {
+        (self.id.proposal, self.id.check.clone())
     }
 
     /// Returns whether the run should go on, as far as the ledger says.
@@ -103,10 +107,7 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
         if running.is_some_and(|id| is_approved(tally, id)) {
             return Ok(None);
         }
-        self.turns.begin_look(|change| {
-            is_pending(tally, tally.current_version(change))
-                || tally.slot_for_renewal(change).is_some()
-        });
+        self.turns.begin_look(|change| can_go_on(tally, change));
         let mut due = self.retries(tester)?;
         // The timers of all slots run, whichever check comes first.
         for slot in tally.next_ref_slots() {
@@ -131,6 +132,7 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
         if !is_overdue || !self.keeps_others_waiting(id)? {
             return Ok(Vec::new());
         }
+        self.turns.record_giving_way(&id.check, took);
         let cause = cause(attempt.yields.saturating_add(1), took);
         Ok(notices_with_cause(
             self.tally,

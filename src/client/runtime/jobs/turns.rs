@@ -24,6 +24,7 @@ const LONGEST_REST: Duration = Duration::from_secs(3600);
 
 /// The timers of one member. Times are in milliseconds.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct Turns {
     /// When the member began to wait for each check of a proposal.
     since: BTreeMap<String, i64>,
@@ -32,6 +33,11 @@ pub(crate) struct Turns {
     earlier: BTreeMap<String, i64>,
     /// How long the last passed runs of each check took, the latest first.
     runs: BTreeMap<MemberName, Vec<Duration>>,
+    /// The last passed run of each check, as version 0.7.0 wrote it.
+    #[serde(skip_serializing)]
+    took: BTreeMap<MemberName, Duration>,
+    /// How long the last run of each check took that gave way.
+    cut_short: BTreeMap<MemberName, Duration>,
     /// The last rest of each change that has given way.
     rests: BTreeMap<EntryId, Rest>,
 }
@@ -44,13 +50,20 @@ struct Rest {
 }
 
 impl Turns {
-    /// Reads the timers. A file that cannot be read counts as empty.
-    pub fn read(path: &Path) -> Self {
-        serde_json::from_slice(&std::fs::read(path).unwrap_or_default()).unwrap_or_default()
-    }
-
-    pub fn save(&self, path: &Path) -> Result<()> {
-        std::fs::write(path, json_line(self)?).map_err(|error| Error::file(path, error))
+    /// Lets `edit` use the timers in a file, and saves what it changes. A file that cannot be read
+    /// counts as empty.
+    pub fn edit<T>(path: &Path, edit: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
+        let before = std::fs::read(path).unwrap_or_default();
+        let mut turns: Self = serde_json::from_slice(&before).unwrap_or_default();
+        for (name, took) in std::mem::take(&mut turns.took) {
+            turns.record_run(&name, took);
+        }
+        let result = edit(&mut turns)?;
+        let after = json_line(&turns)?;
+        if after.as_bytes() != before {
+            std::fs::write(path, after).map_err(|error| Error::file(path, error))?;
+        }
+        Ok(result)
     }
 
     pub fn begin_look(&mut self, is_open: impl Fn(EntryId) -> bool) {
@@ -64,13 +77,20 @@ impl Turns {
         runs.truncate(RUNS_KEPT);
     }
 
+    pub fn record_giving_way(&mut self, name: &MemberName, took: Duration) {
+        self.cut_short.insert(name.clone(), took);
+    }
+
     pub fn has_measured(&self, name: &MemberName) -> bool {
         self.runs.contains_key(name)
     }
 
     /// Returns how long a run may keep others waiting, after its change has given way `yields` times.
     pub fn allowed(&self, name: &MemberName, round_timeout: Duration, yields: u32) -> Duration {
-        let usual = self.runs.get(name).and_then(|runs| runs.iter().max());
+        let usual = match self.runs.get(name) {
+            Some(runs) => runs.iter().max(),
+            None => self.cut_short.get(name),
+        };
         let extra = round_timeout.saturating_mul(TURN_TIMEOUTS);
         allowed_time(usual.copied().unwrap_or_default(), extra, yields)
     }
@@ -114,5 +134,22 @@ impl Turns {
             .saturating_add(runs);
         usize::try_from(u128::from(now.abs_diff(since)) / turn.as_millis().max(1))
             .unwrap_or(usize::MAX)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_that_an_earlier_release_has_measured_still_counts() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let released = r#"{"since":{},"took":{"tests":{"secs":7,"nanos":0}}}"#;
+        std::fs::write(&file, released).unwrap();
+        let tests = "tests".parse().unwrap();
+        for _ in 0..2 {
+            let allowed = Turns::edit(file.path(), |it| Ok(it.allowed(&tests, Duration::ZERO, 0)));
+            assert_eq!(allowed.unwrap(), Duration::from_secs(21));
+        }
     }
 }

@@ -8,7 +8,7 @@ use crate::charter::MemberName;
 use crate::client::changes::proposing::draft::append_proposal;
 use crate::client::changes::state::authors_in_turn::AuthorsInTurn;
 use crate::client::changes::state::former_members::is_closed_now;
-use crate::client::changes::state::status::is_pending;
+use crate::client::changes::state::status::{can_go_on, is_pending};
 use crate::client::runtime::events::Event;
 use crate::client::runtime::jobs::schedule::{Attempt, Schedule, Tester};
 use crate::client::runtime::jobs::turns::Turns;
@@ -188,9 +188,7 @@ pub fn open_changes(tally: &Tally) -> Vec<EntryId> {
         .map(|it| it.id)
         .filter(|id| tally.first_version(*id) == *id && tally.parts(*id).is_empty())
         .filter(|id| !is_decided(tally, *id) && !is_closed_now(tally, *id))
-        .filter(|id| {
-            is_pending(tally, tally.current_version(*id)) || tally.slot_for_renewal(*id).is_some()
-        })
+        .filter(|id| can_go_on(tally, *id))
         .collect();
     open.sort_by_cached_key(|id| tally.age(*id));
     open

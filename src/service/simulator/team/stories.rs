@@ -141,6 +141,7 @@ fn a_change_that_makes_the_tests_five_times_slower_lands_in_a_stream_of_others()
         (M::None, true),
         (M::Silent, true),
         (M::FalsePasses, false),
+        (M::CallsEverythingSlow, false),
     ] {
         for mut world in teams() {
             warm_up(&mut world);
