@@ -297,7 +297,7 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
         unsettled.filter(|id| tally.first_version(*id) == *id),
     );
     due.retain(|id| tally.slot_for_renewal(*id).is_some() && !tally.is_reviewed(*id));
-    if due.len() > UNREVIEWED_RENEWALS || writer.workspace().has_panel() {
+    if writer.workspace().has_panel() || are_too_many(writer.workspace(), &due)? {
         due.retain(|id| {
             !can_stay_behind(writer.workspace(), *id) || is_stuck_on_its_base(tally, *id)
         });
@@ -344,6 +344,20 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
         writer.finish(&[])?;
     }
     Ok(made)
+}
+
+/// Returns whether more than a few of these changes could be renewed.
+fn are_too_many(workspace: &impl Merges, changes: &[EntryId]) -> Result<bool> {
+    let mut renewable = 0;
+    for &id in changes {
+        if let Some(slot) = workspace.tally().slot_for_renewal(id) {
+            renewable += usize::from(workspace.can_renew(id, &slot)?);
+        }
+        if renewable > UNREVIEWED_RENEWALS {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Renews a change that has stayed behind, because the member wants to check it now.
