@@ -92,7 +92,7 @@ fn watcher_stopped(view: &Stopped) -> String {
         "was not running"
     };
     format!(
-        "The watcher of this clone {state}. To start it again: git quorum team watch --background"
+        "The watcher of this clone {state}. To start it with the same options: git quorum team watch --background"
     )
 }
 

@@ -100,6 +100,26 @@ fn a_rejection_that_others_can_outvote_leaves_the_author_a_choice() {
 }
 
 #[test]
+fn a_rejection_by_a_required_reviewer_ends_the_wait_of_the_author() {
+    let team = Team::new(&FOUR);
+    let [alice, bob, carol, dave] = &team.seats[..] else {
+        unreachable!()
+    };
+    let rule = alice.ok(&["charter", "require", "lead", "--member", "dave"]);
+    team.settle(&testutils::world::id(&rule));
+    let change = alice.propose("a");
+    bob.approve(&change);
+    carol.approve(&change);
+    dave.ok(&["reject", &change, "-m", "Keep it."]);
+    alice.no(6, "NOT_DECIDED", &["wait", &change, "--timeout", "0"]);
+    let said = alice.run(&["propose", "--wait", "--timeout", "0"]).out;
+    assert!(
+        said.contains("dave objects") && said.contains("Keep it."),
+        "{said}"
+    );
+}
+
+#[test]
 fn no_text_of_a_member_brings_a_token_into_the_ledger() {
     let team = Team::with_options(&FOUR[..2], &["--history", "linear"]);
     let alice = &team.seats[0];
@@ -162,6 +182,24 @@ fn a_change_that_has_stayed_behind_is_renewed_for_whoever_checks_it() {
     bob.approve(&behind);
     team.sync(2);
     assert_eq!(alice.state(&behind), "decided");
+}
+
+#[test]
+fn abandoned_conflicts_do_not_make_another_change_stay_behind() {
+    let team = Team::with_options(&FOUR[..2], &["--history", "linear"]);
+    let [alice, bob] = &team.seats[..] else {
+        unreachable!()
+    };
+    let wanted = alice.propose("wanted");
+    for number in 0..5 {
+        alice.git(&["checkout", "-q", "--detach", "origin/main"]);
+        alice.commit("first", &number.to_string());
+        alice.ok(&["propose", "-m", &format!("Rival {number}")]);
+    }
+    alice.approve_rival(&bob.propose("first"));
+    team.sync(2);
+    let tally = team.world.load(&team.server).tally;
+    assert_eq!(tally.versions(wanted.parse().unwrap()).count(), 2);
 }
 
 #[test]

@@ -9,7 +9,6 @@ use super::proposal::{ProposalState, ProposalView};
 use super::status::{Blocker, Duty};
 use crate::charter::MemberName;
 use crate::client::session::Session;
-use crate::consensus::ConditionKind;
 use crate::wording::with_and;
 
 /// A rejection that does not stop its change.
@@ -49,12 +48,7 @@ impl Session {
             return None;
         }
         let can_approve = BTreeSet::from_iter(status.due_from(&Duty::Review).cloned());
-        let conditions = self.loaded.tally.report(view.id)?.conditions;
-        let can_be_met = conditions.iter().all(|it| {
-            let willing = it.missing.difference(&view.rejections).count();
-            it.satisfied || it.kind == ConditionKind::Check || it.by.len() + willing >= it.needed
-        });
-        if can_approve.is_empty() || !can_be_met {
+        if can_approve.is_empty() {
             return None;
         }
         Some(Outvotable {

@@ -6,7 +6,7 @@ use crate::audit::provenance::Provenance;
 use crate::client::changes::forge::clearance::objecting_owners;
 use crate::client::design::{is_for_programs, lacks_answer_of_person};
 use crate::client::session::Session;
-use crate::consensus::{Subject, Tally};
+use crate::consensus::{ConditionKind, Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 
@@ -46,8 +46,23 @@ impl Session {
     pub(crate) fn is_stopped(&self, proposal: &ProposalView) -> bool {
         let mut objections = proposal.status.objections.iter();
         objections.any(|it| it.is_about_this_change)
+            || self.needs_a_rejecter(proposal)
             || self.is_held_by_panel(proposal)
             || self.is_stopped_on_forge(proposal)
+    }
+
+    /// Returns whether the members that do not reject a change are too few to approve it.
+    fn needs_a_rejecter(&self, view: &ProposalView) -> bool {
+        if view.status.blocker != Some(Blocker::Objection) || view.status.is_for_forge {
+            return false;
+        }
+        let Some(report) = self.loaded.tally.report(view.id) else {
+            return false;
+        };
+        report.conditions.iter().any(|it| {
+            let willing = it.missing.difference(&view.rejections).count();
+            !it.satisfied && it.kind != ConditionKind::Check && it.by.len() + willing < it.needed
+        })
     }
 
     /// Returns whether a forge proposal stays open only because its request does.

@@ -77,7 +77,7 @@ pub fn earlier_verdict(rejection: &EarlierVerdict) -> String {
     let id = change_id.short();
     let what = match rejection.fate {
         Fate::Approved => {
-            format!("{member} rejected it as change {id}, and then approved this one")
+            format!("{member} approved this one, after rejecting it as change {id}")
         }
         Fate::Replaced => format!("it replaces change {id}, which {member} rejected"),
         Fate::Outvoted => format!("rejected by {member} as change {id}, and outvoted"),
