@@ -21,6 +21,12 @@ use crate::world::{Seat, World};
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 const MAIN: &str = "refs/heads/main";
 
+/// A reviewer program that approves everything.
+const REVIEWER: &str = r#"
+words=$(sed -n 's/^check-word: \(.*\)/"\1"/p' | paste -sd, -)
+printf '{"words":[%s],"summary":"Read it.","findings":[]}\n' "$words"
+"#;
+
 /// The kind of charter.
 #[derive(Debug, Clone, Copy)]
 pub enum Shape {
@@ -133,6 +139,31 @@ impl OldTeam {
             "git quorum watch --once --land",
         );
         assert_eq!(alice.world.git(&self.server, &["rev-parse", MAIN]), commit);
+    }
+
+    /// Lets a panel of Bob, Carol and Dave review and land a change. Its whole life goes through `run`.
+    pub fn land_under_a_panel(&self, run: Runner<'_>) {
+        let [alice, bob, carol, _] = &self.seats;
+        let world = &alice.world;
+        let mut settings = "clone = 'clone'\n".to_owned();
+        for name in &MEMBERS[1..] {
+            let key = world.key(name);
+            settings += &format!("[reviewers.{name}]\nkey = {key:?}\ncommand = 'sh review.sh'\n");
+        }
+        std::fs::write(world.path("panel.toml"), settings).unwrap();
+        world.script("review.sh", REVIEWER);
+
+        let commit = alice.commit("daily", &alice.git(&["rev-parse", "HEAD"]));
+        let id = crate::world::id(&alice.ok(&["propose", "--onto", "main"]));
+        for tester in [bob, carol] {
+            tester.works(&format!("git quorum check {id} tests --pass"));
+        }
+        let line = format!(
+            "git-quorum serve --unconfined ../panel.toml & \
+             git quorum wait {id} --timeout 300 2>/dev/null; kill $!; wait"
+        );
+        run("a panel starts and lands a change", alice, &line);
+        assert_eq!(world.git(&self.server, &["rev-parse", MAIN]), commit);
     }
 }
 
