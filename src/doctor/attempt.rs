@@ -108,9 +108,13 @@ impl TestPush<'_> {
             Err(error) => {
                 let why = summary(&error.to_string());
                 let found = format!("the ref could not be locked for the attempt: {why}");
+                let fix = match fix_for_error(&error) {
+                    Some(RUN_AS_RECEIVER) => RUN_AS_RECEIVER,
+                    _ => FOLLOW_MESSAGE,
+                };
                 return AttemptOutcome::Unclear {
                     why: found,
-                    fix: Some(FOLLOW_MESSAGE),
+                    fix: Some(fix),
                 };
             }
         };

@@ -1,6 +1,6 @@
 //! Tests the gate of a server, with real pushes from the repository to itself.
 
-use super::attempt::{Attempt, RECEIVE_PACK, TestPush};
+use super::attempt::{Attempt, AttemptOutcome, RECEIVE_PACK, TestPush};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::leftovers::{examine_leftovers, pending_repair};
 use super::names::examine_names;
@@ -237,7 +237,8 @@ fn examine_own_merges(charter: &Charter, findings: &mut Findings) {
             "{} is in pull-request mode, so the gate refuses the merges of this forge",
             branch.name
         );
-        let mend = "git quorum uninstall, or propose a charter that puts the branch in direct mode";
+        let mend = "propose a charter that puts the branch in direct mode, or remove the gate: \
+                    git quorum uninstall --server --yes";
         findings.missing("own-merges", &found, mend);
     }
 }
@@ -392,9 +393,14 @@ impl ServerTests<'_> {
     /// Tries a symbolic ref that leads to a protected ref, and removes it again.
     fn try_alias(&self, target: &str, findings: &mut Findings) -> Result<(), RepoError> {
         let alias = format!("refs/{}/alias", throw_away());
-        self.repo.set_symbolic(&alias, target)?;
-        let outcome = self.push.push_locking(&alias, target, Some(self.stray));
-        self.repo.delete_symbolic(&alias)?;
+        let outcome = match self.repo.set_symbolic(&alias, target) {
+            Ok(()) => {
+                let pushed = self.push.push_locking(&alias, target, Some(self.stray));
+                self.repo.delete_symbolic(&alias)?;
+                pushed
+            }
+            Err(error) => AttemptOutcome::of_error(&error),
+        };
         let what = format!("to move {target} through a symbolic ref");
         findings.should_be_refused(&Attempt::on_server("symbolic-ref", &what), &outcome);
         Ok(())

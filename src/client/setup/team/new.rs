@@ -302,6 +302,11 @@ fn is_absent_or_empty(folder: &Path) -> bool {
 
 /// Replaces the advice of a single step, such as `sync`, which would leave the team half made.
 fn unfinished(error: Error) -> Error {
+    // Only the error about the server's gate has a remedy.
+    if error.code == Code::UpgradeNeeded && error.remedy.is_some() {
+        let remedy = "update git-quorum on the server, and run the same command again";
+        return Error::new(error.code, error.message).remedied(Some(remedy.to_owned()));
+    }
     let advice = if error.code == Code::LedgerExists {
         "to finish a team, repeat its names and options; to restore a deleted directory, name only \
          its member; `git quorum charter -h` lists how to change one"
