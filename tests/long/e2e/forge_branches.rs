@@ -324,4 +324,9 @@ fn doctor_reports_a_forge_whose_gate_would_refuse_its_own_merges() {
     let run = forge.run(&["doctor"]);
     assert!(run.code != 0, "{run:?}");
     assert!(run.out.contains("pull-request mode"), "{run:?}");
+
+    assert!(run.out.contains("uninstall --server --yes"), "{run:?}");
+    forge.ok(&["uninstall", "--server", "--yes"]);
+    let after = forge.run(&["doctor", "--json"]);
+    assert!(!after.out.contains("own-merges"), "{after:?}");
 }

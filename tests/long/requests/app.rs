@@ -3,6 +3,7 @@
 use std::fs;
 
 use git_quorum_forge::CheckState;
+use serde_json::json;
 use testutils::fixtures::requests::host::Host;
 use testutils::fixtures::requests::hosted::Hosted;
 use testutils::fixtures::requests::mock_forge::APP;
@@ -62,4 +63,26 @@ fn an_app_clears_a_request_while_its_tokens_expire_and_no_reviewer_sees_its_key(
     assert!(read("forge/token").contains("PRIVATE KEY"));
     let seen = read("homes/a/seen");
     assert_eq!(seen.contains("PRIVATE KEY"), !cfg!(has_landlock), "{seen}");
+}
+
+#[test]
+fn the_hints_of_doctor_cure_a_merge_queue_and_a_status_of_another_app() {
+    let hosted = start_as_app();
+    let app = &hosted.solo.app;
+    let mock = hosted.host.mock();
+    let assert_hint = |words: &str| {
+        let error = app.no(7, "NOT_SOUND", &["doctor"]);
+        assert!(error["hint"].as_str().unwrap().contains(words), "{error}");
+    };
+    let status_from = |id: u64| {
+        let checks = json!([{"context": "git-quorum", "integration_id": id}]);
+        json!({"type": "required_status_checks", "parameters": {"required_status_checks": checks}})
+    };
+
+    mock.set_github_rules(vec![status_from(8), json!({"type": "merge_queue"})]);
+    assert_hint("change the source");
+    mock.set_github_rules(vec![status_from(7), json!({"type": "merge_queue"})]);
+    assert_hint("turn the merge queue off");
+    mock.set_github_rules(vec![status_from(7)]);
+    hosted.solo.wait(|| app.run(&["doctor"]).code == 0);
 }

@@ -57,3 +57,31 @@ fn the_doctor_reads_the_forges_rules_and_names_the_reads_that_fail() {
     let envelope = app.no(7, "NOT_SOUND", &["doctor"]);
     assert_eq!(about_forge(&envelope["data"]), ["forge-api not-testable"]);
 }
+
+#[test]
+fn a_new_token_cures_one_that_is_invalid_missing_or_a_maintainers() {
+    let hosted = Hosted::new(&["--maintainer=bob"]);
+    let solo = &hosted.solo;
+    let file = solo.panel().join("forge/token");
+    let follow_hint = |finding: &str, options: &[&str]| {
+        let error = solo.app.no(7, "NOT_SOUND", &["doctor"]);
+        assert!(
+            about_forge(&error["data"]).contains(&finding.to_owned()),
+            "{error}"
+        );
+        let command = format!("git quorum start {} FILE", options.join(" "));
+        assert!(
+            error["hint"].as_str().unwrap().ends_with(&command),
+            "{error}"
+        );
+        solo.start(&[options, &["../token"]].concat());
+        solo.wait(|| solo.app.run(&["doctor"]).code == 0);
+    };
+
+    fs::write(&file, "0".repeat(40)).unwrap();
+    follow_hint("forge-api missing", &["--pull-requests", "--token-file"]);
+    fs::write(&file, &hosted.bob.token).unwrap();
+    follow_hint("forge-maintainers missing", &["--token-file"]);
+    fs::remove_file(&file).unwrap();
+    follow_hint("forge-api not-testable", &["--token-file"]);
+}

@@ -197,8 +197,14 @@ fn exactly_the_good_requests_are_merged_while_each_machine_in_turn_is_down() {
     for request in requests.iter().filter(|it| !it.has_bug) {
         assert_waits_for_two_machines(&cluster, request);
     }
+    let doctor_on = |index: usize| cluster.machines[index].clone.run(&["doctor"]).out;
+    let lacks_quorum = || doctor_on(0).contains("Too few reviewers are left");
+    cluster.wait("doctor to report the lost quorum", lacks_quorum);
+    assert!(doctor_on(0).contains("m3 and m4"));
+    assert!(doctor_on(2).contains("git quorum start"));
     cluster.machines[2].restart();
     settle(&cluster, &requests);
+    cluster.wait("doctor to see the quorum", || !lacks_quorum());
     cluster.machines[3].restart();
     all.extend(requests);
 

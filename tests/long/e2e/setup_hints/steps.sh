@@ -101,3 +101,51 @@ ratify() {
         git quorum land
     )
 }
+
+# faulty_agent HEX: starts an ssh-agent that lists the key of bob, and answers each request for a
+# signature with these bytes. It ends after an idle minute.
+faulty_agent() {
+    export SSH_AUTH_SOCK="$HOME/agent"
+    SSH_AGENT_PID=$(python3 - "$1" <<'END'
+import base64, os, socket, sys
+
+def string(data):
+    return len(data).to_bytes(4, "big") + data
+
+key = base64.b64decode(open(os.environ["KEY"] + ".pub").read().split()[1])
+keys = b"\x0c\0\0\0\1" + string(key) + string(b"")
+signature = b"\x0e" + string(string(b"ssh-ed25519") + string(bytes.fromhex(sys.argv[1])))
+server = socket.socket(socket.AF_UNIX)
+server.bind(os.environ["SSH_AUTH_SOCK"])
+server.listen()
+server.settimeout(60)
+if child := os.fork():
+    print(child)
+    sys.exit()
+os.closerange(0, 3)
+while True:
+    with server.accept()[0] as client, client.makefile("rb") as stream:
+        request = stream.read(int.from_bytes(stream.read(4), "big"))
+        client.sendall(string(keys if request == b"\x0b" else signature))
+END
+    )
+    export SSH_AGENT_PID
+}
+
+# Enters a clone in which bob signs through the ssh-agent, and has a vote to cast.
+vote_through_agent() {
+    other_machine
+    git quorum join --as bob --agent
+    inside alice git commit --allow-empty -m Change
+    change=$(inside alice git quorum propose -m Change --json | jq -r .data.proposal.id)
+    git quorum sync
+    git quorum review "$change" --approve --local --key "$KEY"
+}
+
+# program NAME LINE: puts a shell script with this line first in the PATH.
+program() {
+    mkdir -p ~/bin
+    printf '#!/bin/sh\n%s\n' "$2" >~/bin/"$1"
+    chmod +x ~/bin/"$1"
+    export PATH="$HOME/bin:$PATH"
+}
