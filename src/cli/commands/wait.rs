@@ -18,8 +18,9 @@ use crate::quote;
 /// Meanwhile the command casts the votes that are due; a clone without a member only watches. If
 /// the remote is unreachable, it keeps trying. Exit status 0: it is decided, or its ref has
 /// everything that it would bring. 6: it will not be decided, or not in time. Your own change also
-/// ends the wait if a reviewer program rejects it, or leaves it to the owner. The id may be that of
-/// a stacked change. After `start`, a conflict ends the wait only when its turn has come.
+/// ends the wait if a required reviewer rejects it, or if a reviewer program rejects it or leaves it
+/// to the owner. The id may be that of a stacked change. After `start`, a conflict ends the wait only
+/// when its turn has come.
 ///
 /// If a forge merges the branch, the wait goes on until the merge, and ends earlier on an objection,
 /// a failed check or a conflict. With '#17', it follows each new version of that pull request.

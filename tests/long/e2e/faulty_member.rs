@@ -112,7 +112,9 @@ fn a_rejection_by_a_required_reviewer_ends_the_wait_of_the_author() {
     carol.approve(&change);
     dave.ok(&["reject", &change, "-m", "Keep it."]);
     alice.no(6, "NOT_DECIDED", &["wait", &change, "--timeout", "0"]);
-    let said = alice.run(&["propose", "--wait", "--timeout", "0"]).out;
+    let run = alice.run(&["propose", "--wait", "--timeout", "0"]);
+    let said = run.out + &run.err;
+    assert!(said.contains("git commit --amend"), "{said}");
     assert!(
         said.contains("dave objects") && said.contains("Keep it."),
         "{said}"

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::dormant::Dormant;
 use super::origins::Origins;
 use super::proposal::ProposalView;
-use super::status::{Duty, ProposalState};
+use super::status::{Blocker, Duty, ProposalState};
 use crate::charter::{History, MemberName};
 use crate::client::changes::forge::clearance::why_stale;
 use crate::client::changes::landing::renewable::next_move;
@@ -272,11 +272,15 @@ impl Session {
                  withdraw {}",
                 change.change_id.short()
             ));
-            if self.charter()?.1.policy().history != History::Linear {
-                let words = "If you commit a fix on top, the rejected commit lands with it. To \
-                             remove a secret, use `git commit --amend`.";
-                notes.push(words.to_owned());
-            }
+        }
+        if change.status.blocker == Some(Blocker::Objection)
+            && (change.state == ProposalState::Rejected || self.is_stopped(change))
+            && change.to.is_some()
+            && self.charter()?.1.policy().history != History::Linear
+        {
+            let words = "If you commit a fix on top, the rejected commit lands with it. To remove \
+                         a secret, use `git commit --amend`.";
+            notes.push(words.to_owned());
         }
         Ok(notes.into_iter().map(Note::ToDo).collect())
     }
