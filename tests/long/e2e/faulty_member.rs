@@ -106,7 +106,10 @@ fn a_rejection_by_a_required_reviewer_ends_the_wait_of_the_author() {
         unreachable!()
     };
     let rule = alice.ok(&["charter", "require", "lead", "--member", "dave"]);
-    team.settle(&testutils::world::id(&rule));
+    let rule = testutils::world::id(&rule);
+    bob.approve(&rule);
+    carol.approve(&rule);
+    team.settle(&rule);
     let change = alice.propose("a");
     bob.approve(&change);
     carol.approve(&change);
