@@ -8,6 +8,7 @@ use crate::client::design::DesignState;
 use crate::client::questions::design_list::DesignDecisionView;
 use crate::client::questions::design_news::take_news;
 use crate::client::questions::seen_design::SeenDesign;
+use crate::store::lazily_despite_damage;
 
 /// What a command tells.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -43,7 +44,7 @@ pub fn scope_of(command: &Command) -> Option<Scope> {
 /// Adds the news to the notes of a command that has ended.
 pub fn add(result: CommandResult, scope: Scope) -> CommandResult {
     // The command has done its work, so a note that cannot be made must not fail it.
-    let notes = notes(scope).unwrap_or_else(|failure| {
+    let notes = lazily_despite_damage(|| notes(scope)).unwrap_or_else(|failure| {
         tracing::debug!(code = failure.code, "no news about design decisions");
         Vec::new()
     });

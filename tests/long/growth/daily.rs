@@ -3,11 +3,20 @@
 use std::collections::BTreeMap;
 
 use testutils::past::{OldTeam, Shape};
+use testutils::world::{Run, Seat};
 
 use super::team_after;
 
 /// The lines of the log that stand for work. Those of the gate reach a pusher too.
 const WORK: [&str; 2] = ["object read", "snapshot read"];
+
+/// Runs a command line with its log. It must succeed, and read only parts of the snapshot.
+fn traced(seat: &Seat, line: &str) -> Run {
+    let run = seat.with("GIT_QUORUM_LOG", "trace").sh(line);
+    assert_eq!(run.code, 0, "{line}: {}", run.out);
+    assert!(!run.err.contains("layer read whole"), "{line}");
+    run
+}
 
 /// Counts the work of each daily command, and the refs that Git reads in each fetch.
 fn work_of(team: &OldTeam) -> BTreeMap<String, usize> {
@@ -15,8 +24,7 @@ fn work_of(team: &OldTeam) -> BTreeMap<String, usize> {
     alice.sync();
     let mut work = BTreeMap::new();
     team.land_a_change(&mut |name, seat, line| {
-        let run = seat.with("GIT_QUORUM_LOG", "trace").sh(line);
-        assert_eq!(run.code, 0, "{line}: {}", run.out);
+        let run = traced(seat, line);
         for kind in WORK {
             work.insert(format!("{name}: {kind}"), run.err.matches(kind).count());
         }
@@ -86,6 +94,12 @@ fn twice_the_past_adds_no_daily_work_and_old_changes_stay_within_reach() {
     assert_eq!(keepers(oldest), "");
     assert_eq!(keepers(second), team.refs.archive());
     assert_eq!(listed(&["status"]), (25, Some(92)));
+}
+
+#[test]
+fn a_panel_reads_only_parts_of_the_snapshot() {
+    let [team] = team_after(Shape::Linear, [30]);
+    team.land_under_a_panel(&mut |_, seat, line| traced(seat, line).out);
 }
 
 mod other_charters {
