@@ -45,17 +45,28 @@ pub fn audit_decisions(
 ) -> Vec<DecisionAudit> {
     let ids = decisions(tally.reopened().as_ref().unwrap_or(tally), subjects);
     let hashing_once = objects.hashing_once();
-    let mut audits = Vec::with_capacity(ids.len());
-    for (number, part) in ids.chunks(DECISIONS_AT_ONCE).enumerate() {
+    map_decisions(tally, &ids, |tally, index, id| {
+        progress(index, ids.len());
+        audit_decision(tally, &hashing_once, *id)
+    })
+}
+
+/// Like [`parallel::map`], and frees what the tally has looked up from time to time.
+pub(crate) fn map_decisions<T: Sync, R: Send>(
+    tally: &Tally,
+    decisions: &[T],
+    work: impl Fn(&Tally, usize, &T) -> R + Sync,
+) -> Vec<R> {
+    let mut results = Vec::with_capacity(decisions.len());
+    for part in decisions.chunks(DECISIONS_AT_ONCE) {
         let reopened = tally.reopened();
         let tally = reopened.as_ref().unwrap_or(tally);
-        let before = number * DECISIONS_AT_ONCE;
-        audits.extend(parallel::map(part, |index, id| {
-            progress(before + index, ids.len());
-            audit_decision(tally, &hashing_once, *id)
+        let before = results.len();
+        results.extend(parallel::map(part, |index, it| {
+            work(tally, before + index, it)
         }));
     }
-    audits
+    results
 }
 
 /// Returns all decisions in the order of [`audit_decisions`].

@@ -32,6 +32,7 @@ pub(crate) mod weakening;
 pub use arrivals::{Arrival, Arrivals, RefHistory, arrivals, commits_let_in, decisions_about};
 pub use backing::{Backing, Location, RefAudit, audit_ref};
 pub use comparison::{ForkEntry, LaneComparison, LaneFork, Relation, compare_lanes};
+pub(crate) use decisions::map_decisions;
 pub use decisions::{DecisionAudit, ObjectCheck, audit_decisions};
 pub use known_values::{ProtectedValue, known_values, missing_entry, values_of};
 pub use set_back::{Holder, set_back_from};

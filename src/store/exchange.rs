@@ -141,7 +141,7 @@ fn fetch_and_adopt(
     let incoming = loaded.refs.incoming_prefix(remote);
     let mut fetched = repo.list(&[&incoming])?;
 
-    let mut edits = adopt_lanes(loaded, remote, &fetched, &mut found)?;
+    let mut edits = loaded.with_spilling(|it| adopt_lanes(it, remote, &fetched, &mut found))?;
     let moves =
         landings.unwrap_or_else(|| unstage(&loaded.refs, remote, &fetched, &found.remote_refs));
     // Git moves the refs one by one, so no reader sees a new value before the votes that decided it.

@@ -3,7 +3,7 @@
 //!
 //! Knows nothing of what the bytes mean.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::os::unix::fs::FileExt as _;
@@ -22,8 +22,8 @@ const BLOCK: usize = 4096;
 const CHECKSUM: usize = size_of::<u64>();
 /// How many bytes of the layer are in a block.
 const CONTENT: usize = BLOCK - CHECKSUM;
-/// The most blocks in each of the two maps of `KeptBlocks`: 4 MiB for each map.
-const KEPT_BLOCKS: usize = 1024;
+/// The most blocks of a snapshot's layer that stay in memory: 8 MiB.
+const KEPT_BLOCKS: u64 = 2048;
 
 /// Returns the checksum of a block. It differs for each place in each file, so a block in the wrong
 /// place is detected.
@@ -57,7 +57,8 @@ pub(super) struct LayerFile {
     /// The file that makes others use this layer. It is deleted if the layer is damaged. `None` if
     /// no other process can open the layer.
     head: Option<PathBuf>,
-    blocks: Mutex<KeptBlocks>,
+    /// A direct-mapped cache: the number of a block chooses its slot. So threads rarely share a lock.
+    cache: Vec<CacheSlot>,
 }
 
 /// Identifies the content of a layer's file. Each layer has a random seed of its own.
@@ -67,30 +68,11 @@ pub(super) struct LayerVersion {
     modified: Option<SystemTime>,
 }
 
-/// The blocks that were used last, by number.
-#[derive(Debug, Default)]
-struct KeptBlocks {
-    new: HashMap<u64, Bytes>,
-    /// Blocks that were not used since `new` was empty. They are dropped when `new` is full.
-    old: HashMap<u64, Bytes>,
-}
+/// The place in memory for one block at a time, with its number.
+type CacheSlot = Mutex<Option<(u64, Bytes)>>;
 
-impl KeptBlocks {
-    fn get(&mut self, number: u64) -> Option<Bytes> {
-        if let Some(block) = self.new.get(&number) {
-            return Some(block.clone());
-        }
-        let block = self.old.remove(&number)?;
-        self.insert(number, block.clone());
-        Some(block)
-    }
-
-    fn insert(&mut self, number: u64, block: Bytes) {
-        if self.new.len() >= KEPT_BLOCKS {
-            self.old = std::mem::take(&mut self.new);
-        }
-        self.new.insert(number, block);
-    }
+fn empty_cache(slots: u64) -> Vec<CacheSlot> {
+    (0..slots.max(1)).map(|_| Mutex::default()).collect()
 }
 
 impl LayerFile {
@@ -103,8 +85,11 @@ impl LayerFile {
             return None;
         }
         Some(Self {
+            file,
+            length,
+            seed,
             head: Some(head),
-            ..Self::without_name(file, length, seed)
+            cache: empty_cache(blocks.min(KEPT_BLOCKS)),
         })
     }
 
@@ -115,7 +100,8 @@ impl LayerFile {
             length,
             seed,
             head: None,
-            blocks: Mutex::default(),
+            // Whoever judges a whole ledger looks up keys all over its indexes.
+            cache: empty_cache(length / BLOCK as u64 / 2),
         }
     }
 
@@ -129,6 +115,7 @@ impl LayerFile {
     /// Reads and checks all blocks. Returns `None` if one is damaged, or if they do not fit into
     /// memory.
     pub(super) fn read_whole(&self) -> Option<Bytes> {
+        tracing::trace!(length = self.length, "layer read whole");
         let mut bytes = Vec::new();
         let length = usize::try_from(self.length).ok()?;
         bytes.try_reserve_exact(length).ok()?;
@@ -140,14 +127,21 @@ impl LayerFile {
 
     /// Returns the content of a block.
     fn block(&self, number: u64) -> Bytes {
-        let mut blocks = self.blocks.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(block) = blocks.get(number) {
-            return block;
+        #[expect(
+            clippy::indexing_slicing,
+            reason = "a remainder is less than the length"
+        )]
+        let slot = &self.cache[number as usize % self.cache.len()];
+        let mut kept = slot.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((held, block)) = &*kept
+            && *held == number
+        {
+            return block.clone();
         }
         let Some(block) = self.read_block(number) else {
             self.give_up();
         };
-        blocks.insert(number, block.clone());
+        *kept = Some((number, block.clone()));
         block
     }
 

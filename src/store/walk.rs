@@ -8,6 +8,7 @@ use super::cache::Trust;
 use super::loaded::{BadEntry, LaneProblem, Loaded};
 use super::read_ahead::read_in_order;
 use super::reading::{ReadEntry, read_and_parse};
+use super::spill::Spilled;
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, ParsedEntry, Reject, RejectReason};
@@ -224,6 +225,18 @@ impl Loaded {
             watcher.at("Judging entries", walk.judged, Some(walk.opened.len()));
         }
         self.move_out_if_due();
+    }
+
+    /// Runs `add`. A clone that has hardly any entries may get a whole ledger at once, so there the
+    /// judged entries move out of memory meanwhile.
+    pub(super) fn with_spilling<T>(&mut self, add: impl FnOnce(&mut Self) -> T) -> T {
+        let spilled = Spilled::default();
+        if self.stored.is_none() && !spilled.is_due(&self.tally) {
+            self.spilled = Some(spilled);
+        }
+        let added = add(self);
+        self.spilled = None;
+        added
     }
 
     /// Moves the judged entries out of memory if the whole ledger is being read and they are many.

@@ -8,12 +8,11 @@ use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
 use super::rejected::last_rejected_versions;
 use crate::audit::account::starts::Values;
-use crate::audit::{RefAudit, decisions_about};
+use crate::audit::{RefAudit, decisions_about, map_decisions};
 use crate::charter::RefName;
 use crate::client::Result;
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
-use crate::parallel;
 
 /// A ledger, with the known values of its refs in direct mode.
 pub(crate) struct LedgerFacts<'a> {
@@ -118,7 +117,10 @@ impl Records {
                 }
             }
         }
-        for made in parallel::map(&changes, |_, (id, state)| recorder.of_proposal(*id, *state)) {
+        let records = map_decisions(tally, &changes, |tally, _, (id, state)| {
+            Recorder::new(tally, commits, name, recorder.value).of_proposal(*id, *state)
+        });
+        for made in records {
             let record = made?;
             match record.state {
                 ChangeState::Decided => self.waiting.push(record),
