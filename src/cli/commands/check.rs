@@ -142,7 +142,11 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let mut writer = Writer::open(shell::open_session(&context)?, &context, &options)?;
     check_may_judge(writer.session(), writer.member())?;
     let asked = writer.session().proposal(&args.id)?;
-    renew_for_check(&mut writer, asked)?;
+    // A waiver must not land files that nobody has tested.
+    let waives = args.pass && writer.session().charter()?.1.is_owner(writer.member());
+    if !waives {
+        renew_for_check(&mut writer, asked)?;
+    }
     let renewal = note_on_renewal(writer.session(), &args.id)?;
     let mut report = CheckReport {
         evidence: args.evidence.clone(),

@@ -316,6 +316,18 @@ fn one_waiver_lands_a_change_that_was_renewed_after_its_failure() {
     let _serve = panel.serve();
     let change = dispute_and_move_main(&panel);
     let printed_before = wait_for_need(&panel, "waive");
+    // A failed change is renewed only for a member that wants to check it.
+    let key = panel.world.key("owner");
+    let report = [
+        "check",
+        &change,
+        "tests",
+        "--fail",
+        "--as=owner",
+        "--key",
+        key.to_str().unwrap(),
+    ];
+    panel.ann.no(6, "SUPERSEDED", &report);
     panel.until(&change, |proposal| proposal["id"] != change.as_str());
     assert_ne!(
         wait_for_need(&panel, "waive")["commands"],
