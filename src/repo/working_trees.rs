@@ -45,10 +45,16 @@ impl Repo {
         Ok(paths.map(PathBuf::from).collect())
     }
 
-    /// Opens the working tree whose top is `directory`. Returns `None` if the directory has no
-    /// `.git`.
+    /// Returns whether `directory` is the top of a working tree. A `.git` without `HEAD` does not
+    /// count: a process that writes while its clone is moved leaves one at the old path.
+    pub(crate) fn is_working_tree(directory: &Path) -> bool {
+        let git = directory.join(".git");
+        git.is_file() || git.join("HEAD").symlink_metadata().is_ok()
+    }
+
+    /// Opens the working tree whose top is `directory`. Returns `None` if there is none.
     pub fn working_tree_at(&self, directory: &Path) -> Result<Option<Repo>, RepoError> {
-        if !directory.join(".git").exists() {
+        if !Self::is_working_tree(directory) {
             return Ok(None);
         }
         Repo::discover_with(directory, self.env.clone()).map(Some)

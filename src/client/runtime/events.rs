@@ -191,14 +191,25 @@ impl Moment {
     }
 
     /// Moves on to the moment that `session` shows, and returns what has happened since. `member`
-    /// is who watches.
+    /// is who watches. After a failure it has not moved, so no event is lost.
     pub fn advance(
         &mut self,
         session: &Session,
         member: Option<&MemberName>,
     ) -> Result<Vec<Event>> {
         let walks = std::mem::replace(&mut self.walks, WalkCache::new(Trust::Cache));
-        let before = std::mem::replace(self, Self::with_walks(session, walks)?);
+        let mut now = Self::with_walks(session, walks)?;
+        let events = now.since(self, session, member)?;
+        *self = now;
+        Ok(events)
+    }
+
+    fn since(
+        &mut self,
+        before: &Self,
+        session: &Session,
+        member: Option<&MemberName>,
+    ) -> Result<Vec<Event>> {
         let tally = &session.loaded.tally;
         let added = before.lanes.added(tally.dag());
         let new = added.keys().filter(|id| tally.proposal(**id).is_some());

@@ -13,6 +13,7 @@ use super::jobs::Checker;
 use super::landing::Lander;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::shared_polls::SharedPolls;
+use super::tick::Node;
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
 use crate::client::changes::state::pending::record_owed;
@@ -130,6 +131,8 @@ pub(crate) fn watch_with_requests(
     let signer = Identity::resolve(repo, options).ok().map(|it| it.member);
     let mut moment = Moment::of(&member.session)?;
     let (mut noted, mut count, mut was_away) = (Vec::new(), 0, false);
+    // Whether the events of a tick could not be read. Votes and landings go on without them.
+    let mut is_behind = false;
     member.run(|mut step| {
         if !request.once
             && let Some(name) = &signer
@@ -151,8 +154,19 @@ pub(crate) fn watch_with_requests(
             return Err(error);
         }
         let mut events = step.tick.events;
-        if !step.tick.is_skipped && step.outage.is_none() {
-            events.extend(moment.advance(session, step.member.name.as_ref())?);
+        if (is_behind || !step.tick.is_skipped) && step.outage.is_none() {
+            match moment.advance(session, step.member.name.as_ref()) {
+                Ok(news) => {
+                    is_behind = false;
+                    events.extend(news);
+                }
+                Err(error) if request.once || !step.member.may_pass(&error) => return Err(error),
+                Err(_) if is_behind => {}
+                Err(error) => {
+                    is_behind = true;
+                    events.push(Event::of_remote(EventKind::Failed, error.to_string()));
+                }
+            }
             record_owed(session, &*context.clock, moment.open.values());
         }
         events.retain(|event| event.kind != EventKind::Failed || failure.is_none());

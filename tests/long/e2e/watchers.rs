@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
-use testutils::fixtures::team::{NEW, Watcher, app, seats, soon};
+use testutils::fixtures::team::{Agent, NEW, Watcher, app, seats, soon};
 use testutils::world::{Seat, id};
 
 /// Returns the clone of a new team of two, and the worktrees of its members.
@@ -95,6 +95,40 @@ fn a_watcher_follows_a_moved_worktree_and_takes_a_restored_one_back() {
     app.ok(&["team", "new", "bob"]);
     approved_change(&alice, &bob, "three");
     watcher.wait_for_landing(&app, "three");
+}
+
+#[test]
+fn the_only_watcher_follows_its_clone_past_leftovers_and_a_locked_agent_until_it_is_deleted() {
+    let [app, alice, _] = team(&[]);
+    let agent = Agent::start(&app, "agent");
+    let server = app.world.path("server.git");
+    let mut clone = agent.serve(&app.world.seat("clone", server.to_str().unwrap()));
+    clone.works("ssh-add $(git -C ../app-bob config quorum.key)");
+    clone.ok(&["join", "--as", "bob", "--agent"]);
+    let mut watcher = Watcher::start(&clone, &[]);
+    watcher.wait_for("Watching for bob");
+    alice.propose("one");
+    watcher.wait_for("proposed by alice");
+
+    agent.lock(&app);
+    let process = watcher.process.id();
+    app.works(&format!(
+        "kill -STOP {process}; mv ../clone ../moved; mkdir -p ../clone/.git/quorum; kill -CONT {process}"
+    ));
+    clone.dir = app.world.path("moved");
+    watcher.wait_for("has moved, and the watcher follows it");
+    watcher.wait_for("Cannot watch for bob, and will try again.");
+    agent.unlock(&app);
+    let _other = Watcher::start(&alice, &["--as", "alice"]);
+    approved_change(&alice, &clone, "two");
+    watcher.wait_for("landed");
+
+    fs::rename(clone.dir.join(".git"), app.world.path("trash")).unwrap();
+    soon(
+        || watcher.process.try_wait().unwrap().is_some(),
+        String::new,
+    );
+    assert!(!watcher.process.wait().unwrap().success());
 }
 
 #[test]

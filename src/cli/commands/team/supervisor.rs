@@ -73,6 +73,7 @@ impl Supervisor<'_> {
             repo: repo.clone(),
             watchers: Vec::from_iter(directories.into_iter().map(Watcher::new)),
             once: self.each.once,
+            has_followed: false,
             notifier,
             noted: Vec::new(),
             events: 0,
@@ -82,8 +83,7 @@ impl Supervisor<'_> {
         thread::scope(|scope| {
             // A signal also makes Git fail, and those failures are no news.
             while interrupt::check().is_ok() {
-                // A process that only waits would look alive, and nobody would restart it.
-                if team.watchers.iter().all(Watcher::is_paused) {
+                if team.is_over() {
                     break;
                 }
                 for watcher in &mut team.watchers {
@@ -185,6 +185,8 @@ struct Team {
     /// The watchers that run, or that will start again.
     watchers: Vec<Watcher>,
     once: bool,
+    /// Whether a watcher has started anew, in another directory or with another key.
+    has_followed: bool,
     notifier: Option<Notifier>,
     noted: Vec<Note>,
     events: usize,
@@ -192,6 +194,18 @@ struct Team {
 }
 
 impl Team {
+    /// A process that only waits would look alive, and nobody would restart it.
+    fn is_over(&self) -> bool {
+        self.watchers.is_empty()
+            || (self.watchers.iter().all(Watcher::is_paused) && !self.retries_alone())
+    }
+
+    /// Returns whether the last watcher is started again too. At the command's start, somebody is
+    /// there to correct a wrong key. At a later start, the ssh-agent may just be locked.
+    fn retries_alone(&self) -> bool {
+        self.has_followed && !self.repo.is_gone()
+    }
+
     fn handle(&mut self, report: Report, now: i64) {
         match report {
             Report::Note(note) if self.noted.contains(&note) => {}
@@ -249,12 +263,14 @@ impl Team {
             } else {
                 format!("Watching for {}, who has replaced {member}.", found.member)
             });
+            self.has_followed = true;
             return Some(Watcher::new(found));
         }
         let is_final = self.once || ends_watching(&error);
         let is_alone = self.watchers.is_empty() && self.failure.is_none();
-        // The only member's failure is printed as that of the command.
-        if !is_alone && watcher.failure.replace(error.code) != Some(error.code) {
+        // The only member's last failure is printed as that of the command.
+        let ends_command = is_alone && (is_final || !self.retries_alone());
+        if !ends_command && watcher.failure.replace(error.code) != Some(error.code) {
             let what = if is_final {
                 format!("Stopped watching for {member}.")
             } else {

@@ -112,7 +112,7 @@ pub(super) fn known_directories(session: &Session) -> Result<Vec<MemberDirectory
             recorded_paths::recorded_directory(repo, &member.name)?,
             tree,
         ) {
-            (Some(recorded), _) if recorded.exists() => Some(recorded),
+            (Some(recorded), _) if Repo::is_working_tree(&recorded) => Some(recorded),
             (_, Some((_, path))) => Some(path.clone()),
             (recorded, None) => recorded,
         };
