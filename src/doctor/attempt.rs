@@ -283,6 +283,12 @@ fn fix_for_output(output: &str) -> Option<&'static str> {
         ("GATE_BUSY", FOLLOW_MESSAGE),
         ("GATE_UNAVAILABLE", FOLLOW_MESSAGE),
         ("No space left on device", FREE_SPACE),
+        // Git does not say why.
+        (
+            "unable to create temporary object directory",
+            "let the user that receives pushes write to objects/, check that the disk has space, and \
+             run as that user: git quorum doctor",
+        ),
         // Matches both "Permission" and "permission".
         ("ermission denied", RUN_AS_RECEIVER),
     ];

@@ -15,7 +15,7 @@ use super::units::Unit;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, json_line, remove_if_present, replace};
 use crate::client::{Code, Error, Exit, NextStep, Note, Result};
-use crate::quote::shell_word;
+use crate::quote::{self, shell_word};
 use crate::repo::{Repo, remove_all};
 use crate::reviewer::isolation::Host;
 use crate::service::state::home::Home;
@@ -150,8 +150,9 @@ impl<'a> BackgroundWatcher<'a> {
         let _ = registration.halt();
         self.end_process()?;
         registration.launch(notes)?;
-        wait_for(START_TIME, || self.process()).ok_or_else(|| self.not_started())?;
-        Ok(registration.manager())
+        let manager = registration.manager();
+        wait_for(START_TIME, || self.process()).ok_or_else(|| self.not_started(manager))?;
+        Ok(manager)
     }
 
     /// Ends the watcher until its next start. Returns whether it ran.
@@ -179,12 +180,20 @@ impl<'a> BackgroundWatcher<'a> {
         Ok(file)
     }
 
+    /// Returns the command or the file that shows what the watcher has printed.
+    pub fn output(&self, manager: Manager) -> String {
+        match manager {
+            Manager::Systemd => format!("journalctl --user -u {}", self.unit_name()),
+            Manager::Launchd | Manager::Detached => quote::path(self.log()),
+        }
+    }
+
     /// The output of a watcher that systemd does not run.
-    pub fn log(&self) -> PathBuf {
+    fn log(&self) -> PathBuf {
         self.directory.join("watch.log")
     }
 
-    pub fn unit_name(&self) -> String {
+    fn unit_name(&self) -> String {
         format!("git-quorum-team-{}", self.id)
     }
 
@@ -215,10 +224,12 @@ impl<'a> BackgroundWatcher<'a> {
         self.directory.join("process")
     }
 
-    fn not_started(&self) -> Error {
-        // Under systemd there is no such file.
-        let log = fs::read_to_string(self.log()).unwrap_or_default();
-        let message = format!("The watcher did not start. {}", start_of(&log, REASON));
+    fn not_started(&self, manager: Manager) -> Error {
+        let cause = match fs::read_to_string(self.log()) {
+            Ok(log) if manager != Manager::Systemd => start_of(&log, REASON),
+            _ => format!("For its output, see: {}", self.output(manager)),
+        };
+        let message = format!("The watcher did not start. {cause}");
         // The options may be those of an earlier start, which only --background reuses.
         let mut next = "to see why, run it without --background: git quorum team watch".to_owned();
         for argument in &self.options.arguments {

@@ -54,10 +54,7 @@ pub(super) fn start(
         .lacks_lingering(manager)
         .then(|| linger_command(&host));
     notes.extend(note_on_reboots(manager, linger));
-    let output = match manager {
-        Manager::Systemd => format!("journalctl --user -u {}", watcher.unit_name()),
-        Manager::Launchd | Manager::Detached => quote::path(watcher.log()),
-    };
+    let output = watcher.output(manager);
     let text = format!(
         "Watching for {} in the background, until you run `git quorum stop` here.\noutput: {output}",
         with_and(directories.iter().map(|it| &it.member))

@@ -149,3 +149,9 @@ program() {
     chmod +x ~/bin/"$1"
     export PATH="$HOME/bin:$PATH"
 }
+
+# read_only DIRECTORY: forbids Git to write there, also as root.
+read_only() {
+    chmod -R a-w "$1"
+    [ "$(id -u)" != 0 ] || program git "exec setpriv --bounding-set=-dac_override $(command -v git) \"\$@\""
+}
