@@ -47,15 +47,21 @@ fn the_doctor_reads_the_forges_rules_and_names_the_reads_that_fail() {
     );
 
     let narrow = hosted.write_token(&["write:repository", "read:user"]);
-    fs::write(hosted.solo.panel().join("forge/token"), &narrow).unwrap();
+    let file = hosted.solo.panel().join("forge/token");
+    let token = fs::read(&file).unwrap();
+    fs::write(&file, &narrow).unwrap();
     let run = app.run(&["doctor"]);
     assert_eq!(run.code, 7, "{run:?}");
     assert!(run.out.contains("cannot read comments"), "{run:?}");
     assert!(!run.out.contains(&narrow));
+    fs::write(&file, token).unwrap();
 
     hosted.host.gitea_mut().stop();
     let envelope = app.no(7, "NOT_SOUND", &["doctor"]);
     assert_eq!(about_forge(&envelope["data"]), ["forge-api not-testable"]);
+    assert_eq!(envelope["hint"], "run this again when the forge responds");
+    hosted.host.gitea_mut().restart();
+    hosted.solo.wait(|| app.run(&["doctor"]).code == 0);
 }
 
 #[test]

@@ -202,9 +202,20 @@ fn exactly_the_good_requests_are_merged_while_each_machine_in_turn_is_down() {
     cluster.wait("doctor to report the lost quorum", lacks_quorum);
     assert!(doctor_on(0).contains("m3 and m4"));
     assert!(doctor_on(2).contains("git quorum start"));
+    let is_told_without_panel = || {
+        let script = "export XDG_DATA_HOME=$PWD/no-panel; git quorum sync; git quorum doctor";
+        auditor
+            .seat
+            .sh(script)
+            .out
+            .contains("start the machines that are down")
+    };
+    cluster.wait("the hint in another clone", is_told_without_panel);
     cluster.machines[2].restart();
     settle(&cluster, &requests);
-    cluster.wait("doctor to see the quorum", || !lacks_quorum());
+    cluster.wait("doctor to see the quorum", || {
+        !lacks_quorum() && !is_told_without_panel()
+    });
     cluster.machines[3].restart();
     all.extend(requests);
 

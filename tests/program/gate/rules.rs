@@ -988,9 +988,8 @@ fn the_gate_refuses_everything_when_it_cannot_tell_what_is_protected() {
     site.accepted(&[&ordinary]);
 }
 
-#[test]
-fn a_ledger_that_needs_a_newer_program_stops_the_gate() {
-    let (mut site, first) = Site::new();
+/// Decides a charter that this program cannot read, and returns the lanes.
+fn decide_newer_charter(site: &mut Site) -> Vec<String> {
     let genesis = site.lab.ledger;
     let text = serde_json::to_string(&charter(&FOUR))
         .unwrap()
@@ -1004,7 +1003,32 @@ fn a_ledger_that_needs_a_newer_program_stops_the_gate() {
     };
     let p = site.lab.say("a", vec![Statement::ProposeCharter(newer)]);
     site.decide(p);
-    let lanes = site.lanes();
+    site.lanes()
+}
+
+#[test]
+fn a_ledger_that_needs_a_newer_program_stops_clones_and_says_so() {
+    let mut site = Site::without_gate(charter(&FOUR));
+    let lanes = decide_newer_charter(&mut site);
+    site.accepted(&[&site.genesis()]);
+    site.accepted(&parts(&lanes));
+    let (server, clone) = (site.server(), site.path("clone"));
+    site.git(&server, &["clone", ".", clone.to_str().unwrap()], b"");
+    let ledger = site.lab.ledger.to_string();
+    for line in [
+        &["join", "--genesis", &ledger][..],
+        &["team", "watch", "--genesis", &ledger],
+    ] {
+        let said = text(&site.quorum(&clone, line));
+        assert!(said.contains("[UPGRADE_NEEDED]"), "{said}");
+        assert!(said.contains("install a newer git-quorum"), "{said}");
+    }
+}
+
+#[test]
+fn a_ledger_that_needs_a_newer_program_stops_the_gate() {
+    let (mut site, first) = Site::new();
+    let lanes = decide_newer_charter(&mut site);
     site.refused(&parts(&lanes), &["UPGRADE_NEEDED"]);
     site.accepted(&[&format!("{first}:refs/heads/x")]);
 }
