@@ -102,9 +102,8 @@ impl Place<'_> {
     /// The most memory that the program needs for these arguments, in kB.
     fn peak(&self, args: &[&str]) -> String {
         let tool = self.folder.join("peak");
+        timing::compile_peak(&tool);
         let tool = tool.to_str().unwrap();
-        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/bench/peak.c");
-        self.ends(&[0], "cc", &["-O2", "-o", tool, source]);
         let file = self.folder.join("peaks");
         let measured = [&[file.to_str().unwrap(), PROGRAM], args].concat();
         self.ends(&[0], tool, &measured);

@@ -63,9 +63,7 @@ impl Figures {
     }
 
     fn median(&self, name: &str) -> f64 {
-        let mut values = self.0[name].clone();
-        values.sort_by(f64::total_cmp);
-        values[values.len() / 2]
+        timing::median(self.0[name].clone())
     }
 }
 
@@ -130,8 +128,7 @@ fn audits(team: &OldTeam, decisions: usize) -> Figures {
         env: Vec::new(),
         ..alice.at(alice.world.path("auditor"))
     };
-    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/bench/peak.c");
-    alice.works(&format!("cc -o ../peak '{source}'"));
+    timing::compile_peak(&alice.world.path("peak"));
     let mut figures = Figures::default();
     for _ in 0..if decisions <= SHORT_PAST { 3 } else { 1 } {
         alice.works("rm -rf ../auditor && git clone -q --no-local ../server.git ../auditor");

@@ -19,12 +19,7 @@ impl Scale {
             file: world.path("peaks"),
         };
         if !scale.program.exists() {
-            let source = concat!(env!("CARGO_MANIFEST_DIR"), "/bench/peak.c");
-            world.run(
-                "cc",
-                &world.path("."),
-                &["-O2", "-o", scale.program.to_str().unwrap(), source],
-            );
+            super::timing::compile_peak(&scale.program);
         }
         scale
     }

@@ -1,6 +1,7 @@
 //! Measures medians of interleaved repetitions, and describes the machine.
 #![allow(dead_code, reason = "each benchmark uses a part of it")]
 
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -103,9 +104,9 @@ pub fn compare(repetitions: usize, mut tasks: Vec<Task<'_>>) -> Vec<Duration> {
 }
 
 /// Returns the median.
-pub fn median(mut times: Vec<Duration>) -> Duration {
-    times.sort();
-    times[times.len() / 2]
+pub fn median<T: PartialOrd + Copy>(mut values: Vec<T>) -> T {
+    values.sort_by(|a, b| a.partial_cmp(b).unwrap());
+    values[values.len() / 2]
 }
 
 /// Returns a duration in milliseconds.
@@ -153,4 +154,12 @@ pub fn describe_machine(form: Form) {
         git.unwrap_or_default().trim(),
         std::env::consts::OS
     );
+}
+
+/// Compiles `peak.c`, which records the peak memory of a command.
+pub fn compile_peak(program: &Path) {
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/bench/peak.c");
+    let mut compiler = Command::new("cc");
+    compiler.args(["-O2", source, "-o"]).arg(program);
+    assert!(compiler.status().unwrap().success());
 }

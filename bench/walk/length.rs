@@ -61,10 +61,7 @@ fn measure(size: usize) -> [Cost; 4] {
     let directory = scratch();
     let git_dir = directory.path();
     let mut forge = write_history(git_dir, size);
-    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/bench/peak.c");
-    let mut compiler = Command::new("cc");
-    compiler.args([source, "-o"]).arg(git_dir.join("peak"));
-    assert!(compiler.status().unwrap().success());
+    crate::timing::compile_peak(&git_dir.join("peak"));
 
     let verify = cost_of("verify", git_dir);
     let audit = cost_of("audit --format=html", git_dir);

@@ -14,18 +14,13 @@ use git_quorum::ledger::{LaneRef, LedgerRefs};
 use git_quorum::store::{Trust, find_ledgers, load};
 
 pub use self::story::Story;
+use crate::fixtures::solo::REVIEWER;
 use crate::formats::Formats;
 use crate::lab::name;
 use crate::world::{Seat, World};
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 const MAIN: &str = "refs/heads/main";
-
-/// A reviewer program that approves everything.
-const REVIEWER: &str = r#"
-words=$(sed -n 's/^check-word: \(.*\)/"\1"/p' | paste -sd, -)
-printf '{"words":[%s],"summary":"Read it.","findings":[]}\n' "$words"
-"#;
 
 /// The kind of charter.
 #[derive(Debug, Clone, Copy)]

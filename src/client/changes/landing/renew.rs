@@ -348,6 +348,9 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
 
 /// Returns whether more than a few of these changes could be renewed.
 fn are_too_many(workspace: &impl Merges, changes: &[EntryId]) -> Result<bool> {
+    if changes.len() <= UNREVIEWED_RENEWALS {
+        return Ok(false);
+    }
     let mut renewable = 0;
     for &id in changes {
         if let Some(slot) = workspace.tally().slot_for_renewal(id) {

@@ -53,13 +53,8 @@ impl Records {
         let mut all = Self::default();
         for ledger in ledgers {
             for name in ledger.tally.proposed_refs() {
-                let recorder = Recorder::new(
-                    ledger.tally,
-                    commits,
-                    name,
-                    newest_value(ledgers, &branches, name),
-                );
-                all.add_decisions(&recorder, ledger)?;
+                let value = newest_value(ledgers, &branches, name);
+                all.add_decisions(ledger, commits, name, value)?;
             }
         }
         for branch in branches {
@@ -90,13 +85,14 @@ impl Records {
         Ok(all)
     }
 
-    fn add_decisions(&mut self, recorder: &Recorder<'_>, ledger: &LedgerFacts<'_>) -> Result<()> {
-        let Recorder {
-            tally,
-            commits,
-            name,
-            ..
-        } = *recorder;
+    fn add_decisions(
+        &mut self,
+        ledger: &LedgerFacts<'_>,
+        commits: &dyn Commits,
+        name: &RefName,
+        value: Option<Oid>,
+    ) -> Result<()> {
+        let tally = ledger.tally;
         let states = all_landings(
             tally,
             commits,
@@ -118,7 +114,7 @@ impl Records {
             }
         }
         let records = map_decisions(tally, &changes, |tally, _, (id, state)| {
-            Recorder::new(tally, commits, name, recorder.value).of_proposal(*id, *state)
+            Recorder::new(tally, commits, name, value).of_proposal(*id, *state)
         });
         for made in records {
             let record = made?;

@@ -50,10 +50,9 @@ fn the_owner_signs_exactly_the_gaps_that_she_was_shown() {
     assert_eq!(passing(&auditor, &[])["counts"]["backed"], 1);
     let gaps = &auditor.ok(&["audit"])["forge_branches"][0]["acknowledged_gaps"];
     assert_eq!(column(gaps, "commit"), [&first, &second, &third, &later]);
-    let reason = gaps["shown"][3]["acknowledged"]["text"].as_str().unwrap();
-    assert!(
-        reason.starts_with("Hotfix") && !reason.contains("sesame"),
-        "{reason}"
+    assert_eq!(
+        gaps["shown"][3]["acknowledged"]["text"],
+        "Hotfix for https://db.invalid"
     );
 }
 
