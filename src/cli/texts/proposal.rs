@@ -308,8 +308,11 @@ pub fn condition_words(condition: &ConditionReport) -> String {
         .map_or(String::new(), |name| format!(" {name}"));
     let state = match (condition.satisfied, condition.missing.is_empty()) {
         (true, _) => format!("satisfied by {}", with_commas(&condition.by)),
-        (false, false) => format!("missing, possible from {}", with_commas(&condition.missing)),
-        (false, true) => "missing, and nobody is left who could satisfy it".to_owned(),
+        (false, false) => format!(
+            "not yet satisfied, possible from {}",
+            with_commas(&condition.missing)
+        ),
+        (false, true) => "not satisfied, and nobody is left who could satisfy it".to_owned(),
     };
     let taken_back = if condition.taken_back.is_empty() {
         String::new()

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::defects::with_reason;
 use super::{claims, merges};
+use crate::audit::account::Fate;
 use crate::client::evidence::records::{
     ApprovalBasis, ChangeException, ChangeRecord, CheckOutcome, ExceptionKind, Finding,
     KnownDefect, ModelApproval, PersonApproval, Weight,
 };
 use crate::quote;
-
 use crate::wording::{counted, with_and};
 
 pub const NOT_RECORDED: &str = "not recorded";
@@ -269,6 +269,16 @@ fn act(
     })
 }
 
+/// Names who rejected a version that the author has replaced, or that they have approved since.
+pub fn answered_rejections(record: &ChangeRecord) -> Option<String> {
+    let answered = record
+        .earlier_verdicts
+        .iter()
+        .filter(|it| matches!(it.fate, Fate::Approved | Fate::Replaced));
+    let members = BTreeSet::from_iter(answered.map(|it| &it.member));
+    (!members.is_empty()).then(|| format!("{} rejected an earlier version", with_and(members)))
+}
+
 /// Returns what is worth knowing about a change, and blames nobody.
 pub fn plain_facts(record: &ChangeRecord) -> Vec<String> {
     let facts = record
@@ -290,7 +300,7 @@ pub fn responsible(record: &ChangeRecord, exception: &ChangeException) -> String
     if !exception.responsible.is_empty() {
         with_and(&exception.responsible)
     } else if exception.kind.follows_from_rules() || exception.weight == Weight::Outvoted {
-        "nobody, the rules allow it".to_owned()
+        "nobody, because the charter allows this".to_owned()
     } else if record.proposal.is_none() {
         format!("{}, if the commit names its true author", record.author)
     } else {

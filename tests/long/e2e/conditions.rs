@@ -96,7 +96,7 @@ fn a_change_needs_the_approvals_and_checks_that_its_paths_ask_for() {
     assert_eq!(condition(&shown, "unit")["missing"], json!(["robot"]));
     let text = bob.run(&["status", &proposal]).out;
     assert!(
-        text.contains("check unit: missing, possible from robot"),
+        text.contains("check unit: not yet satisfied, possible from robot"),
         "{text}"
     );
     carol.approve(&proposal);

@@ -105,6 +105,21 @@ fn each_step_of_the_set_up_can_be_repeated_and_a_lost_key_is_replaced() {
 }
 
 #[test]
+fn the_command_for_members_elsewhere_lasts_and_confines_tests_if_there_are_any() {
+    for (check, has_tests) in [("", false), ("--check true", true)] {
+        let app = app();
+        let key = app.world.key("bob");
+        let said = app.works(&format!(
+            "git quorum team new alice bob={}.pub {check}",
+            key.display()
+        ));
+        let command = said.lines().find(|it| it.contains("--genesis")).unwrap();
+        assert!(command.ends_with(" --background"), "{command}");
+        assert_eq!(command.contains(" --confine "), has_tests, "{command}");
+    }
+}
+
+#[test]
 fn members_here_and_elsewhere_make_one_team() {
     let app = app();
     let carol = clone_for(&app, "carol");

@@ -41,6 +41,22 @@ fn the_same_commit_in_a_new_version_stays_rejected_until_that_member_approves() 
 }
 
 #[test]
+fn the_audit_names_who_rejected_a_version_that_was_fixed() {
+    let team = Team::new(&FOUR);
+    let alice = &team.seats[0];
+    let first = alice.propose("evil");
+    reject(&team, &first);
+    alice.works("echo harmless >evil && git commit -qa --amend --no-edit");
+    let second = propose_head(alice, &["--replaces", &first]);
+    assert!(!is_reported(&team, &second, [1, 2]));
+    let report = alice.works("git quorum audit");
+    assert!(
+        report.contains("dave rejected an earlier version"),
+        "{report}"
+    );
+}
+
+#[test]
 fn a_later_rejected_version_does_not_hide_an_earlier_one() {
     let team = Team::new(&FOUR);
     let alice = &team.seats[0];

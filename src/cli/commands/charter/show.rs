@@ -67,12 +67,15 @@ fn describe(view: &CharterView) -> String {
         vote,
     } in charter.members()
     {
-        let roles: String = roles.iter().map(|r| format!(" role {r}")).collect();
+        let roles: String = roles.iter().map(|r| format!(", role {r}")).collect();
         let vote = if *vote { "" } else { " (no vote)" };
         let kind = kind_name(*kind);
-        lines.push(format!(
-            "  {name:<16} {key}  {kind}, domain {domain}{roles}{vote}"
-        ));
+        let domain = if domain == name {
+            String::new()
+        } else {
+            format!(", fault domain {domain}")
+        };
+        lines.push(format!("  {name:<16} {key}  {kind}{domain}{roles}{vote}"));
     }
     let rules = charter.rules();
     for requirement in &rules.requirements {

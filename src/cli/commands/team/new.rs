@@ -231,8 +231,9 @@ fn steps(made: &MadeTeam, repo: &Repo, needs_gate: bool) -> Vec<String> {
         steps.push("Make the server refuse other changes. In its repository, run: git --git-dir=. quorum install --server".to_owned());
     }
     if !made.elsewhere.is_empty() {
+        let confine = if made.team.checks { " --confine" } else { "" };
         steps.push(format!(
-            "Send this to {}, to keep running:\n       git quorum team watch --genesis {}",
+            "Send this command to {}:\n       git quorum team watch --genesis {}{confine} --background",
             with_and(&made.elsewhere),
             made.team.founded.ledger
         ));

@@ -131,6 +131,7 @@ fn row(examined: &Examination, record: &ChangeRecord) -> Row {
         .iter()
         .filter(|it| it.fate == Fate::Outvoted);
     notes.extend(outvoted.map(phrases::earlier_verdict));
+    notes.extend(records::answered_rejections(record));
     notes.extend(records::plain_facts(record));
     let cells = [
         phrases::day(&record.time).to_owned().into(),
