@@ -9,6 +9,18 @@ use std::time::{Duration, Instant, SystemTime};
 /// The pause before another attempt to lock.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
+/// A file whose lock is released when it is dropped. Closing the file may not be enough: a child
+/// process that another thread starts can still have a copy of the file.
+#[derive(Debug)]
+pub(crate) struct Lock(pub File);
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        // A failure has no consequence that the caller could handle, and the file is closed next.
+        let _ = self.0.unlock();
+    }
+}
+
 /// Why a lock was not acquired.
 pub(crate) enum LockError {
     /// Its last holder has kept the caller waiting for this long.

@@ -3,13 +3,12 @@
 //! Git's own locks keep the repository intact, so a caller may go on without this one. The system
 //! releases it when its process ends.
 
-use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use super::Repo;
-use crate::file_lock;
+use crate::file_lock::{self, Lock};
 
 /// How long one holder may keep the others waiting.
 const LONGEST_TURN: Duration = Duration::from_secs(30);
@@ -19,7 +18,7 @@ pub(crate) struct CloneLock {
     repo: Repo,
     path: PathBuf,
     /// `None` if the clone is read-only.
-    file: Option<File>,
+    file: Option<Lock>,
     is_held: bool,
 }
 
@@ -30,7 +29,11 @@ impl Repo {
         CloneLock {
             repo: self.clone(),
             // The work itself reports why nothing can be written.
-            file: self.sharing().ok().and_then(|it| it.open(&path).ok()),
+            file: self
+                .sharing()
+                .ok()
+                .and_then(|it| it.open(&path).ok())
+                .map(Lock),
             path,
             is_held: false,
         }
@@ -47,7 +50,7 @@ impl CloneLock {
     /// Waits for the lock while it keeps changing hands. Returns without it if a holder is stuck, or
     /// once `is_needless` says so.
     pub fn acquire_unless(&mut self, is_needless: impl Fn(&Self) -> bool) {
-        let Some(file) = &self.file else {
+        let Some(Lock(file)) = &self.file else {
             return;
         };
         let acquire = || file_lock::acquire(file, LONGEST_TURN, || is_needless(self));
@@ -60,20 +63,11 @@ impl CloneLock {
 
     /// Counts the holder's work as done, and releases the lock.
     pub fn complete(self) {
-        if let Some(file) = &self.file
+        if let Some(Lock(file)) = &self.file
             && self.is_held
         {
             // Without the count, others only repeat the work.
             let _ = file.write_all_at(&self.completions().wrapping_add(1).to_le_bytes(), 0);
-        }
-    }
-}
-
-impl Drop for CloneLock {
-    fn drop(&mut self) {
-        // Closing is not enough while a new child process has a copy of the file.
-        if let Some(file) = &self.file {
-            let _ = file.unlock();
         }
     }
 }

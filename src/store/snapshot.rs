@@ -24,6 +24,7 @@ use super::layer_access::sources;
 use super::layer_file::{BlockWriter, LayerFile, SnapshotDamaged, is_known_as_damaged};
 use crate::consensus::Tally;
 use crate::fault;
+use crate::file_lock::Lock;
 use crate::id::{EntryId, Oid};
 use crate::lazy_table::{Extent, Layer, TableReader, TableWriter, Tables};
 use crate::repo::{FileKind, Repo, Sharing};
@@ -197,8 +198,8 @@ fn write(
     let directory = layers_directory(repo.git_dir());
     // One process writes at a time. Another one need not wait: its entries come with the next
     // layer.
-    let lock = sharing.open(&directory.join(LOCK))?;
-    lock.try_lock()?;
+    let lock = Lock(sharing.open(&directory.join(LOCK))?);
+    lock.0.try_lock()?;
     let head = head_path(repo.git_dir());
     if let Some(stored) = stored {
         let now = fs::read(&head)?;
@@ -453,16 +454,11 @@ mod tests {
         let directory = layers_directory(repo.git_dir());
         fs::write(directory.join("new-killed"), "half").unwrap();
         {
-            let lock = fs::File::open(directory.join(LOCK)).unwrap();
-            lock.try_lock().unwrap();
+            let lock = Lock(File::open(directory.join(LOCK)).unwrap());
+            lock.0.try_lock().unwrap();
             assert!(write(&first).is_none(), "another process writes now");
         }
-        // A process that another test starts holds the lock too until it runs its program.
-        let is_written = |_| {
-            std::thread::sleep(std::time::Duration::from_millis(10));
-            write(&first).is_some()
-        };
-        assert!((0..500).any(is_written), "the lock is free again");
+        assert!(write(&first).is_some(), "the lock is free again");
         assert!(write(&second).is_none(), "another process wrote meanwhile");
         assert_eq!(read().tally.to_bytes(), loaded.tally.to_bytes());
         assert_eq!(layers(&repo).len(), read().stored.layers.len());

@@ -14,13 +14,12 @@ mod error;
 mod log;
 mod record;
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::private_fs;
 use crate::fault;
-use crate::file_lock::{self, LockError};
+use crate::file_lock::{self, Lock, LockError};
 use crate::id::{Digest, EntryId};
 
 pub use error::StateError;
@@ -131,18 +130,6 @@ pub fn has_signed(root: &Path, ledger: EntryId, public: [u8; 32]) -> bool {
 /// the keys, so a part of the key's hash is enough.
 fn dir_name(ledger: EntryId, public: [u8; 32]) -> String {
     format!("{ledger}-{}", Digest::of(&public).short())
-}
-
-/// A held lock. It is released explicitly, because closing the file may not be enough: a child
-/// process that another thread starts can still have a copy of the file.
-#[derive(Debug)]
-struct Lock(File);
-
-impl Drop for Lock {
-    fn drop(&mut self) {
-        // A failure has no consequence that the caller could handle, and the file is closed next.
-        let _ = self.0.unlock();
-    }
 }
 
 /// Takes the lock, and waits up to `wait` for each holder.

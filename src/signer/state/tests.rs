@@ -427,7 +427,7 @@ fn each_new_holder_of_the_lock_restarts_the_wait() {
     const WAIT: Duration = Duration::from_secs(2);
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("lock");
-    File::create(&path)
+    fs::File::create(&path)
         .unwrap()
         .set_modified(SystemTime::UNIX_EPOCH)
         .unwrap();
