@@ -143,7 +143,7 @@ impl<'a> Registration<'a> {
     }
 
     /// Returns the manager and its file, if that exists.
-    fn registered(&self) -> Option<(Manager, PathBuf)> {
+    pub fn registered(&self) -> Option<(Manager, PathBuf)> {
         self.manager_file().filter(|(_, file)| file.exists())
     }
 

@@ -150,9 +150,8 @@ impl<'a> BackgroundWatcher<'a> {
         let _ = registration.halt();
         self.end_process()?;
         registration.launch(notes)?;
-        let manager = registration.manager();
-        wait_for(START_TIME, || self.process()).ok_or_else(|| self.not_started(manager))?;
-        Ok(manager)
+        wait_for(START_TIME, || self.process()).ok_or_else(|| self.not_started(&registration))?;
+        Ok(registration.manager())
     }
 
     /// Ends the watcher until its next start. Returns whether it ran.
@@ -224,12 +223,13 @@ impl<'a> BackgroundWatcher<'a> {
         self.directory.join("process")
     }
 
-    fn not_started(&self, manager: Manager) -> Error {
-        let cause = match fs::read_to_string(self.log()) {
-            Ok(log) if manager != Manager::Systemd => start_of(&log, REASON),
-            _ => format!("For its output, see: {}", self.output(manager)),
-        };
-        let message = format!("The watcher did not start. {cause}");
+    fn not_started(&self, registration: &Registration<'_>) -> Error {
+        // Under systemd there is no such file.
+        let log = fs::read_to_string(self.log()).unwrap_or_default();
+        let mut message = format!("The watcher did not start. {}", start_of(&log, REASON));
+        if let Some((manager, _)) = registration.registered() {
+            message = format!("{}\noutput: {}", message.trim_end(), self.output(manager));
+        }
         // The options may be those of an earlier start, which only --background reuses.
         let mut next = "to see why, run it without --background: git quorum team watch".to_owned();
         for argument in &self.options.arguments {
