@@ -22,15 +22,8 @@ refused() {
     grep -F -- "$3" refusal.log
 }
 
-# watches USER LINE [TEXT]: starts the line, and waits until it prints the text.
-watches() {
-    : >"$1.log"
-    as "$1" "echo \$\$ >~/watch; exec $2" >"$1.log" 2>&1 &
-    eventually git "grep -q '${3:-Watching for}' $PWD/$1.log"
-}
-
 goes_away() {
-    as "$1" 'kill $(cat ~/watch)'
+    as "$1" 'git quorum stop'
 }
 
 # proposes USER LINE: sets `id` to the proposal that the line makes.
@@ -74,7 +67,7 @@ ledger=$(as alice "$new" | awk '$1 == "ledger" { print $2 }')
 as git "$(readme 'install --server')"
 as git 'git quorum doctor >~/doctor; ! grep "other users" ~/doctor'
 join=$(readme 'team watch' | sed "s/ID/$ledger/")
-for user in alice bob carol dave; do watches $user "$join"; done
+for user in alice bob carol dave; do as $user "$join"; done
 for owner in alice bob carol dave; do
     key=$(as $owner 'git config quorum.key')
     for user in git alice bob carol dave; do
@@ -125,15 +118,15 @@ decided
 refused dave 'git quorum team watch --once' MEMBER_REMOVED
 as erin "git clone -q $url"
 proposes alice "$(as erin 'git quorum join --as erin --request' | tail -1)"
-watches erin "$join" 'Waiting for that'
+as erin "$join" >erin.log 2>&1 &
+eventually git "grep 'Waiting for that' $PWD/erin.log"
 agree bob
 eventually git "grep 'Watching for erin' $PWD/erin.log"
 
-echo '== Friday: Bob gets a new key'
+echo '== Friday: Bob gets a new key, and his watcher follows it'
 proposes alice "$(as bob 'git quorum join --as bob --request --new-key' | tail -1)"
 agree carol erin
-eventually git "grep 'next: ' $PWD/bob.log"
-watches bob "$(sed -n 's/^next: //p' bob.log)"
+eventually bob 'grep "Watching for bob-2" ~/.local/share/git-quorum/watchers/*/watch.log'
 
 echo '== Saturday: a hotfix while Carol is away'
 goes_away carol
