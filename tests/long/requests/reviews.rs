@@ -216,7 +216,7 @@ fn an_agents_one_command_ends_with_failed_ci_or_with_a_backed_merge() {
     let propose_with = |text: &str, result: &str| {
         solo.app.commit("code", text);
         std::thread::scope(|scope| {
-            let agent = scope.spawn(|| solo.app.run(&["propose", "--wait"]));
+            let agent = scope.spawn(|| solo.app.run(&["propose", "--wait", "--timeout=400"]));
             let mut opened = None;
             solo.wait(|| {
                 let open = hosted.forge().open_requests().unwrap().into_iter();
