@@ -202,6 +202,7 @@ fn exactly_the_good_requests_are_merged_while_each_machine_in_turn_is_down() {
     cluster.wait("doctor to report the lost quorum", lacks_quorum);
     assert!(doctor_on(0).contains("m3 and m4"));
     assert!(doctor_on(2).contains("git quorum start"));
+    auditor.seat.ok(&["install"]);
     let is_told_without_panel = || {
         let script = "export XDG_DATA_HOME=$PWD/no-panel; git quorum sync; git quorum doctor";
         auditor
