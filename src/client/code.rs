@@ -199,7 +199,7 @@ codes! {
     NoLedger "NO_LEDGER" NotFound Never "This repository has no ledger.";
     NoMember "NO_MEMBER" Usage Never "Neither an option nor a setting says which member you are.";
     NoProgram "NO_PROGRAM" Failed Never "The path of this program is not known.";
-    NoRandomness "NO_RANDOMNESS" Failed Later "The operating system gave no random bytes for a new ledger.";
+    NoRandomness "NO_RANDOMNESS" Failed Later "The operating system gave no random bytes for a new ledger or key.";
     NoRemote "NO_REMOTE" NotFound Never "The given remote does not exist, or there are several remotes and none is chosen.";
     NoRemoteRepository "NO_REMOTE_REPOSITORY" NotFound Never "The remote's address leads to no repository, or this user has no access to it.";
     NoRepository "NO_REPOSITORY" NotFound Never "The directory is not in a Git repository.";

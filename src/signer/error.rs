@@ -117,10 +117,10 @@ pub enum SignerError {
     /// A new key would overwrite a file.
     #[error("{} already exists, and a key file is never overwritten", .0.display())]
     Exists(PathBuf),
-    /// The operating system gave no random bytes for a new ledger.
+    /// The operating system gave no random bytes for a new ledger or key.
     #[error("the operating system gave no random bytes: {0}; nothing was written")]
     NoRandomness(String),
-    /// The system gave no random numbers, or the new key cannot be encoded.
+    /// The new key cannot be encoded or encrypted.
     #[error("cannot create a key: {0}; nothing was written")]
     Keygen(ssh_key::Error),
     /// The bytes to sign cannot be encoded.

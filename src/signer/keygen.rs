@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use ssh_key::rand_core::OsRng;
 use ssh_key::{Algorithm, LineEnding, PrivateKey};
 
+use super::random::check_randomness;
 use super::{SignerError, private_fs};
 use crate::fault;
 
@@ -37,6 +38,7 @@ pub fn keygen(dir: &Path, name: &str, passphrase: Option<&str>) -> Result<KeyPai
     let (private, public) = (dir.join(name), dir.join(format!("{name}.pub")));
     refuse_existing(&private)?;
     refuse_existing(&public)?;
+    check_randomness()?;
     let mut key =
         PrivateKey::random(&mut OsRng, Algorithm::Ed25519).map_err(SignerError::Keygen)?;
     key.set_comment(name);

@@ -10,9 +10,9 @@ mod error;
 mod key_comment;
 mod key_file;
 mod keygen;
-mod nonce;
 mod passphrase;
 mod private_fs;
+mod random;
 pub mod state;
 #[cfg(test)]
 mod stock_tests;
@@ -31,8 +31,8 @@ pub use auditor::AuditorKey;
 pub use error::{ForeignContent, SignerError};
 pub use key_file::{FileKey, read_public};
 pub use keygen::{KeyPair, keygen};
-pub use nonce::new_nonce;
 pub use passphrase::{PassphraseSource, Secret};
+pub use random::new_nonce;
 
 /// The SSHSIG namespace that Git signs commits in. Entries are commits.
 const NAMESPACE: &str = "git";

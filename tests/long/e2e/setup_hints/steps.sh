@@ -155,3 +155,9 @@ read_only() {
     chmod -R a-w "$1"
     [ "$(id -u)" != 0 ] || program git "exec setpriv --bounding-set=-dac_override $(command -v git) \"\$@\""
 }
+
+# Lets git-quorum get no random bytes, after the two calls that the C and Rust libraries need to start.
+no_randomness() {
+    inject='strace -o /dev/null -e inject=getrandom:error=EIO:when=3+'
+    program git-quorum "exec $inject $(command -v git-quorum) \"\$@\""
+}

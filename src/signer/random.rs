@@ -1,4 +1,4 @@
-//! Draws the random bytes that make a ledger id unique.
+//! Draws random bytes from the operating system.
 
 use ssh_key::rand_core::{OsRng, RngCore as _};
 
@@ -10,11 +10,20 @@ use crate::id::LedgerNonce;
 /// # Errors
 /// If the system has no random bytes.
 pub fn new_nonce() -> Result<LedgerNonce, SignerError> {
+    random_bytes().map(LedgerNonce::new)
+}
+
+/// Fails if the system gives no random bytes. `ssh_key` would panic instead.
+pub(super) fn check_randomness() -> Result<(), SignerError> {
+    random_bytes().map(drop)
+}
+
+fn random_bytes() -> Result<[u8; 16], SignerError> {
     let mut bytes = [0; 16];
     OsRng
         .try_fill_bytes(&mut bytes)
         .map_err(|error| SignerError::NoRandomness(error.to_string()))?;
-    Ok(LedgerNonce::new(bytes))
+    Ok(bytes)
 }
 
 #[cfg(test)]
