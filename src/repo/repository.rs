@@ -143,10 +143,9 @@ impl Repo {
         &self.work_dir
     }
 
-    /// Returns whether the repository was moved or deleted since it was opened. Its directories do
-    /// not show that, because a write can create them again.
+    /// Returns whether the repository was moved or deleted since it was opened.
     pub(crate) fn is_gone(&self) -> bool {
-        !self.work_dir.exists() || !self.own_dir.join("HEAD").exists()
+        !self.work_dir.exists() || !has_head(&self.own_dir)
     }
 
     /// Returns whether the repository has no working tree.
@@ -386,6 +385,13 @@ pub(super) fn quoted(path: &Path) -> std::ffi::OsString {
     path.into()
 }
 
+/// Returns whether a git directory is still one. That it exists proves nothing: a process that writes
+/// while its clone is moved creates it again at the old path.
+pub(super) fn has_head(git_dir: &Path) -> bool {
+    // With `core.preferSymlinkRefs`, this is a link that dangles while its branch is packed.
+    git_dir.join("HEAD").symlink_metadata().is_ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -398,6 +404,17 @@ mod tests {
             .iter()
             .map(|name| ((*name).into(), sandbox.env().get(name).unwrap().to_owned()));
         Environment::scrubbed(kept.chain(extra.iter().map(|(n, v)| ((*n).into(), (*v).into()))))
+    }
+
+    #[test]
+    fn a_repository_is_gone_without_its_head_but_not_with_a_dangling_link_there() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("main");
+        let head = repo.git_dir().join("HEAD");
+        std::fs::remove_file(&head).unwrap();
+        assert!(repo.is_gone());
+        std::os::unix::fs::symlink("refs/heads/packed", &head).unwrap();
+        assert!(!repo.is_gone());
     }
 
     #[test]

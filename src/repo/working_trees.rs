@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::process::git::{GitCommand, parse_oid};
+use super::repository::has_head;
 use super::{Repo, RepoError};
 use crate::id::Oid;
 
@@ -45,11 +46,10 @@ impl Repo {
         Ok(paths.map(PathBuf::from).collect())
     }
 
-    /// Returns whether `directory` is the top of a working tree. A `.git` without `HEAD` does not
-    /// count: a process that writes while its clone is moved leaves one at the old path.
+    /// Returns whether `directory` is the top of a working tree.
     pub(crate) fn is_working_tree(directory: &Path) -> bool {
         let git = directory.join(".git");
-        git.is_file() || git.join("HEAD").symlink_metadata().is_ok()
+        git.is_file() || has_head(&git)
     }
 
     /// Opens the working tree whose top is `directory`. Returns `None` if there is none.
