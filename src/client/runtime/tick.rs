@@ -238,7 +238,7 @@ fn do_duties(node: &mut impl Node, may_skip: bool, tick: &mut Tick) -> Result<Op
 }
 
 /// Reports a failure unless the one before had the same cause. Returns the pause after it.
-fn record_failure(
+pub(super) fn record_failure(
     trouble: &mut Option<Trouble>,
     error: Error,
     now: i64,
@@ -280,7 +280,8 @@ fn record_failure(
     backoff.left(now)
 }
 
-fn record_success(trouble: &mut Option<Trouble>, tick: &mut Tick) {
+/// Reports the end of a trouble, if there was one.
+pub(super) fn record_success(trouble: &mut Option<Trouble>, tick: &mut Tick) {
     if trouble.take().is_some() {
         tick.events
             .push(Event::of_remote(EventKind::Recovered, String::new()));

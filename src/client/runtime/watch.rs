@@ -13,7 +13,7 @@ use super::jobs::Checker;
 use super::landing::Lander;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::shared_polls::SharedPolls;
-use super::tick::Node;
+use super::tick::{Node, Trouble, record_failure, record_success};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
 use crate::client::changes::state::pending::record_owed;
@@ -131,8 +131,8 @@ pub(crate) fn watch_with_requests(
     let signer = Identity::resolve(repo, options).ok().map(|it| it.member);
     let mut moment = Moment::of(&member.session)?;
     let (mut noted, mut count, mut was_away) = (Vec::new(), 0, false);
-    // Whether the events of a tick could not be read. Votes and landings go on without them.
-    let mut is_behind = false;
+    // Why the events of a tick could not be read. Votes and landings go on without them.
+    let mut unread: Option<Trouble> = None;
     member.run(|mut step| {
         if !request.once
             && let Some(name) = &signer
@@ -153,22 +153,23 @@ pub(crate) fn watch_with_requests(
         {
             return Err(error);
         }
-        let mut events = step.tick.events;
-        if (is_behind || !step.tick.is_skipped) && step.outage.is_none() {
+        if (unread.is_some() || !step.tick.is_skipped) && step.outage.is_none() {
             match moment.advance(session, step.member.name.as_ref()) {
                 Ok(news) => {
-                    is_behind = false;
-                    events.extend(news);
+                    record_success(&mut unread, &mut step.tick);
+                    step.tick.events.extend(news);
                 }
                 Err(error) if request.once || !step.member.may_pass(&error) => return Err(error),
-                Err(_) if is_behind => {}
+                // The landing has reported this, and no tick is skipped until it works.
+                Err(error) if step.not_landed.as_ref() == Some(&error.message) => {}
                 Err(error) => {
-                    is_behind = true;
-                    events.push(Event::of_remote(EventKind::Failed, error.to_string()));
+                    let now = context.clock.now();
+                    record_failure(&mut unread, error, now, None, &mut step.tick);
                 }
             }
             record_owed(session, &*context.clock, moment.open.values());
         }
+        let mut events = step.tick.events;
         events.retain(|event| event.kind != EventKind::Failed || failure.is_none());
         // The end of an outage comes first. A report causes the other events, and a new run or a
         // landing follows from them.

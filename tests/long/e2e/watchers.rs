@@ -45,6 +45,57 @@ fn a_watcher_outlasts_a_server_that_refuses_pushes_and_status_says_so() {
     assert!(!bob.run(&["status"]).err.contains("keeps trying"));
 }
 
+/// Returns the members of a team without a server. The second one's Git cannot read `main` while the
+/// file `~/broken` exists, and adds a line to `~/attempts` at each attempt.
+fn team_with_a_breakable_branch() -> [Seat; 2] {
+    let app = app();
+    app.git(&["remote", "remove", "origin"]);
+    // With this setting, all refs are read through Git.
+    app.git(&["config", "core.ignoreCase", "true"]);
+    let [alice, bob] = seats(&app, &app.ok(&NEW));
+    let directory = app.world.path("breakable");
+    fs::create_dir(&directory).unwrap();
+    let git = r#"case "$*" in *for-each-ref*refs/heads/main)
+            if [ -e ~/broken ]; then echo >>~/attempts; exit 1; fi
+        esac
+        PATH=${PATH#*:} exec git "$@""#;
+    app.world.script("breakable/git", git);
+    let path = format!("{}:{}", directory.display(), std::env::var("PATH").unwrap());
+    [alice, bob.with("PATH", &path)]
+}
+
+/// Proposes while the watcher cannot read the branch, and then repairs it.
+fn assert_one_failure_and_no_lost_event(start: impl FnOnce(&Seat) -> Watcher) {
+    let [alice, bob] = team_with_a_breakable_branch();
+    // The first tick replaces this report. Without a proposal, it does not read the branch.
+    let report = "../app/.git/quorum/watch-bob.json";
+    alice.works(&format!(r#"echo '{{"failure":"old"}}' >{report}"#));
+    alice.works("touch ~/broken ~/attempts");
+    let watcher = start(&bob);
+    let wait_until = |line: &str| soon(|| alice.sh(line).code == 0, || watcher.output());
+    wait_until(&format!("! grep -q old {report}"));
+
+    alice.commit("one", "text");
+    alice.ok(&["propose"]);
+    wait_until("test $(wc -l <~/attempts) -gt 5");
+    alice.works("rm ~/broken");
+    for words in ["works again", "proposed by alice", "failed, and is tried"] {
+        watcher.wait_for(words);
+        let output = watcher.output();
+        assert_eq!(output.matches(words).count(), 1, "{output}");
+    }
+}
+
+#[test]
+fn a_failure_that_stops_both_landings_and_events_is_reported_once() {
+    assert_one_failure_and_no_lost_event(|bob| Watcher::start(bob, &["--as", "bob"]));
+}
+
+#[test]
+fn a_watcher_that_does_not_land_says_when_it_can_read_events_again() {
+    assert_one_failure_and_no_lost_event(Watcher::without_landing);
+}
+
 #[test]
 fn commands_say_that_no_watcher_runs_and_which_test_is_running() {
     let [app, alice, bob] = team(&["--check", "sleep 600"]);
