@@ -220,6 +220,27 @@ fn a_panel_that_was_moved_by_hand_is_shown_as_running_and_is_changed_through_the
     );
 }
 
+#[test]
+fn the_advice_of_doctor_starts_a_panel_that_is_run_by_hand() {
+    let solo = Solo::new();
+    solo.app.ok(&["stop"]);
+    let panel = solo.panel().display().to_string();
+    solo.works(&format!(
+        "rm -f {panel}/panel.signed {panel}/in-use.json
+         git remote set-url quorum {panel}/repo.git && git config --unset quorum.panel"
+    ));
+    let advice = solo.works("git quorum doctor 2>&1 | sed -n 's/^next: git quorum //p'");
+    let command = advice.replace("FILE", &format!("{panel}/panel.toml"));
+    let mut serve = solo.spawn(&Vec::from_iter(command.split_whitespace()));
+    solo.wait(|| {
+        solo.sh("git quorum doctor")
+            .out
+            .contains("The panel is healthy.")
+    });
+    serve.kill().unwrap();
+    serve.wait().unwrap();
+}
+
 /// Returns the first page of the dashboard for the panel around a clone.
 fn dashboard(clone: &Seat) -> String {
     let mut command = clone
