@@ -15,6 +15,9 @@ use super::{Repo, RepoError};
 
 const KEY: &str = "core.sharedRepository";
 
+/// The directories of our own files, directly inside a git directory.
+const OURS: [&str; 2] = ["quorum", "quorum-stacks"];
+
 /// The permissions of files that the program creates in a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sharing {
@@ -130,11 +133,23 @@ impl Sharing {
 
     /// Creates a directory, and the directories above that are missing.
     pub fn create_folder(self, directory: &Path) -> io::Result<()> {
+        self.create_up_to(directory, |_| false)
+    }
+
+    /// The same for a directory of our own files, but never creates the git directory around it. If
+    /// that was just moved, a new one in its place would swallow it when somebody moves it back.
+    pub(crate) fn create_own_folder(self, directory: &Path) -> io::Result<()> {
+        self.create_up_to(directory, |it| OURS.iter().any(|name| it.ends_with(name)))
+    }
+
+    fn create_up_to(self, directory: &Path, is_top: fn(&Path) -> bool) -> io::Result<()> {
         if directory.is_dir() {
             return Ok(());
         }
-        if let Some(parent) = directory.parent() {
-            self.create_folder(parent)?;
+        if !is_top(directory)
+            && let Some(parent) = directory.parent()
+        {
+            self.create_up_to(parent, is_top)?;
         }
         match fs::create_dir(directory) {
             Ok(()) => self.adjust(directory),
@@ -168,7 +183,7 @@ impl Sharing {
     /// are missing.
     pub fn open(self, path: &Path) -> io::Result<File> {
         if let Some(directory) = path.parent() {
-            self.create_folder(directory)?;
+            self.create_own_folder(directory)?;
         }
         let mut options = File::options();
         options.write(true);
@@ -185,7 +200,7 @@ impl Sharing {
     /// Writes a plain file, whole or not at all. Creates its directory if it is missing.
     pub fn write(self, path: &Path, bytes: &[u8]) -> io::Result<()> {
         let directory = path.parent().unwrap_or(path);
-        self.create_folder(directory)?;
+        self.create_own_folder(directory)?;
         let mut file = self.temporary(directory, ".tmp", FileKind::Plain)?;
         file.write_all(bytes)?;
         file.persist(path)?;
@@ -218,6 +233,18 @@ mod tests {
 
     fn mode(path: &Path) -> u32 {
         fs::metadata(path).unwrap().permissions().mode() & 0o7777
+    }
+
+    #[test]
+    fn a_write_does_not_create_a_git_directory_that_is_gone() {
+        let sandbox = Sandbox::new();
+        let git_dir = sandbox.path().join("server.git");
+        let file = git_dir.join("quorum/layers/one");
+        assert!(Sharing::Umask.write(&file, b"").is_err());
+        assert!(Sharing::Umask.open(&file).is_err());
+        assert!(!git_dir.exists());
+        fs::create_dir(&git_dir).unwrap();
+        Sharing::Umask.write(&file, b"").unwrap();
     }
 
     /// Git is the oracle: its own new files and directories have the same permissions.

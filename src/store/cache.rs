@@ -128,7 +128,7 @@ impl VerifiedCache {
 
     fn write(&self, sharing: Sharing) -> std::io::Result<()> {
         if let Some(directory) = self.path.parent() {
-            sharing.create_folder(directory)?;
+            sharing.create_own_folder(directory)?;
         }
         let Some(whole) = self.cached().whole else {
             return self.write_anew(sharing);

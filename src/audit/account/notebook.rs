@@ -52,7 +52,7 @@ impl Notebook {
 
     pub fn write(&self, sharing: Sharing, noted: &Noted) -> io::Result<()> {
         let name = Digest::of(&serde_json::to_vec(&(noted.seen.topic(), &noted.signer))?);
-        sharing.create_folder(&self.0)?;
+        sharing.create_own_folder(&self.0)?;
         let mut file = sharing.temporary(&self.0, ".new", FileKind::Plain)?;
         file.write_all(&serde_json::to_vec(noted)?)?;
         file.persist(self.0.join(format!("{name}.json")))?;

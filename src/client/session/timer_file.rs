@@ -113,7 +113,7 @@ impl TimerFile {
             return Ok(());
         }
         let directory = self.path.parent().unwrap_or(&self.path);
-        self.sharing.create_folder(directory)?;
+        self.sharing.create_own_folder(directory)?;
         let mut file = self
             .sharing
             .temporary(directory, ".timers", FileKind::Plain)?;

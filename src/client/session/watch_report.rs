@@ -49,7 +49,6 @@ impl WatchReport {
     /// Ignores failures, because a full disk must not end the watcher. The next tick tries again.
     pub fn publish(&self, repo: &Repo, member: &MemberName) {
         if *self != Self::read(repo, member)
-            && !repo.is_gone()
             && let Ok(sharing) = repo.sharing()
             && let Ok(bytes) = serde_json::to_vec(self)
         {

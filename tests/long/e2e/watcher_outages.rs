@@ -127,13 +127,13 @@ impl Story {
             Outage::ServerVanishes => {
                 self.host.works("mv server.git away");
                 act_and_fail();
-                self.host.works("rm -rf server.git && mv away server.git");
+                self.host.works("mv -T away server.git");
             }
             Outage::ServerIsRestored => {
                 self.host.works("mv server.git $(mktemp -d lost.XXX)");
                 act_and_fail();
                 self.host
-                    .works("cp -a backup copy && rm -rf server.git && mv copy server.git");
+                    .works("cp -a backup copy && mv -T copy server.git");
             }
             Outage::AgentIsLocked => {
                 self.victims().iter().for_each(|it| it.agent.lock(&it.seat));

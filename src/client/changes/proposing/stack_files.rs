@@ -207,7 +207,7 @@ impl<'a> StackFiles<'a> {
         self.session
             .repo
             .sharing()?
-            .create_folder(&retired)
+            .create_own_folder(&retired)
             .map_err(failed)?;
         for record in self.branches()? {
             let change = match self.get(record.change)?.map(|it| it.stage) {
@@ -277,7 +277,7 @@ fn file_of_branch(name: &str) -> String {
 
 fn write_durably(sharing: Sharing, path: &Path, text: &str) -> io::Result<()> {
     let directory = directory_of(path);
-    sharing.create_folder(directory)?;
+    sharing.create_own_folder(directory)?;
     let mut file = sharing.temporary(directory, ".tmp", FileKind::Plain)?;
     file.write_all(text.as_bytes())?;
     file.as_file().sync_all()?;
