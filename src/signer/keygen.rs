@@ -4,15 +4,19 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use ssh_key::rand_core::OsRng;
-use ssh_key::{Algorithm, LineEnding, PrivateKey};
+use ssh_key::private::Ed25519Keypair;
+use ssh_key::{Cipher, Kdf, LineEnding, PrivateKey};
+use zeroize::Zeroizing;
 
-use super::random::check_randomness;
+use super::random::random_bytes;
 use super::{SignerError, private_fs};
 use crate::fault;
 
 /// The most characters of a key's name.
 const MAX_NAME: usize = 64;
+
+/// The rounds in which bcrypt derives a key from a passphrase, as in the crate `ssh-key`.
+const BCRYPT_ROUNDS: u32 = 16;
 
 /// A new key pair.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,9 +42,8 @@ pub fn keygen(dir: &Path, name: &str, passphrase: Option<&str>) -> Result<KeyPai
     let (private, public) = (dir.join(name), dir.join(format!("{name}.pub")));
     refuse_existing(&private)?;
     refuse_existing(&public)?;
-    check_randomness()?;
-    let mut key =
-        PrivateKey::random(&mut OsRng, Algorithm::Ed25519).map_err(SignerError::Keygen)?;
+    let seed = Zeroizing::new(random_bytes()?);
+    let mut key = PrivateKey::from(Ed25519Keypair::from_seed(&seed));
     key.set_comment(name);
     // Taken from the plain key, because an encrypted key does not show its comment.
     let openssh_public = key.public_key().to_openssh().map_err(SignerError::Keygen)?;
@@ -86,7 +89,15 @@ fn protected(key: PrivateKey, passphrase: Option<&str>) -> Result<PrivateKey, Si
     match passphrase {
         None => Ok(key),
         Some("") => Err(SignerError::EmptyPassphrase),
-        Some(text) => key.encrypt(&mut OsRng, text).map_err(SignerError::Keygen),
+        Some(text) => {
+            let kdf = Kdf::Bcrypt {
+                salt: random_bytes::<16>()?.to_vec(),
+                rounds: BCRYPT_ROUNDS,
+            };
+            let check_number = u32::from_le_bytes(random_bytes()?);
+            key.encrypt_with(Cipher::Aes256Ctr, kdf, check_number, text)
+                .map_err(SignerError::Keygen)
+        }
     }
 }
 

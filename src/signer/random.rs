@@ -13,13 +13,9 @@ pub fn new_nonce() -> Result<LedgerNonce, SignerError> {
     random_bytes().map(LedgerNonce::new)
 }
 
-/// Fails if the system gives no random bytes. `ssh_key` would panic instead.
-pub(super) fn check_randomness() -> Result<(), SignerError> {
-    random_bytes().map(drop)
-}
-
-fn random_bytes() -> Result<[u8; 16], SignerError> {
-    let mut bytes = [0; 16];
+/// Fails if the system gives no random bytes, where the functions of `ssh_key` would panic.
+pub(super) fn random_bytes<const N: usize>() -> Result<[u8; N], SignerError> {
+    let mut bytes = [0; N];
     OsRng
         .try_fill_bytes(&mut bytes)
         .map_err(|error| SignerError::NoRandomness(error.to_string()))?;
