@@ -385,8 +385,8 @@ pub(super) fn quoted(path: &Path) -> std::ffi::OsString {
     path.into()
 }
 
-/// Returns whether a git directory is still one. That it exists proves nothing: a process that writes
-/// while its clone is moved creates it again at the old path.
+/// Returns whether a git directory is still one. That it exists proves nothing: Git or a build cache
+/// may create it again at the old path, by writing while the clone is moved.
 pub(super) fn has_head(git_dir: &Path) -> bool {
     // With `core.preferSymlinkRefs`, this is a link that dangles while its branch is packed.
     git_dir.join("HEAD").symlink_metadata().is_ok()

@@ -2,7 +2,7 @@
 //! its own, so that worktrees need no lock.
 
 use std::fs;
-use std::io::{self, Write as _};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::notices::Seen;
 use crate::charter::MemberName;
 use crate::id::{Digest, EntryId};
-use crate::repo::{FileKind, Repo, Sharing};
+use crate::repo::{Repo, Sharing};
 
 /// Something that this clone has seen.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -52,10 +52,7 @@ impl Notebook {
 
     pub fn write(&self, sharing: Sharing, noted: &Noted) -> io::Result<()> {
         let name = Digest::of(&serde_json::to_vec(&(noted.seen.topic(), &noted.signer))?);
-        sharing.create_own_folder(&self.0)?;
-        let mut file = sharing.temporary(&self.0, ".new", FileKind::Plain)?;
-        file.write_all(&serde_json::to_vec(noted)?)?;
-        file.persist(self.0.join(format!("{name}.json")))?;
-        Ok(())
+        let path = self.0.join(format!("{name}.json"));
+        sharing.write(&path, &serde_json::to_vec(noted)?)
     }
 }

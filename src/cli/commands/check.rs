@@ -142,12 +142,6 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let mut writer = Writer::open(shell::open_session(&context)?, &context, &options)?;
     check_may_judge(writer.session(), writer.member())?;
     let asked = writer.session().proposal(&args.id)?;
-    // A waiver must not land files that nobody has tested.
-    let waives = args.pass && writer.session().charter()?.1.is_owner(writer.member());
-    if !waives {
-        renew_for_check(&mut writer, asked)?;
-    }
-    let renewal = note_on_renewal(writer.session(), &args.id)?;
     let mut report = CheckReport {
         evidence: args.evidence.clone(),
         log: None,
@@ -158,20 +152,29 @@ pub fn run(args: CheckArgs) -> CommandResult {
                 .unwrap_or_default(),
         )?,
         passed: args.pass,
-        proposal: writer.session().current_proposal(&args.id)?,
+        proposal: asked,
         text,
     };
-    let name = report.name.clone();
-    let sign = if args.anyway { check_anyway } else { check };
-    if args.pass || args.fail {
-        let session = writer.session();
-        let (_, charter) = session.charter()?;
+    let is_by_hand = args.pass || args.fail;
+    let (_, charter) = writer.session().charter()?;
+    if is_by_hand {
         if let Some(path) = &args.log {
             report.log = Some(digest_and_size(path)?.0);
         }
         mark_if_by_hand(charter, &mut report, &[]);
-        if !is_waiver(charter, writer.member(), &report) {
-            check_is_tested(session, asked, &report)?;
+    }
+    // A waiver must not land files that nobody has tested.
+    let waives = is_waiver(charter, writer.member(), &report);
+    if !waives {
+        renew_for_check(&mut writer, asked)?;
+    }
+    let renewal = note_on_renewal(writer.session(), &args.id)?;
+    report.proposal = writer.session().current_proposal(&args.id)?;
+    let name = report.name.clone();
+    let sign = if args.anyway { check_anyway } else { check };
+    if is_by_hand {
+        if !waives {
+            check_is_tested(writer.session(), asked, &report)?;
         }
         let answer = sign(&mut writer, report)?;
         return reply(answer, |view| text_of(view, &name, args.pass), never);

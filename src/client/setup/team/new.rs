@@ -285,10 +285,10 @@ fn team_to_repair(repo: &Repo, context: &Context, request: &NewTeam) -> Result<O
     }
     let mut is_any_deleted = false;
     for name in &request.names {
-        let Some(folder) = recorded_paths::recorded_directory(repo, name)? else {
+        let Some(directory) = recorded_paths::recorded_directory(repo, name)? else {
             return Ok(None);
         };
-        is_any_deleted |= is_absent_or_empty(&folder);
+        is_any_deleted |= is_absent_or_empty(&directory);
     }
     if !is_any_deleted || find_ledgers(repo)?.is_empty() {
         return Ok(None);
@@ -296,8 +296,8 @@ fn team_to_repair(repo: &Repo, context: &Context, request: &NewTeam) -> Result<O
     Session::open(repo.clone(), context).map(Some)
 }
 
-fn is_absent_or_empty(folder: &Path) -> bool {
-    !folder.exists() || fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none())
+fn is_absent_or_empty(directory: &Path) -> bool {
+    !directory.exists() || fs::read_dir(directory).is_ok_and(|mut files| files.next().is_none())
 }
 
 /// Replaces the advice of a single step, such as `sync`, which would leave the team half made.
