@@ -61,8 +61,18 @@ fn the_story_of_the_readme_runs_as_written_and_prints_what_its_first_screen_show
 #[test]
 #[cfg_attr(not(has_python), ignore = "Python is not installed")]
 fn the_story_and_the_agent_of_0_7_0_work_unchanged() {
-    let readme = fs::read_to_string(released("c6f0bcb9", "readme.txt")).unwrap();
-    let programs = released("c6f0bcb9", "programs.tgz");
+    run_released_story("0.7.0-c6f0bcb9");
+}
+
+#[test]
+#[cfg_attr(not(has_python), ignore = "Python is not installed")]
+fn the_story_and_the_agent_of_0_8_0_work_unchanged() {
+    run_released_story("0.8.0-241385de");
+}
+
+fn run_released_story(release: &str) {
+    let readme = fs::read_to_string(released(release, "readme.txt")).unwrap();
+    let programs = released(release, "programs.tgz");
     run_story(
         &readme,
         &format!("tar -xozf '{}' examples/agent.py", programs.display()),

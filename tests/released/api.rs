@@ -6753,6 +6753,7 @@ const _: () = { fn f(a0: &q::Session) -> q::Result<q::Answer<q::client::views::s
 const _: () = { fn f(a0: &q::Session) -> q::Result<std::option::Option<q::ledger::Succession>> { q::Session::succession(a0) } };
 const _: () = { fn f(a0: &q::Session) -> q::Result<std::option::Option<q::setup::MemberName>> { q::Session::member(a0) } };
 const _: () = { fn f(a0: &q::Session, a1: &q::Why) -> q::Result<q::Answer<q::WhyView>> { q::client::views::why::why(a0, a1) } };
+const _: () = { fn f(a0: &q::Session, a1: &q::Why) -> q::Result<q::Answer<q::WhyView>> { q::why(a0, a1) } };
 const _: () = { fn f(a0: &q::Session, a1: &q::Why) -> q::Result<q::Answer<q::WhyWithRecords>> { q::why_with_records(a0, a1) } };
 const _: () = { fn f(a0: &q::Session, a1: &q::client::charter::propose::NextCharter) -> q::Result<q::Answer<q::client::charter::propose::CharterPlan>> { q::client::charter::propose::plan_charter(a0, a1) } };
 const _: () = { fn f(a0: &q::Session, a1: &q::client::questions::ask::ProposeAnswer) -> q::Result<q::Answer<q::client::questions::ask::AnswerPlan>> { q::client::questions::ask::plan_answer(a0, a1) } };
@@ -7066,6 +7067,7 @@ const _: () = { fn f(a0: &q::consensus::Tally, a1: &q::repo::Objects, a2: q::sto
 const _: () = { fn f(a0: &q::consensus::Tally, a1: &q::repo::Objects, a2: std::vec::Vec<q::audit::RefAudit>, a3: q::audit::Policy, a4: impl std::ops::Fn(usize, usize) + std::marker::Sync) -> q::audit::Verification { q::audit::verify(a0, a1, a2, a3, a4) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: &q::setup::MemberName) -> std::vec::Vec<q::ledger::EntryIndex> { q::consensus::own_tips(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: &q::setup::MemberName) -> std::vec::Vec<q::ledger::EntryIndex> { q::consensus::parents_for(a0, a1) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: &q::setup::MemberName) -> usize { q::consensus::Tally::dormant_count(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: &q::setup::MemberName, a2: &q::consensus::ShownLanes) -> std::vec::Vec<q::ledger::EntryIndex> { q::consensus::lanes_to_relay(a0, a1, a2) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: &q::setup::MemberName, a2: q::EntryId) -> std::option::Option<q::Verdict> { q::consensus::Tally::opinion(a0, a1, a2) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: &q::setup::MemberName, a2: q::EntryId, a3: &[q::ledger::EntryIndex]) -> q::consensus::Draft { q::consensus::Draft::new(a0, a1, a2, a3) } };
@@ -7082,10 +7084,14 @@ const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> bool { q::cons
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> bool { q::consensus::Tally::is_for_forge(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> bool { q::consensus::Tally::is_reviewed(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> bool { q::consensus::Tally::is_unfinished(a0, a1) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> bool { q::consensus::Tally::is_unsettled(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> bool { q::consensus::Tally::is_withdrawn(a0, a1) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> bool { q::consensus::Tally::was_decided(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> impl std::iter::Iterator<Item = q::EntryId> { q::consensus::Tally::batches_with(a0, a1) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> impl std::iter::Iterator<Item = q::EntryId> { q::consensus::Tally::rejected_up_to(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> impl std::iter::Iterator<Item = q::EntryId> { q::consensus::Tally::versions(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> impl std::iter::Iterator<Item = q::ledger::EntryIndex> { q::consensus::Tally::judging(a0, a1) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> impl std::iter::Iterator<Item = q::ledger::EntryIndex> { q::consensus::Tally::mentions(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> q::EntryId { q::consensus::Tally::current_version(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> q::EntryId { q::consensus::Tally::first_version(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> std::option::Option<q::EntryId> { q::consensus::Tally::deciding_batch(a0, a1) } };
@@ -7106,6 +7112,7 @@ const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> std::vec::Vec<
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> std::vec::Vec<q::consensus::Overruling> { q::consensus::Tally::overrulings(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> std::vec::Vec<q::ledger::Place> { q::consensus::Tally::owners_objections(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> usize { q::consensus::Tally::changes_up_to(a0, a1) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId) -> usize { q::consensus::Tally::decisions_since(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId, a2: &q::charter::CheckName, a3: &q::setup::MemberName) -> std::option::Option<q::id::Oid> { q::consensus::Tally::last_reported_head(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId, a2: &q::charter::DomainName) -> bool { q::consensus::Tally::is_written_by(a0, a1, a2) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId, a2: &q::charter::RefName) -> std::option::Option<q::consensus::Period> { q::consensus::Tally::period_under(a0, a1, a2) } };
@@ -7120,6 +7127,7 @@ const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId, a2: q::EntryId) -
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId, a2: q::EntryId, a3: q::ledger::Round) -> std::option::Option<std::string::String> { q::consensus::agreement_statement(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId, a2: q::id::Oid) -> std::option::Option<q::consensus::ProposalReport> { q::consensus::Tally::report_on_head(a0, a1, a2) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::EntryId, a2: q::ledger::Place) -> std::vec::Vec<q::ledger::Place> { q::consensus::Tally::owners_answers(a0, a1, a2) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::Digest) -> impl std::iter::Iterator<Item = q::EntryId> { q::consensus::Tally::rejected_with_change(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::EntryId) -> bool { q::consensus::Tally::awaits_checks(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::EntryId) -> bool { q::consensus::Tally::is_accepted(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::EntryId) -> bool { q::consensus::Tally::is_decided(a0, a1) } };
@@ -7143,7 +7151,11 @@ const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::EntryId, a2: &q::chart
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::EntryId, a2: &std::collections::BTreeSet<q::id::EntryId>) -> bool { q::consensus::Tally::is_refuted(a0, a1, a2) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::EntryId, a2: impl std::ops::Fn(q::id::EntryId) -> std::option::Option<q::ledger::Payload>) -> q::consensus::UnpublishedBranch { q::consensus::UnpublishedBranch::collect(a0, a1, a2) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::EntryId, a2: q::id::EntryId, a3: q::ledger::Round) -> std::option::Option<std::string::String> { q::consensus::agreement_statement(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::Oid) -> impl std::iter::Iterator<Item = (q::id::Oid, q::EntryId)> { q::consensus::Tally::proposed_values_from(a0, a1) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::id::Oid) -> impl std::iter::Iterator<Item = q::EntryId> { q::consensus::Tally::rejected_with_commit(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::ledger::EntryIndex) -> bool { q::consensus::Tally::has_bad_agreement_signature(a0, a1) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::ledger::EntryIndex, a2: &q::consensus::Slot) -> bool { q::consensus::Tally::shows_decision(a0, a1, a2) } };
+const _: () = { fn f(a0: &q::consensus::Tally, a1: q::ledger::EntryIndex, a2: q::EntryId) -> bool { q::consensus::Tally::shows_withdrawal(a0, a1, a2) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::ledger::Place) -> bool { q::consensus::Tally::has_owners_authority(a0, a1) } };
 const _: () = { fn f(a0: &q::consensus::Tally, a1: q::ledger::Place, a2: q::EntryId, a3: q::ledger::Place) -> bool { q::consensus::Tally::knows_answer(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &q::consensus::UnpublishedBranch) -> bool { q::consensus::UnpublishedBranch::has_gaps(a0) } };
@@ -7181,6 +7193,7 @@ const _: () = { fn f(a0: &q::ledger::Acknowledge) -> bool { q::ledger::Acknowled
 const _: () = { fn f(a0: &q::ledger::CheckReport) -> std::option::Option<q::id::Oid> { q::consensus::head_of_report(a0) } };
 const _: () = { fn f(a0: &q::ledger::Dag) -> bool { q::ledger::Dag::has_doubles(a0) } };
 const _: () = { fn f(a0: &q::ledger::Dag) -> impl std::iter::Iterator<Item = q::ledger::EntryIndex> { q::ledger::Dag::childless(a0) } };
+const _: () = { fn f(a0: &q::ledger::Dag) -> impl std::iter::Iterator<Item = q::ledger::EntryIndex> { q::ledger::Dag::history_back(a0) } };
 const _: () = { fn f(a0: &q::ledger::Dag) -> q::EntryId { q::ledger::Dag::ledger(a0) } };
 const _: () = { fn f(a0: &q::ledger::Dag) -> q::id::EntryId { q::ledger::Dag::ledger(a0) } };
 const _: () = { fn f(a0: &q::ledger::Dag) -> q::id::ObjectFormat { q::ledger::Dag::format(a0) } };
@@ -7192,6 +7205,8 @@ const _: () = { fn f(a0: &q::ledger::Dag, a1: &[q::ledger::EntryIndex], a2: q::l
 const _: () = { fn f(a0: &q::ledger::Dag, a1: &mut c::lazy_table::TableWriter<'_>) { q::ledger::Dag::write_to(a0, a1) } };
 const _: () = { fn f(a0: &q::ledger::Dag, a1: &q::charter::MemberName) -> std::vec::Vec<q::ledger::EntryIndex> { q::ledger::Dag::tips(a0, a1) } };
 const _: () = { fn f(a0: &q::ledger::Dag, a1: &q::setup::MemberName) -> std::vec::Vec<q::ledger::EntryIndex> { q::ledger::Dag::tips(a0, a1) } };
+const _: () = { fn f(a0: &q::ledger::Dag, a1: &q::setup::MemberName) -> u64 { q::ledger::Dag::next_seq(a0, a1) } };
+const _: () = { fn f(a0: &q::ledger::Dag, a1: &str) -> std::vec::Vec<q::EntryId> { q::ledger::Dag::ids_beginning_with(a0, a1) } };
 const _: () = { fn f(a0: &q::ledger::Dag, a1: impl std::iter::Iterator<Item = q::ledger::Place>) -> q::ledger::Common { q::ledger::Dag::common(a0, a1) } };
 const _: () = { fn f(a0: &q::ledger::Dag, a1: q::EntryId) -> q::charter::Version { q::ledger::Dag::version(a0, a1) } };
 const _: () = { fn f(a0: &q::ledger::Dag, a1: q::EntryId) -> std::option::Option<q::ledger::EntryIndex> { q::ledger::Dag::find(a0, a1) } };
@@ -7204,6 +7219,7 @@ const _: () = { fn f(a0: &q::ledger::Dag, a1: q::ledger::EntryIndex, a2: std::op
 const _: () = { fn f(a0: &q::ledger::Dag, a1: q::ledger::Place, a2: &q::ledger::Common) -> bool { q::ledger::Dag::is_common(a0, a1, a2) } };
 const _: () = { fn f(a0: &q::ledger::Dag, a1: q::ledger::Place, a2: q::ledger::Place) -> bool { q::ledger::Dag::precedes(a0, a1, a2) } };
 const _: () = { fn f(a0: &q::ledger::GenesisPayload, a1: q::id::ObjectFormat, a2: u64) -> std::result::Result<q::ledger::Unsigned, q::ledger::Reject> { q::ledger::encode_genesis(a0, a1, a2) } };
+const _: () = { fn f(a0: &q::ledger::LedgerRefs) -> std::string::String { q::ledger::LedgerRefs::archive(a0) } };
 const _: () = { fn f(a0: &q::ledger::LedgerRefs) -> std::string::String { q::ledger::LedgerRefs::genesis(a0) } };
 const _: () = { fn f(a0: &q::ledger::LedgerRefs, a1: &q::charter::MemberName) -> std::string::String { q::ledger::LedgerRefs::lane(a0, a1) } };
 const _: () = { fn f(a0: &q::ledger::LedgerRefs, a1: &q::charter::MemberName) -> std::string::String { q::ledger::LedgerRefs::lane2(a0, a1) } };
@@ -7594,6 +7610,7 @@ const _: () = { fn f(a0: impl std::convert::AsRef<std::path::Path>) -> std::stri
 const _: () = { fn f(a0: impl std::convert::Into<q::id::Oid>) -> q::id::Oid { q::id::Oid::new(a0) } };
 const _: () = { fn f(a0: impl std::convert::Into<std::string::String>) -> q::Error { q::Error::internal(a0) } };
 const _: () = { fn f(a0: impl std::convert::Into<std::string::String>) -> q::client::Error { q::client::Error::internal(a0) } };
+const _: () = { fn f(a0: impl std::convert::Into<std::string::String>, a1: impl std::convert::Into<std::string::String>) -> q::Propose { q::Propose::new(a0, a1) } };
 const _: () = { fn f(a0: impl std::io::Read) -> std::result::Result<q::gate::commands::Push, q::gate::pkt_line::PacketError> { q::gate::commands::Push::read(a0) } };
 const _: () = { fn f(a0: impl std::iter::IntoIterator<Item = (std::ffi::OsString, std::ffi::OsString)>) -> q::Environment { q::Environment::scrubbed(a0) } };
 const _: () = { fn f(a0: impl std::iter::IntoIterator<Item = (std::ffi::OsString, std::ffi::OsString)>) -> q::repo::Environment { q::repo::Environment::scrubbed(a0) } };
@@ -9151,6 +9168,7 @@ const _: () = { fn f(x: &q::client::actions::watch::Watch) { if let q::client::a
 const _: () = { fn f(x: &q::client::actions::watch::Watched) { if let q::client::actions::watch::Watched { events: a0, .. } = x { let _: &usize = a0; } } };
 const _: () = { fn f(x: &q::client::changes::background::Background) { if let q::client::changes::background::Background { accepts: a0, contains: a1, target: a2, .. } = x { let _: &std::option::Option<q::client::views::proposal::ForcedMove> = a0; let _: &std::option::Option<q::Bounded<q::client::changes::background::ContainedChange>> = a1; let _: &std::option::Option<q::store::NamedCommit> = a2; } } };
 const _: () = { fn f(x: &q::client::changes::background::ContainedChange) { if let q::client::changes::background::ContainedChange { change_id: a0, state: a1, rejections: a2, .. } = x { let _: &q::EntryId = a0; let _: &q::ProposalState = a1; let _: &std::collections::BTreeSet<q::setup::MemberName> = a2; } } };
+const _: () = { fn f(x: &q::client::changes::background::ContainedChange) { if let q::client::changes::background::ContainedChange { change_id: a0, state: a1, rejections: a2, is_revised: a3, .. } = x { let _: &q::EntryId = a0; let _: &q::ProposalState = a1; let _: &std::collections::BTreeSet<q::setup::MemberName> = a2; let _: &bool = a3; } } };
 const _: () = { fn f(x: &q::client::changes::check::CheckOutcome) { if let q::client::changes::check::CheckOutcome { passed: a0, text: a1, log: a2 } = x { let _: &bool = a0; let _: &std::string::String = a1; let _: &q::id::Digest = a2; } } };
 const _: () = { fn f(x: &q::client::changes::findings::Finding) { if let q::client::changes::findings::Finding { blocking: a0, file: a1, line: a2, what: a3, .. } = x { let _: &bool = a0; let _: &std::string::String = a1; let _: &std::option::Option<u64> = a2; let _: &std::string::String = a3; } } };
 const _: () = { fn f(x: &q::client::changes::findings::SignedFinding) { if let q::client::changes::findings::SignedFinding { member: a0, finding: a1, .. } = x { let _: &q::setup::MemberName = a0; let _: &q::client::changes::findings::Finding = a1; } } };
@@ -10329,6 +10347,7 @@ const _: () = { fn f(x: &q::records::CheckOutcome) { if let q::records::CheckOut
 const _: () = { fn f(x: &q::records::CheckOutcome) { if let q::records::CheckOutcome::NotRun { cause: a0, .. } = x { let _: &q::records::NoCi = a0; } } };
 const _: () = { fn f(x: &q::records::CheckOutcome) { if let q::records::CheckOutcome::Passed {  } = x { } } };
 const _: () = { fn f(x: &q::records::CheckOutcome) { if let q::records::CheckOutcome::Waived { by: a0, reason: a1, failure: a2, .. } = x { let _: &std::vec::Vec<std::string::String> = a0; let _: &std::string::String = a1; let _: &std::option::Option<std::string::String> = a2; } } };
+const _: () = { fn f(x: &q::records::CheckRecord) { if let q::records::CheckRecord { name: a0, outcome: a1, failures: a2, passed_runs: a3, skipped_runs: a4, .. } = x { let _: &q::setup::MemberName = a0; let _: &q::records::CheckOutcome = a1; let _: &usize = a2; let _: &std::option::Option<std::string::String> = a3; let _: &std::option::Option<std::string::String> = a4; } } };
 const _: () = { fn f(x: &q::records::CheckRecord) { if let q::records::CheckRecord { name: a0, outcome: a1, passed_runs: a2, skipped_runs: a3, .. } = x { let _: &q::setup::MemberName = a0; let _: &q::records::CheckOutcome = a1; let _: &std::option::Option<std::string::String> = a2; let _: &std::option::Option<std::string::String> = a3; } } };
 const _: () = { fn f(x: &q::records::ExceptionKind) { if let q::records::ExceptionKind::AbsentReviewer {  } = x { } } };
 const _: () = { fn f(x: &q::records::ExceptionKind) { if let q::records::ExceptionKind::Accepted {  } = x { } } };
@@ -11083,6 +11102,7 @@ const _: () = { fn f<'s>(a0: &'s q::consensus::Subject) -> std::option::Option<&
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally) -> &'s c::lazy_table::LazyList<q::consensus::Discounted> { q::consensus::Tally::discounted(a0) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally) -> &'s q::ledger::Dag { q::consensus::Tally::dag(a0) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally) -> impl std::iter::Iterator<Item = &'s q::charter::RefName> { q::consensus::Tally::proposed_refs(a0) } };
+const _: () = { fn f<'s>(a0: &'s q::consensus::Tally) -> impl std::iter::Iterator<Item = &'s q::consensus::Proposal> { q::consensus::Tally::dormant(a0) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally) -> impl std::iter::Iterator<Item = &'s q::consensus::Proposal> { q::consensus::Tally::proposals(a0) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally) -> impl std::iter::Iterator<Item = &'s q::consensus::Proposal> { q::consensus::Tally::unfinished(a0) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally) -> impl std::iter::Iterator<Item = &'s q::consensus::Proposal> { q::consensus::Tally::unsettled(a0) } };
@@ -11118,6 +11138,7 @@ const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::EntryId) -> std::ve
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::EntryId) -> std::vec::Vec<q::consensus::Signed<'s, q::ledger::Tip>> { q::consensus::Tally::tips_for(a0, a1) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::EntryId, a2: q::EntryId) -> std::collections::BTreeMap<&'s q::setup::MemberName, q::EntryId> { q::consensus::Tally::overriders(a0, a1, a2) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::EntryId, a2: q::EntryId) -> std::collections::BTreeSet<&'s q::setup::MemberName> { q::consensus::Tally::approvers(a0, a1, a2) } };
+const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::id::Digest) -> impl std::iter::Iterator<Item = &'s q::consensus::Proposal> { q::consensus::Tally::first_versions_of(a0, a1) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::id::EntryId) -> &'s [q::id::EntryId] { q::consensus::Tally::parts(a0, a1) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::id::EntryId) -> impl std::iter::Iterator<Item = &'s q::consensus::Proposal> { q::consensus::Tally::proposals_from(a0, a1) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::id::EntryId) -> std::option::Option<&'s q::consensus::Proposal> { q::consensus::Tally::proposal(a0, a1) } };
@@ -11127,6 +11148,7 @@ const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::id::EntryId) -> std
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::id::EntryId) -> std::option::Option<q::ledger::Content<'s>> { q::consensus::Tally::content_of(a0, a1) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::id::EntryId) -> std::vec::Vec<(&'s q::ledger::Entry, &'s q::ledger::Comment)> { q::consensus::Tally::comments(a0, a1) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: q::id::EntryId, a2: q::id::EntryId) -> std::collections::BTreeSet<&'s q::charter::MemberName> { q::consensus::Tally::approvers(a0, a1, a2) } };
+const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: std::option::Option<q::id::Oid>) -> impl std::iter::Iterator<Item = &'s q::consensus::Proposal> { q::consensus::Tally::proposals_of(a0, a1) } };
 const _: () = { fn f<'s>(a0: &'s q::consensus::Tally, a1: usize) -> std::vec::Vec<q::consensus::Signed<'s, q::ledger::ForgeStatement>> { q::consensus::Tally::forge_statements_from(a0, a1) } };
 const _: () = { fn f<'s>(a0: &'s q::doctor::Diagnosis) -> impl std::iter::Iterator<Item = &'s q::doctor::Finding> { q::doctor::Diagnosis::unproven(a0) } };
 const _: () = { fn f<'s>(a0: &'s q::gate::commands::Push) -> impl std::iter::Iterator<Item = &'s [u8]> { q::gate::commands::Push::raw_names(a0) } };
@@ -12576,6 +12598,8 @@ use q::client::evidence::export::Exported as _;
 use q::client::evidence::export::export as _;
 use q::client::evidence::fault as _;
 use q::client::evidence::fault::FaultView as _;
+use q::client::evidence::fault_view as _;
+use q::client::evidence::fault_view::FaultView as _;
 use q::client::evidence::faults as _;
 use q::client::evidence::faults::Faults as _;
 use q::client::evidence::faults::FaultsView as _;
@@ -13473,6 +13497,7 @@ use q::verify as _;
 use q::verify_with_records as _;
 use q::wait as _;
 use q::watch as _;
+use q::why as _;
 use q::why_with_records as _;
 use q::wording as _;
 use q::wording::approval_count as _;

@@ -7,19 +7,19 @@ use super::panel::{extract, in_namespaces};
 #[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn an_old_export_is_imported_and_lands_its_open_change_and_a_new_one() {
-    in_namespaces(|| import_and_land("5059ef47"));
+    in_namespaces(|| import_and_land("0.4.0-5059ef47"));
 }
 
 #[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn an_export_of_0_5_0_is_imported_and_lands_its_open_change_and_a_new_one() {
-    in_namespaces(|| import_and_land("68018691"));
+    in_namespaces(|| import_and_land("0.5.0-68018691"));
 }
 
 #[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn an_export_of_0_6_0_is_imported_and_lands_its_open_change_and_a_new_one() {
-    in_namespaces(|| import_and_land("adc4772c"));
+    in_namespaces(|| import_and_land("0.6.0-adc4772c"));
 }
 
 fn import_and_land(release: &str) {

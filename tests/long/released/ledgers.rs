@@ -12,10 +12,10 @@ use testutils::world::{Team, id};
 
 #[test]
 fn an_old_team_that_has_upgraded_to_format_4_runs_its_check_and_goes_on() {
-    run_check_and_land(&unpack("5059ef47", "team"), "later");
+    run_check_and_land(&unpack("0.4.0-5059ef47", "team"), "later");
 }
 
-const RELEASES_OF_FORMAT_3: [&str; 2] = ["50304846", "2ced8cca"];
+const RELEASES_OF_FORMAT_3: [&str; 2] = ["0.2.0-50304846", "0.3.0-2ced8cca"];
 
 /// Checks what every member of a ledger is told about it.
 fn opens_whole(team: &Team, expected: &Value) {
@@ -68,7 +68,7 @@ fn every_member_can_read_the_old_ledgers() {
 
 #[test]
 fn an_old_team_goes_on_through_its_old_gate() {
-    let team = unpack("64ee9b3", "team");
+    let team = unpack("0.1.0-64ee9b3", "team");
     check_and_land(&team, "later");
     upgrade(&team);
     check_and_land(&team, "upgraded");
@@ -85,7 +85,7 @@ fn check_and_land(team: &Team, title: &str) {
 
 #[test]
 fn an_old_proposal_is_decided_by_new_votes() {
-    let team = unpack("64ee9b3", "questions");
+    let team = unpack("0.1.0-64ee9b3", "questions");
     decide_open_proposal(&team);
     upgrade(&team);
     decide_and_land(&team, &team.seats[1].propose("upgraded"));
@@ -93,7 +93,7 @@ fn an_old_proposal_is_decided_by_new_votes() {
 
 #[test]
 fn an_old_team_with_sha256_objects_goes_on() {
-    let team = unpack("64ee9b3", "sha256");
+    let team = unpack("0.1.0-64ee9b3", "sha256");
     let proposal = team.seats[3].propose("later");
     decide_and_land(&team, &proposal);
     upgrade(&team);
@@ -102,19 +102,19 @@ fn an_old_team_with_sha256_objects_goes_on() {
 
 #[test]
 fn an_old_team_of_format_2_runs_its_check_and_goes_on() {
-    run_check_and_land(&unpack("0efa4c36", "team"), "later");
+    run_check_and_land(&unpack("0.1.0-0efa4c36", "team"), "later");
 }
 
 #[test]
 fn an_old_team_that_has_upgraded_decides_its_open_proposal() {
-    let team = unpack("0efa4c36", "upgraded");
+    let team = unpack("0.1.0-0efa4c36", "upgraded");
     decide_open_proposal(&team);
     decide_and_land(&team, &team.seats[1].propose("later"));
 }
 
 #[test]
 fn an_old_team_of_format_2_with_sha256_objects_goes_on() {
-    let team = unpack("0efa4c36", "sha256");
+    let team = unpack("0.1.0-0efa4c36", "sha256");
     decide_and_land(&team, &team.seats[3].propose("later"));
 }
 
@@ -138,36 +138,42 @@ fn old_teams_of_format_3_go_on_after_an_upgrade_and_with_sha256_objects() {
 
 #[test]
 fn the_teams_of_0_5_0_go_on() {
-    run_check_and_land(&unpack("68018691", "team"), "later");
-    decide_open_proposal(&unpack("68018691", "sha256"));
+    run_check_and_land(&unpack("0.5.0-68018691", "team"), "later");
+    decide_open_proposal(&unpack("0.5.0-68018691", "sha256"));
 }
 
 #[test]
 fn the_teams_of_0_6_0_go_on() {
-    run_check_and_land(&unpack("adc4772c", "team"), "later");
-    decide_open_proposal(&unpack("adc4772c", "sha256"));
+    run_check_and_land(&unpack("0.6.0-adc4772c", "team"), "later");
+    decide_open_proposal(&unpack("0.6.0-adc4772c", "sha256"));
 }
 
 #[test]
 fn the_teams_of_0_7_0_go_on() {
-    run_check_and_land(&unpack("c6f0bcb9", "team"), "later");
-    decide_open_proposal(&unpack("c6f0bcb9", "sha256"));
+    run_check_and_land(&unpack("0.7.0-c6f0bcb9", "team"), "later");
+    decide_open_proposal(&unpack("0.7.0-c6f0bcb9", "sha256"));
+}
+
+#[test]
+fn the_teams_of_0_8_0_go_on() {
+    run_check_and_land(&unpack("0.8.0-241385de", "team"), "later");
+    decide_open_proposal(&unpack("0.8.0-241385de", "sha256"));
 }
 
 #[test]
 fn every_older_ledger_goes_on_in_format_3() {
-    for release in ["64ee9b3", "0efa4c36"] {
+    for release in ["0.1.0-64ee9b3", "0.1.0-0efa4c36"] {
         let text = std::fs::read_to_string(released(release, "decisions.json")).unwrap();
         let ledgers: BTreeMap<String, Value> = serde_json::from_str(&text).unwrap();
         for ledger in ledgers.keys() {
             let team = unpack(release, ledger);
-            if release == "64ee9b3" {
+            if release == "0.1.0-64ee9b3" {
                 upgrade_with(&team, &["--format", "3"]);
             }
             upgrade_with(&team, &["--format", "3"]);
             match (release, ledger.as_str()) {
-                ("64ee9b3", "team") => check_and_land(&team, "three"),
-                ("0efa4c36", "team") => run_check_and_land(&team, "three"),
+                ("0.1.0-64ee9b3", "team") => check_and_land(&team, "three"),
+                ("0.1.0-0efa4c36", "team") => run_check_and_land(&team, "three"),
                 _ => decide_and_land(&team, &team.seats[1].propose("three")),
             }
             let lanes = team
@@ -183,5 +189,5 @@ fn every_older_ledger_goes_on_in_format_3() {
 
 #[test]
 fn an_old_team_of_format_4_with_sha256_objects_decides_its_open_proposal() {
-    decide_open_proposal(&unpack("5059ef47", "sha256"));
+    decide_open_proposal(&unpack("0.4.0-5059ef47", "sha256"));
 }

@@ -47,13 +47,13 @@ struct Machine {
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
 fn the_second_verifier_counts_every_statement_of_four_machines() {
-    assert_statements_count("68018691");
+    assert_statements_count("0.5.0-68018691");
 }
 
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
 fn the_second_verifier_counts_every_statement_of_machines_of_0_6_0() {
-    assert_statements_count("adc4772c");
+    assert_statements_count("0.6.0-adc4772c");
 }
 
 fn assert_statements_count(release: &str) {
@@ -85,7 +85,7 @@ fn assert_statements_count(release: &str) {
     ignore = "needs Gitea, Landlock and namespaces"
 )]
 fn four_old_machines_go_on_and_obey_a_command_with_an_old_code() {
-    in_namespaces(|| go_on_and_obey("68018691"));
+    in_namespaces(|| go_on_and_obey("0.5.0-68018691"));
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn four_old_machines_go_on_and_obey_a_command_with_an_old_code() {
     ignore = "needs Gitea, Landlock and namespaces"
 )]
 fn four_machines_of_0_6_0_go_on_and_obey_a_command_with_an_old_code() {
-    in_namespaces(|| go_on_and_obey("adc4772c"));
+    in_namespaces(|| go_on_and_obey("0.6.0-adc4772c"));
 }
 
 fn go_on_and_obey(release: &str) {

@@ -8,4 +8,5 @@ mod machines;
 mod panel;
 mod requests;
 mod team;
+mod upkeep;
 mod verifiers;

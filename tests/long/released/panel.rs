@@ -158,8 +158,8 @@ fn change_settings_as_owner(solo: &Solo) {
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn an_old_panel_goes_on_with_its_open_change_without_the_owners_passphrase() {
     in_namespaces(|| {
-        let solo = unpack("50304846", "panel.tgz");
-        start_and_land(&solo, "50304846");
+        let solo = unpack("0.2.0-50304846", "panel.tgz");
+        start_and_land(&solo, "0.2.0-50304846");
         revise_rejected_change(&solo);
         change_settings_as_owner(&solo);
         solo.assert_sound();
@@ -169,19 +169,25 @@ fn an_old_panel_goes_on_with_its_open_change_without_the_owners_passphrase() {
 #[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn a_panel_of_0_5_0_goes_on_in_direct_mode() {
-    in_namespaces(|| go_on_in_direct_mode("68018691"));
+    in_namespaces(|| go_on_in_direct_mode("0.5.0-68018691"));
 }
 
 #[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn a_panel_of_0_6_0_goes_on_in_direct_mode() {
-    in_namespaces(|| go_on_in_direct_mode("adc4772c"));
+    in_namespaces(|| go_on_in_direct_mode("0.6.0-adc4772c"));
 }
 
 #[test]
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn a_panel_of_0_7_0_goes_on_in_direct_mode() {
-    in_namespaces(|| go_on_in_direct_mode("c6f0bcb9"));
+    in_namespaces(|| go_on_in_direct_mode("0.7.0-c6f0bcb9"));
+}
+
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn a_panel_of_0_8_0_goes_on_in_direct_mode() {
+    in_namespaces(|| go_on_in_direct_mode("0.8.0-241385de"));
 }
 
 fn go_on_in_direct_mode(release: &str) {
@@ -222,7 +228,7 @@ fn new_texts(directory: &Path, old: &BTreeSet<PathBuf>) -> Vec<String> {
 #[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
 fn an_old_panel_keeps_its_findings_and_its_state_files_but_no_build_output() {
     in_namespaces(|| {
-        let mut solo = unpack("2ced8cca", "panel.tgz");
+        let mut solo = unpack("0.3.0-2ced8cca", "panel.tgz");
         // A warm state is valid only for the variables with which it was recorded.
         solo.app = solo.app.with("PATH", "/usr/local/bin:/usr/bin:/bin");
         let panel = solo.panel();
@@ -231,7 +237,7 @@ fn an_old_panel_keeps_its_findings_and_its_state_files_but_no_build_output() {
         let old_directory = read("checks-directory");
         let old_build = read("warm/tests/tests.1/saved/0");
 
-        start_and_land(&solo, "2ced8cca");
+        start_and_land(&solo, "0.3.0-2ced8cca");
 
         // The tests print an ignored file, and make a new one if it is missing.
         let logs = new_texts(&panel.join("logs"), &old_files);
@@ -240,7 +246,7 @@ fn an_old_panel_keeps_its_findings_and_its_state_files_but_no_build_output() {
         assert_eq!(read("checks-directory"), old_directory);
 
         // The author still sees the findings, and both reviewers get them with the revision.
-        let rejected = recorded_change("2ced8cca", "rejected");
+        let rejected = recorded_change("0.3.0-2ced8cca", "rejected");
         let shown = solo.app.run(&["show", &rejected]).out;
         let earlier_reviews = files_below(&panel.join("reviews"));
         revise_rejected_change(&solo);

@@ -23,7 +23,7 @@ const OPEN: u64 = 5;
     ignore = "needs Gitea, Landlock and namespaces"
 )]
 fn an_old_panel_goes_on_with_its_pull_requests_and_repeats_nothing() {
-    in_namespaces(|| go_on("5059ef47", Page::Reviews));
+    in_namespaces(|| go_on("0.4.0-5059ef47", Page::Reviews));
 }
 
 #[test]
@@ -32,7 +32,7 @@ fn an_old_panel_goes_on_with_its_pull_requests_and_repeats_nothing() {
     ignore = "needs Gitea, Landlock and namespaces"
 )]
 fn a_panel_of_0_5_0_goes_on_with_its_summaries_and_threads() {
-    in_namespaces(|| go_on("68018691", Page::Summary));
+    in_namespaces(|| go_on("0.5.0-68018691", Page::Summary));
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn a_panel_of_0_5_0_goes_on_with_its_summaries_and_threads() {
     ignore = "needs Gitea, Landlock and namespaces"
 )]
 fn a_panel_of_0_6_0_goes_on_with_its_summaries_and_threads() {
-    in_namespaces(|| go_on("adc4772c", Page::Summary));
+    in_namespaces(|| go_on("0.6.0-adc4772c", Page::Summary));
 }
 
 /// What a release posted on a request.

@@ -1,4 +1,4 @@
-//! What `team new` of 0.7.0 made goes on, and what scripts did in a new team still succeeds.
+//! What `team new` of 0.7.0 and 0.8.0 made goes on, and what scripts did in a new team still succeeds.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -9,17 +9,17 @@ use testutils::fixtures::released::released;
 use testutils::fixtures::team::{app, watch_until};
 use testutils::world::{Seat, Team, id};
 
-const RELEASE: &str = "c6f0bcb9";
+const RELEASE: &str = "0.7.0-c6f0bcb9";
 
 fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()
 }
 
 /// Returns the recorded team, the clone that made it, and its changes by name.
-fn old_team() -> (Team, Seat, Value) {
-    let team = unpack_worktrees(RELEASE);
+fn old_team(release: &str) -> (Team, Seat, Value) {
+    let team = unpack_worktrees(release);
     let app = seat(&team.world, team.world.path("worktrees/app"));
-    let changes = fs::read_to_string(released(RELEASE, "team.json")).unwrap();
+    let changes = fs::read_to_string(released(release, "team.json")).unwrap();
     (team, app, serde_json::from_str(&changes).unwrap())
 }
 
@@ -32,7 +32,12 @@ fn main_has(team: &Team, file: &str) -> bool {
 
 #[test]
 fn an_old_team_lands_its_open_and_stacked_changes_and_revises_the_rejected_one() {
-    let (team, app, changes) = old_team();
+    land_and_revise(RELEASE);
+    land_and_revise("0.8.0-241385de");
+}
+
+fn land_and_revise(release: &str) {
+    let (team, app, changes) = old_team(release);
     let [alice, bob, carol, dave] = &team.seats[..] else {
         panic!("the team has four members");
     };
@@ -63,7 +68,7 @@ fn an_old_team_lands_its_open_and_stacked_changes_and_revises_the_rejected_one()
 
 #[test]
 fn an_old_team_is_accepted_by_its_old_command_and_can_take_the_new_defaults() {
-    let (team, app, _) = old_team();
+    let (team, app, _) = old_team(RELEASE);
     let charter = || app.ok(&["charter", "show"])["charter"].take();
     let mut new = words("team new alice bob carol dave --check");
     new.push("test -f list");

@@ -5,19 +5,20 @@ use testutils::fixtures::released::verifiers::{assert_recorded_decisions, assert
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
 fn both_verifiers_find_the_decisions_and_the_merge_of_0_5_0() {
-    assert_recorded_decisions("68018691");
-    assert_recorded_merge("68018691");
+    assert_recorded_decisions("0.5.0-68018691");
+    assert_recorded_merge("0.5.0-68018691");
 }
 
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
 fn both_verifiers_find_the_decisions_and_the_merge_of_0_6_0() {
-    assert_recorded_decisions("adc4772c");
-    assert_recorded_merge("adc4772c");
+    assert_recorded_decisions("0.6.0-adc4772c");
+    assert_recorded_merge("0.6.0-adc4772c");
 }
 
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "needs Python with PyNaCl")]
-fn both_verifiers_find_the_decisions_of_0_7_0() {
-    assert_recorded_decisions("c6f0bcb9");
+fn both_verifiers_find_the_decisions_of_0_7_0_and_0_8_0() {
+    assert_recorded_decisions("0.7.0-c6f0bcb9");
+    assert_recorded_decisions("0.8.0-241385de");
 }

@@ -10,7 +10,7 @@ use testutils::fixtures::released::ledgers::unpack;
 
 #[test]
 fn old_functions_reproduce_the_renewal_and_the_batch_of_an_old_ledger() {
-    let team = unpack("0efa4c36", "team");
+    let team = unpack("0.1.0-0efa4c36", "team");
     let (repo, loaded) = (team.world.open(&team.server), team.world.load(&team.server));
     let (tally, objects) = (&loaded.tally, loaded.objects());
     let main = Subject::Ref("refs/heads/main".parse().unwrap());

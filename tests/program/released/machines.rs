@@ -24,13 +24,13 @@ fn assert_keeps(old: &Value, new: &Value, path: &str) {
 #[test]
 #[ignore = "takes long"]
 fn an_audit_finds_the_recorded_acts_of_a_maintainer_and_of_four_machines() {
-    assert_recorded_acts("68018691");
+    assert_recorded_acts("0.5.0-68018691");
 }
 
 #[test]
 #[ignore = "takes long"]
 fn an_audit_finds_the_acts_that_0_6_0_recorded() {
-    assert_recorded_acts("adc4772c");
+    assert_recorded_acts("0.6.0-adc4772c");
 }
 
 fn assert_recorded_acts(release: &str) {

@@ -5,11 +5,11 @@ use testutils::fixtures::released::verifiers::{assert_recorded_decisions, assert
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
 fn both_verifiers_find_the_recorded_decisions() {
-    assert_recorded_decisions("5059ef47");
+    assert_recorded_decisions("0.4.0-5059ef47");
 }
 
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
 fn both_verifiers_back_the_recorded_merge() {
-    assert_recorded_merge("5059ef47");
+    assert_recorded_merge("0.4.0-5059ef47");
 }
