@@ -2,7 +2,8 @@
 //! ignored, with the reason, instead of passing them.
 //!
 //! For each thing that is there, the tests get a `cfg`, such as `has_zsh`. The library and the
-//! program do not use these. `cargo test -- --include-ignored` runs the tests regardless.
+//! program do not use these, so only a debug build in a clone looks for anything. An installation does
+//! not. `cargo test -- --include-ignored` runs the tests regardless.
 //!
 //! Cargo compiles the whole crate again whenever this script has run, so the script watches no
 //! environment variable. After you install a program, run `touch build.rs`.
@@ -13,17 +14,61 @@ use std::ffi::OsStr;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
+
+/// The name of a `cfg`, and how to find out whether this machine has the thing.
+type Need = (&'static str, fn() -> bool);
+
+const NEEDS: &[Need] = &[
+    ("has_bash_completion", has_bash_completion),
+    ("has_chromium", || program("chromium")),
+    ("has_exact_names", keeps_names_exact),
+    ("has_fcgiwrap", || program("fcgiwrap")),
+    ("has_fish", || program("fish")),
+    ("has_git_lfs", || program("git-lfs")),
+    ("has_gitea", has_gitea),
+    ("has_gitolite", || program("gitolite")),
+    ("has_go", || program("go")),
+    ("has_landlock", || *LANDLOCK >= 3),
+    ("has_landlock_scopes", || *LANDLOCK >= 6),
+    ("has_landlock_sockets", || *LANDLOCK >= 9),
+    ("has_man", || program("man")),
+    ("has_mandoc", || program("mandoc")),
+    ("has_mount", may_mount),
+    ("has_namespaces", || *LANDLOCK >= 3 && has_namespaces()),
+    ("has_nginx", || program("nginx")),
+    ("has_npm", || program("npm")),
+    ("has_older_git", git_is_older),
+    ("has_openssh", has_openssh),
+    ("has_openssl", || {
+        openssl_checks_ed25519() && program("python3")
+    }),
+    ("has_python", || program("python3")),
+    ("has_root", is_root),
+    ("has_script", || program("script")),
+    ("has_second_verifier", has_pynacl),
+    ("has_sshd", || program("sshd")),
+    ("has_systemd", || program("systemd-analyze")),
+    ("has_zsh", || program("zsh")),
+];
+
+static LANDLOCK: LazyLock<i32> = LazyLock::new(landlock_version);
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
-    for (cfg, is_there) in survey() {
+    for (cfg, _) in NEEDS {
         println!("cargo:rustc-check-cfg=cfg({cfg})");
-        if is_there {
+    }
+    if !is_built_for_tests() {
+        return;
+    }
+    for (cfg, is_there) in NEEDS {
+        if is_there() {
             println!("cargo:rustc-cfg={cfg}");
         }
     }
     // Tests start the program very often, and relocating a debug build takes a third of a short run.
-    if is_built_for_tests() && links_glibc_dynamically() {
+    if links_glibc_dynamically() {
         println!("cargo:rustc-link-arg-bins=-no-pie");
     }
 }
@@ -37,44 +82,6 @@ fn is_built_for_tests() -> bool {
 fn links_glibc_dynamically() -> bool {
     variable("TARGET").ends_with("-linux-gnu")
         && !variable("CARGO_CFG_TARGET_FEATURE").contains("crt-static")
-}
-
-/// Returns the name of each `cfg`, and whether this machine has the thing.
-fn survey() -> Vec<(&'static str, bool)> {
-    let landlock = landlock_version();
-    vec![
-        ("has_bash_completion", has_bash_completion()),
-        ("has_chromium", program("chromium")),
-        ("has_exact_names", keeps_names_exact()),
-        ("has_fcgiwrap", program("fcgiwrap")),
-        ("has_fish", program("fish")),
-        ("has_git_lfs", program("git-lfs")),
-        ("has_gitea", has_gitea()),
-        ("has_gitolite", program("gitolite")),
-        ("has_go", program("go")),
-        ("has_landlock", landlock >= 3),
-        ("has_landlock_scopes", landlock >= 6),
-        ("has_landlock_sockets", landlock >= 9),
-        ("has_man", program("man")),
-        ("has_mandoc", program("mandoc")),
-        ("has_mount", may_mount()),
-        ("has_namespaces", landlock >= 3 && has_namespaces()),
-        ("has_nginx", program("nginx")),
-        ("has_npm", program("npm")),
-        ("has_older_git", git_is_older()),
-        ("has_openssh", has_openssh()),
-        (
-            "has_openssl",
-            openssl_checks_ed25519() && program("python3"),
-        ),
-        ("has_python", program("python3")),
-        ("has_root", is_root()),
-        ("has_script", program("script")),
-        ("has_second_verifier", has_pynacl()),
-        ("has_sshd", program("sshd")),
-        ("has_systemd", program("systemd-analyze")),
-        ("has_zsh", program("zsh")),
-    ]
 }
 
 /// Returns a variable that Cargo sets for build scripts.

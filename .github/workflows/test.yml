@@ -9,6 +9,10 @@ on:
 
 permissions: {}
 
+env:
+  # Each release of Rust adds lints, so we raise this version together with their fixes.
+  RUSTUP_TOOLCHAIN: 1.95.0
+
 concurrency:
   group: test-${{ github.ref }}
   cancel-in-progress: true
@@ -23,6 +27,9 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+
+      - name: Install Rust
+        run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
 
       - name: Check the format
         run: cargo fmt --all --check

@@ -8,6 +8,10 @@ use std::path::PathBuf;
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
     println!("cargo:rustc-check-cfg=cfg(has_gitea)");
+    // An installation runs no tests.
+    if env::var_os("PROFILE").is_none_or(|it| it != "debug") {
+        return;
+    }
     let named = env::var_os("GIT_QUORUM_GITEA").map(PathBuf::from);
     let path = env::var_os("PATH").unwrap_or_default();
     let on_path = env::split_paths(&path).map(|directory| directory.join("gitea"));

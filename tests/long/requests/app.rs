@@ -62,7 +62,11 @@ fn an_app_clears_a_request_while_its_tokens_expire_and_no_reviewer_sees_its_key(
 
     assert!(read("forge/token").contains("PRIVATE KEY"));
     let seen = read("homes/a/seen");
-    assert_eq!(seen.contains("PRIVATE KEY"), !cfg!(has_landlock), "{seen}");
+    assert_eq!(
+        seen.contains("PRIVATE KEY"),
+        !testutils::needs::has_landlock(),
+        "{seen}"
+    );
 }
 
 #[test]

@@ -56,7 +56,7 @@ fn ledger_of(hosted: &Hosted) -> String {
 }
 
 fn join_line(ledger: &str, name: &str, account: &str) -> String {
-    let confinement = if cfg!(has_landlock) {
+    let confinement = if testutils::needs::has_landlock() {
         ""
     } else {
         "--unconfined"

@@ -66,7 +66,7 @@ fn follow(script: &str, kind: &str) {
     let world = World::new();
     world.script("review.sh", REVIEWER);
     let text = format!("{}\n{script}\n{kind}", include_str!("lib.sh"));
-    let options = if cfg!(has_landlock) {
+    let options = if testutils::needs::has_landlock() {
         ""
     } else {
         "--unconfined"

@@ -15,7 +15,10 @@ fn one_command_protects_main_and_one_command_lands_a_change() {
         started["tried"]["reviewers"],
         json!({"a": passed, "b": passed})
     );
-    assert_eq!(started["tried"]["reads_keys"], !cfg!(has_landlock));
+    assert_eq!(
+        started["tried"]["reads_keys"],
+        !testutils::needs::has_landlock()
+    );
     let line = fs::read_to_string(solo.app.dir.join("AGENTS.md")).unwrap();
     assert!(line.contains("git quorum propose --wait"), "{line}");
     assert_eq!(solo.app.git(&["status", "--short"]), "");
