@@ -2,7 +2,7 @@
 //! program uses.
 //!
 //! ```sh
-//! bench/history/fetch RELEASES                                     # downloads them once
+//! bench/ledgers/history/fetch RELEASES                                     # downloads them once
 //! cargo run --release --example history -- FOLDER 2000 RELEASES    # minutes
 //! cargo run --example history -- FOLDER 60                         # needs no releases
 //! ```
@@ -95,7 +95,8 @@ fn main() -> Result<()> {
     let (directory, steps, releases) = match arguments.as_slice() {
         [directory, steps] => (directory, steps, own_sources()),
         [directory, steps, releases] => {
-            let list = Path::new(env!("CARGO_MANIFEST_DIR")).join("bench/history/releases.txt");
+            let list =
+                Path::new(env!("CARGO_MANIFEST_DIR")).join("bench/ledgers/history/releases.txt");
             (
                 directory,
                 steps,

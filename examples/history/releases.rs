@@ -29,7 +29,7 @@ pub enum Releases {
 }
 
 impl Releases {
-    /// The releases in a directory of `.crate` files that `bench/history/releases.txt` lists, in
+    /// The releases in a directory of `.crate` files that `bench/ledgers/history/releases.txt` lists, in
     /// its order.
     pub fn fetched(directory: &Path, list: &Path) -> Result<Releases> {
         let listed = std::fs::read_to_string(list)?;
@@ -39,7 +39,7 @@ impl Releases {
         if there.is_empty() {
             let directory = directory.display();
             return Err(format!(
-                "{directory} has no releases: run bench/history/fetch {directory}"
+                "{directory} has no releases: run bench/ledgers/history/fetch {directory}"
             )
             .into());
         }

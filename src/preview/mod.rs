@@ -1,5 +1,5 @@
 //! `preview`: what the reviewers say about a change, without a ledger, a key or a service
-//! ([ADR 0027](../../docs/internals/adr/0027-preview.md)).
+//! ([ADR 0027](../../docs/internals/adr/previews.md)).
 //!
 //! It writes nothing into the repository, and its verdicts count for no panel.
 

@@ -57,7 +57,7 @@ fn record<'a>(proposal: &'a Proposal, members: &'a [MemberName]) -> ChangeRecord
 
 #[test]
 fn only_the_careless_member_of_the_trial_stands_out() {
-    let lines = include_str!("../../bench/team/trial/proposals.jsonl").lines();
+    let lines = include_str!("../../bench/teams/replay/record/proposals.jsonl").lines();
     let proposals: Vec<Proposal> = lines.map(|l| serde_json::from_str(l).unwrap()).collect();
     let members = ["alice", "bob", "carol", "dave"].map(|name| name.parse().unwrap());
     let records: Vec<_> = proposals.iter().map(|one| record(one, &members)).collect();

@@ -1,5 +1,5 @@
 //! The committed file in which a project names its ledger
-//! ([ADR 0025](../../../docs/internals/adr/0025-members-on-the-forge.md)).
+//! ([ADR 0025](../../../docs/internals/adr/ledger-on-a-forge.md)).
 //!
 //! Whoever can push can change the file, so it is only a hint. No verdict depends on it.
 

@@ -1,5 +1,5 @@
 //! The fixed directory in which a check runs, and the warm state from which each of its jobs starts
-//! ([ADR 0019](../../../docs/internals/adr/0019-warm-checks.md)).
+//! ([ADR 0019](../../../docs/internals/adr/warm-checks.md)).
 //!
 //! ```text
 //! PLACE/job/files     the commit, its `.git`, and the ignored files of the warm state

@@ -1,5 +1,5 @@
 //! All that a running panel does with its forge
-//! ([ADR 0029](../../../docs/internals/adr/0029-one-driver.md)).
+//! ([ADR 0029](../../../docs/internals/adr/forge-driver.md)).
 //!
 //! The `driver` compares the ledger with what the forge showed last, and hands out a `task` when
 //! the `schedule` allows one. Only tasks use the network, and no step waits for one. `running` gives

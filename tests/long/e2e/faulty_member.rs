@@ -1,5 +1,5 @@
 //! What the commands do about a member that floods, rejects or proposes harmful tests. The costs of
-//! each misbehaviour are in the simulator, and in `bench/faulty/`.
+//! each misbehaviour are in the simulator, and in `bench/teams/faulty/`.
 
 use serde_json::Value;
 use testutils::fixtures::running::{FOUR, team, watch};

@@ -14,6 +14,9 @@ use testutils::world::Seat;
 
 const NAMES: [&str; 4] = ["m1", "m2", "m3", "m4"];
 
+/// The seconds between two polls or pushes.
+const INTERVAL: u64 = 3;
+
 /// The longest wait for one step of a story.
 const TIME_LIMIT: Duration = Duration::from_secs(600);
 
@@ -22,8 +25,6 @@ pub struct Cluster {
     pub hosted: Hosted,
     /// In the order in which they become the speaker.
     pub machines: Vec<Machine>,
-    /// The seconds between two polls or pushes. `None` leaves the defaults.
-    interval: Option<u64>,
 }
 
 pub struct Machine {
@@ -35,7 +36,7 @@ pub struct Machine {
 
 impl Cluster {
     /// Starts a single panel with two reviewers. It expects CI, and merges the branches `bot/*`.
-    pub fn of_one(interval: Option<u64>) -> Self {
+    pub fn of_one() -> Self {
         let hosted = Hosted::unstarted_on(Host::own_gitea());
         hosted.instruct_agents();
         hosted.project.protect("main", &[STATUS]);
@@ -47,7 +48,6 @@ impl Cluster {
         let mut cluster = Self {
             hosted,
             machines: Vec::new(),
-            interval,
         };
         let first = cluster.hosted.solo.app.clone();
         let owner = format!("--owner-key={}", cluster.hosted.solo.owner_key);
@@ -100,22 +100,20 @@ impl Cluster {
         fs::write(clone.dir.join(&token), &account.token).unwrap();
         let reviewer = format!("--reviewer={name}=../review.sh");
         let mut args = vec!["start", "--port=0", &reviewer, "--token-file", &token];
-        if !cfg!(has_landlock) {
+        if !testutils::needs::has_landlock() {
             args.push("--unconfined");
         }
         let started = clone.ok(&[&args, options].concat());
         let file = PathBuf::from(started["settings"].as_str().unwrap());
-        if let Some(seconds) = self.interval {
-            let poll = format!("poll_interval = {seconds}\n");
-            let text = fs::read_to_string(&file)
-                .unwrap()
-                .replace(
-                    "[mirror]\n",
-                    &format!("[mirror]\n{poll}push_interval = {seconds}\n"),
-                )
-                .replace("[pull_requests]\n", &format!("[pull_requests]\n{poll}"));
-            fs::write(&file, text).unwrap();
-        }
+        let poll = format!("poll_interval = {INTERVAL}\n");
+        let text = fs::read_to_string(&file)
+            .unwrap()
+            .replace(
+                "[mirror]\n",
+                &format!("[mirror]\n{poll}push_interval = {INTERVAL}\n"),
+            )
+            .replace("[pull_requests]\n", &format!("[pull_requests]\n{poll}"));
+        fs::write(&file, text).unwrap();
         let panel = file.parent().unwrap().to_owned();
         self.machines.push(Machine { name, clone, panel });
         started

@@ -154,7 +154,7 @@ fn assert_only_good_ones_are_merged(cluster: &Cluster, auditor: &Auditor, reques
     ignore = "needs gitea and Python with PyNaCl"
 )]
 fn exactly_the_good_requests_are_merged_while_each_machine_in_turn_is_down() {
-    let mut cluster = Cluster::of_one(Some(3));
+    let mut cluster = Cluster::of_one();
     // However slow this computer is, no term ends in the first phase.
     cluster.grow_to_four(3600);
     let hosted = &cluster.hosted;

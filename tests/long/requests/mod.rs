@@ -14,8 +14,6 @@ mod machines;
 mod maintainers;
 mod modes;
 mod moves;
-#[path = "../../../bench/machines/measure.rs"]
-mod on_demand;
 mod push_rules;
 mod recovery;
 mod reviews;

@@ -1,7 +1,7 @@
 //! Many members, many proposals, large entries, and a member that floods the server. No push is
 //! lost, and no push waits for the work of another one.
 //!
-//! The tests count steps and do not measure time. `bench/load.rs` measures time.
+//! The tests count steps and do not measure time. `bench/ledgers/gate.rs` measures time.
 
 use std::path::PathBuf;
 use std::process::Child;

@@ -1,5 +1,5 @@
 //! A team with a long past, and its daily commands. Tests count the work of these commands, and
-//! `bench/flat.rs` times them.
+//! `bench/ledgers/flat.rs` times them.
 //!
 //! Each ten decisions come with a rejection that nobody withdraws, a comment, a withdrawal, a
 //! revision, a renewal, and a batch of three changes. Every decision has two checks.

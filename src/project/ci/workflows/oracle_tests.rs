@@ -184,7 +184,7 @@ mod on_demand {
     use super::*;
     use crate::repo::Repo;
 
-    /// One line of the output of `bench/triggers`.
+    /// One line of the output of `bench/panels/triggers`.
     #[derive(Deserialize)]
     struct Change {
         repository: PathBuf,
@@ -199,7 +199,8 @@ mod on_demand {
     #[test]
     #[ignore = "a benchmark; see bench/README.md"]
     fn requests_of_public_projects_wait_only_for_workflows_that_start() {
-        let file = std::env::var("GIT_QUORUM_TRIGGERS").expect("the output of bench/triggers");
+        let file =
+            std::env::var("GIT_QUORUM_TRIGGERS").expect("the output of bench/panels/triggers");
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         for line in std::fs::read_to_string(file).unwrap().lines() {
             let change: Change = serde_json::from_str(line).unwrap();

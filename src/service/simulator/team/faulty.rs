@@ -1,4 +1,4 @@
-//! What the faulty member does. `bench/faulty/` has the same table with real processes.
+//! What the faulty member does. `bench/teams/faulty/` has the same table with real processes.
 
 use super::member::open_changes;
 use super::work::{Work, open_slot, report};
