@@ -409,6 +409,7 @@ mod tests {
             "refs/heads/release/1",
             "refs/tags/v1",
             "refs/quorum/0707070707070707/lane/a",
+            "refs/quorum/0707070707070707/genesis",
             "refs/quorum/x",
             "refs/replace/x",
         ] {
@@ -455,6 +456,53 @@ mod tests {
             "refs/quorum/refs/heads/main",
         ] {
             assert_eq!(mistaken_for(&charter, ordinary), None, "{ordinary}");
+        }
+    }
+
+    #[test]
+    fn a_name_that_folds_to_a_guarded_one_is_refused() {
+        let charter = charter_protecting(&[
+            "refs/heads/main",
+            "refs/heads/release/*",
+            "refs/heads/é",
+            "refs/tags/v*",
+        ]);
+        let links = Links::default();
+        let names = GuardedNames::new([&charter], &links);
+        for name in [
+            "refs/heads/Main",
+            "refs/heads/MAIN",
+            "refs/Heads/main",
+            "refs/heads/ｍａｉｎ",
+            "refs/heads/ma\u{200c}in",
+            "refs/heads/main\u{feff}",
+            "refs/heads./main",
+            "refs/heads/MAIN/x",
+            "refs/HEADS/main/x",
+            "refs/heads/Release/1",
+            "refs/heads/ＲＥＬＥＡＳＥ/1",
+            "refs/tags/V1",
+            "refs/heads/e\u{301}",
+            "refs/heads/É",
+            "refs/Quorum/x/y",
+            "refs/quorum\u{200b}/x/y",
+            "refs/ｑuorum/x/y",
+            "refs/Replace/x",
+            "refs/NameSpaces/x/y",
+        ] {
+            for creates in [true, false] {
+                let refusal = names.judge_other(name, creates, !creates).unwrap_err();
+                assert_eq!(refusal.code, RefusalCode::FoldedName, "{name}");
+            }
+        }
+        for ordinary in [
+            "refs/heads/mains",
+            "refs/heads/m-ain",
+            "refs/heads/è",
+            "refs/heads/releases",
+            "refs/tags/w1",
+        ] {
+            assert_eq!(names.judge_other(ordinary, true, false), Ok(()));
         }
     }
 

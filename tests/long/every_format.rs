@@ -107,12 +107,6 @@ fn the_story_is_the_same_with_sha256() {
 
 #[test]
 #[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
-fn the_story_is_the_same_with_reftable() {
-    tell(Formats::SHA1_REFTABLE);
-}
-
-#[test]
-#[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
 fn the_story_is_the_same_with_sha256_and_reftable() {
     tell(Formats::SHA256_REFTABLE);
 }

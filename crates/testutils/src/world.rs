@@ -226,7 +226,7 @@ impl World {
         self.existing_seat(name)
     }
 
-    fn existing_seat(self: &Arc<World>, name: &str) -> Seat {
+    pub(crate) fn existing_seat(self: &Arc<World>, name: &str) -> Seat {
         Seat {
             world: self.clone(),
             dir: self.path(name),

@@ -5,10 +5,7 @@ use git_quorum::charter::Charter;
 use git_quorum::consensus::Subject;
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement};
-use git_quorum::store::{
-    BindingError, BoundField, Carrier, Loaded, MergedParts, ProposedMove, check_binding,
-    compute_binding, merge_parts,
-};
+use git_quorum::store::{Carrier, Loaded, MergedParts, ProposedMove, compute_binding, merge_parts};
 use serde_json::json;
 use testutils::world::{Seat, Team, id};
 
@@ -181,22 +178,6 @@ impl<'a> Honest<'a> {
         world.forge(server, "dave", &tips, vec![Statement::Propose(batch)])
     }
 
-    /// What a comparison with the objects finds. The lane leads to the batch only meanwhile.
-    fn find(&self, batch: RefProposal) -> Result<(), BindingError> {
-        let (world, server) = (&self.team.world, &self.team.server);
-        let lane = world.load(server).tally;
-        let before = lane.dag().tips(&testutils::lab::name("dave"))[0];
-        let before = lane.dag().entry(before).oid;
-        let (id, oid) = self.propose(batch);
-        self.team.place("dave", oid);
-        let loaded = world.load(server);
-        let found = loaded.tally.proposal(id).is_some();
-        assert!(found, "{:?}", loaded.tally.discounted());
-        let result = check_binding(&loaded.tally, loaded.objects(), id);
-        self.team.place("dave", before);
-        result
-    }
-
     /// A commit with other bytes.
     fn changed(&self, commit: Oid, change: impl Fn(&str) -> String) -> Oid {
         let (world, server) = (&self.team.world, &self.team.server);
@@ -207,10 +188,6 @@ impl<'a> Honest<'a> {
             .store(server, "commit", raw.as_bytes())
             .parse()
             .unwrap()
-    }
-
-    fn parent(&self, commit: Oid) -> Oid {
-        self.loaded.objects().parents(commit).unwrap()[0]
     }
 }
 
@@ -227,88 +204,18 @@ fn a_batch_gets_no_approval_by_mistake_once_a_part_is_withdrawn() {
     assert_eq!(refused["data"]["withdrawn"], part, "{refused}");
 }
 
-fn is_refused(found: &Result<(), BindingError>) -> bool {
-    matches!(found, Err(BindingError::Differs(BoundField::Batch)))
-}
-
-#[test]
-fn only_the_commits_that_the_rules_determine_are_accepted_as_a_batch() {
-    let team = Team::with_seats(&FOUR, 4);
-    team.patience("50ms");
-    let honest = Honest::new(&team, waiting(&team, &["one", "two", "three"]));
-    let merged = honest.merge(&honest.parts);
-    assert_eq!(merged.parts, honest.parts);
-    assert!(honest.find(honest.of(merged.to)).is_ok());
-
-    let reversed: Vec<_> = honest.parts.iter().rev().copied().collect();
-    let reversed = honest.merge(&reversed).to;
-    assert!(
-        is_refused(&honest.find(honest.of(reversed))),
-        "another order"
-    );
-
-    let (last, middle) = (merged.to, honest.parent(merged.to));
-    let on = |middle: Oid, new: Oid| {
-        honest.changed(last, |raw| {
-            raw.replace(&middle.to_string(), &new.to_string())
-        })
-    };
-    assert_eq!(on(middle, middle), last, "the same bytes");
-    let unseen = team.world.git(
-        &team.server,
-        &[
-            "-c",
-            "user.name=dave",
-            "-c",
-            "user.email=dave@example.org",
-            "commit-tree",
-            &format!("{last}^{{tree}}"),
-            "-m",
-            "unseen",
-        ],
-    );
-    let smuggled = honest.changed(middle, |raw| {
-        raw.replacen("\nauthor", &format!("\nparent {unseen}\nauthor"), 1)
-    });
-    let smuggled = on(middle, smuggled);
-    assert!(
-        is_refused(&honest.find(honest.of(smuggled))),
-        "one more parent"
-    );
-
-    // The last tree is right. The one before it holds a file too many.
-    let trees = [middle, last].map(|commit| honest.loaded.objects().tree_of(commit).unwrap());
-    let early = honest.changed(middle, |raw| {
-        raw.replace(&trees[0].to_string(), &trees[1].to_string())
-    });
-    let early = on(middle, early);
-    assert!(is_refused(&honest.find(honest.of(early))), "another middle");
-
-    // A merge that ends the batch early brings less than it says.
-    assert!(
-        is_refused(&honest.find(honest.of(middle))),
-        "a part is missing"
-    );
-}
-
 #[test]
 fn changes_that_meet_are_not_batched() {
-    for [ours, theirs] in [
-        ["Name", "name"],
-        ["e\u{301}", "\u{e9}"],
-        ["place", "place/file"],
-    ] {
-        let team = Team::with_seats(&FOUR, 4);
-        team.patience("50ms");
-        let parts = waiting(&team, &["one", ours, theirs]);
-        let honest = Honest::new(&team, parts);
-        let fitting = git_quorum::store::fitting_parts(honest.carrier(), &honest.parts);
-        assert_eq!(fitting.unwrap().len(), 1, "{ours} {theirs}");
-        team.sync(1);
-        let server = team.world.load(&team.server);
-        let mut made = server.tally.proposals();
-        assert!(made.all(|made| server.tally.parts(made.id).is_empty()));
-    }
+    let team = Team::with_seats(&FOUR, 4);
+    team.patience("50ms");
+    // The unit tests of `store::changed_paths` have the other ways in which paths meet.
+    let honest = Honest::new(&team, waiting(&team, &["one", "Place", "place/file"]));
+    let fitting = git_quorum::store::fitting_parts(honest.carrier(), &honest.parts);
+    assert_eq!(fitting.unwrap().len(), 1);
+    team.sync(1);
+    let server = team.world.load(&team.server);
+    let mut made = server.tally.proposals();
+    assert!(made.all(|made| server.tally.parts(made.id).is_empty()));
 }
 
 #[test]

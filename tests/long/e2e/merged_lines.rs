@@ -171,8 +171,9 @@ fn a_merged_change_keeps_its_approvals_and_lands_once_the_result_is_tested() {
     }
 }
 
-fn lands_as_one_batch(count: usize) {
-    let day = Day::new(&EDITS[1..=count]);
+#[test]
+fn five_changes_of_one_file_land_with_one_run_of_the_tests() {
+    let day = Day::new(&EDITS[1..]);
     day.gate();
     let batch = day.batch();
     for seat in day.seats() {
@@ -183,25 +184,14 @@ fn lands_as_one_batch(count: usize) {
         );
     }
     day.pass(&batch);
-    assert_eq!(day.on_main(), text(&EDITS[..=count]));
+    assert_eq!(day.on_main(), text(&EDITS));
     let carol = &day.team.seats[2];
     day.accept_first_files();
     let merges = &carol.verify()["decisions"]["shown"][1]["merges"];
-    assert_eq!(merges.as_array().unwrap().len(), count);
+    assert_eq!(merges.as_array().unwrap().len(), day.waiting.len());
     let part = &carol.ok(&["why", &day.waiting[0]])["decisions"]["shown"][0];
     assert_eq!(part["merges"][0]["result"], batch);
     assert_eq!(part["checks"][0]["passed"], true);
-}
-
-#[test]
-fn two_changes_of_one_file_land_with_one_run_of_the_tests() {
-    lands_as_one_batch(2);
-}
-
-#[test]
-fn groups_of_three_and_five_lose_no_line() {
-    lands_as_one_batch(3);
-    lands_as_one_batch(5);
 }
 
 #[test]

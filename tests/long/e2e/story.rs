@@ -5,16 +5,6 @@ use testutils::fixtures::story::tell;
 use testutils::world::{Daemon, Seat, Team, World, id};
 
 #[test]
-fn the_whole_story_over_a_path() {
-    let team = Team::new(&["alice", "bob", "carol", "dave"]);
-    tell(&team);
-    for dir in team.seats.iter().map(|s| &s.dir).chain([&team.server]) {
-        let found = team.world.git(dir, &["fsck", "--strict", "--no-dangling"]);
-        assert_eq!(found, "", "{}", dir.display());
-    }
-}
-
-#[test]
 #[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
 fn stock_git_verifies_every_entry_of_the_story() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
@@ -67,11 +57,12 @@ fn stock_git_verifies_every_entry_of_the_story() {
 fn the_whole_story_over_a_daemon() {
     let world = World::new();
     let daemon = Daemon::new(&world);
-    tell(&Team::behind(
-        world,
-        &daemon,
-        &["alice", "bob", "carol", "dave"],
-    ));
+    let team = Team::behind(world, &daemon, &["alice", "bob", "carol", "dave"]);
+    tell(&team);
+    for dir in team.seats.iter().map(|s| &s.dir).chain([&team.server]) {
+        let found = team.world.git(dir, &["fsck", "--strict", "--no-dangling"]);
+        assert_eq!(found, "", "{}", dir.display());
+    }
 }
 
 fn errors_of_identity(team: &Team, proposal: &str) {

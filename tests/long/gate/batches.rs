@@ -28,7 +28,8 @@ fn a_batch_with_other_commits_than_the_rules_determine_is_refused() {
 
     let on =
         |middle_of_lie: Oid| waiting.changed(last, &middle.to_string(), &middle_of_lie.to_string());
-    for lie in [another_order, on(smuggled), on(early)] {
+    // `middle` ends the batch early, and so brings less than it says.
+    for lie in [another_order, on(smuggled), on(early), middle] {
         waiting.refuses("d", waiting.batch(lie), FALSE_BATCH);
     }
     waiting.accepts("d", waiting.batch(last));

@@ -147,42 +147,12 @@ fn refused_everywhere(site: &mut Site, name: &str, to: Oid, code: &str) {
 
 #[test]
 fn names_that_fold_to_a_guarded_name_are_refused() {
-    let (mut site, first) = Site::with(
-        protecting(&[MAIN, "refs/heads/release/*", "refs/heads/é", "refs/tags/v*"]),
-        &[],
-    );
-    for name in [
-        "refs/heads/Main",
-        "refs/heads/MAIN",
-        "refs/Heads/main",
-        "refs/heads/ｍａｉｎ",
-        "refs/heads/ma\u{200c}in",
-        "refs/heads/main\u{feff}",
-        "refs/heads./main",
-        "refs/heads/MAIN/x",
-        "refs/HEADS/main/x",
-        "refs/heads/Release/1",
-        "refs/heads/ＲＥＬＥＡＳＥ/1",
-        "refs/tags/V1",
-        "refs/heads/e\u{301}",
-        "refs/heads/É",
-        "refs/Quorum/x/y",
-        "refs/quorum\u{200b}/x/y",
-        "refs/ｑuorum/x/y",
-        "refs/Replace/x",
-        "refs/NameSpaces/x/y",
-    ] {
+    let (mut site, first) = Site::with(protecting(&[MAIN, "refs/heads/release/*"]), &[]);
+    // The unit tests of `gate::names` have the other names.
+    for name in ["refs/heads/Main", "refs/heads/ma\u{200c}in"] {
         refused_everywhere(&mut site, name, first, "FOLDED_NAME");
     }
-    for ordinary in [
-        "refs/heads/mains",
-        "refs/heads/m-ain",
-        "refs/heads/è",
-        "refs/heads/releases",
-        "refs/tags/w1",
-    ] {
-        site.accepted(&[&format!("{first}:{ordinary}")]);
-    }
+    site.accepted(&[&format!("{first}:refs/heads/mains")]);
     // The pattern covers this exact name. So it is protected, and not just similar to a protected
     // one.
     site.refused(
@@ -237,31 +207,12 @@ fn names_that_git_takes_for_guarded_ones_are_refused() {
     let patterns = [MAIN, "refs/heads/release/*", "refs/tags/v1"];
     let (mut site, first) = Site::with(protecting(&patterns), &[]);
     let second = site.commit(&[first], "second");
-    let (lane, genesis) = (site.refs.lane(&name("b")), site.refs.genesis());
-    for meant in [
-        MAIN,
-        "refs/heads/release/1",
-        "refs/tags/v1",
-        &lane,
-        &genesis,
-    ] {
-        for place in ["refs/", "refs/tags/", "refs/heads/", "refs/remotes/"] {
-            site.refused(&[&format!("{first}:{place}{meant}")], &["MISLEADING_NAME"]);
-        }
-        let head = format!("{first}:refs/remotes/{meant}/HEAD");
-        site.refused(&[&head], &["MISLEADING_NAME"]);
-    }
-    for other in [
-        "refs/heads/refs/heads/MAIN",
-        "refs/heads/heads/main",
-        "refs/heads/tags/v1",
-        "refs/heads/refs/tags/refs/heads/main",
-        "refs/heads/HEAD",
-        "refs/tags/origin",
-    ] {
-        site.refused(&[&format!("{first}:{other}")], &["MISLEADING_NAME"]);
-        let beside = format!("{first}:refs/heads/beside");
-        let both = [&format!("{first}:{other}"), &*beside];
+    // The unit tests of `gate::names` have the other names.
+    let beside = format!("{first}:refs/heads/beside");
+    for meant in [MAIN, &site.refs.lane(&name("b"))] {
+        let misleading = format!("{first}:refs/tags/{meant}");
+        site.refused(&[&misleading], &["MISLEADING_NAME"]);
+        let both = [&*misleading, &*beside];
         site.refused_late(&["--force", "--atomic"], &both, &["MISLEADING_NAME"]);
     }
     // Such a ref can exist already, and then catches a push of main. A push cannot move it, but can
@@ -275,14 +226,7 @@ fn names_that_git_takes_for_guarded_ones_are_refused() {
         &["MISLEADING_NAME", &remove],
     );
     site.accepted_with(&["--delete"], &[there]);
-    for ordinary in [
-        "refs/heads/refs/heads/topic",
-        "refs/original/refs/heads/main",
-        "refs/heads/quorum/x",
-        "refs/heads/v1",
-    ] {
-        site.accepted(&[&format!("{first}:{ordinary}")]);
-    }
+    site.accepted(&[&format!("{first}:refs/heads/refs/heads/topic")]);
 }
 
 /// GitHub Enterprise Server, CVE-2026-103620: the default branch was replaced through another

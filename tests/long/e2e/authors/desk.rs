@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 use testutils::fixtures::solo::{PANEL, Solo};
-use testutils::fixtures::team::{NEW, app, seats};
+use testutils::fixtures::team::{NEW, app_after};
 use testutils::world::{Run, Seat, id};
 
 pub const WAIT: [&str; 4] = ["propose", "--wait", "--timeout", "0"];
@@ -40,15 +40,17 @@ impl Desk {
 
     /// Runs `before` in the first clone, and then `team new` with these options.
     pub fn in_team(way: Way, before: &str, options: &[&str]) -> Self {
-        let app = app();
-        app.works(before);
-        if way == Way::TeamWithoutServer {
-            app.git(&["remote", "remove", "origin"]);
-        }
-        let [alice, bob] = seats(&app, &app.ok(&[&NEW, options].concat()));
-        if way == Way::TeamWithServer {
-            app.works("git --git-dir=../server.git quorum install --server");
-        }
+        let app = app_after(&format!("desk {way:?} {before} {options:?}"), |app| {
+            app.works(before);
+            if way == Way::TeamWithoutServer {
+                app.git(&["remote", "remove", "origin"]);
+            }
+            app.ok(&[&NEW, options].concat());
+            if way == Way::TeamWithServer {
+                app.works("git --git-dir=../server.git quorum install --server");
+            }
+        });
+        let [alice, bob] = ["app-alice", "app-bob"].map(|it| app.at(app.world.path(it)));
         Self {
             way,
             author: alice,

@@ -5,8 +5,11 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 use testutils::fixtures::solo::REVIEWER;
-use testutils::fixtures::team::app;
+use testutils::fixtures::team::app_after;
 use testutils::world::{Run, Seat};
+
+/// The first steps that many causes have. Each runs once, and the cases get a copy of its result.
+const SHARED_CAUSES: [&str; 2] = ["team", "gate"];
 
 /// Its steps are lines for one shell, which has the functions of `steps.sh`.
 #[derive(Deserialize)]
@@ -33,13 +36,21 @@ fn step(app: &Seat, line: &str) -> Run {
 
 impl Case {
     fn run(&self) -> Result<(), String> {
-        let app = app();
+        let (first, rest) = self.cause.split_once("; ").unwrap_or((&self.cause, ""));
+        let (shared, cause) = if SHARED_CAUSES.contains(&first) {
+            (first, rest)
+        } else {
+            ("", self.cause.as_str())
+        };
+        let app = app_after(&format!("hints {shared}"), |app| {
+            assert_eq!(step(app, shared).code, 0, "{shared}");
+        });
         app.world.script("review.sh", REVIEWER);
         let succeeds = |seat: &Seat, line: &str| match step(seat, line) {
             Run { code: 0, .. } => Ok(()),
             run => Err(format!("{line}: {run:?}")),
         };
-        succeeds(&app, &self.cause)?;
+        succeeds(&app, cause)?;
         let failed = step(&app, &format!("git quorum --json {}", self.fails));
         let error: Value = serde_json::from_str(failed.out.lines().last().unwrap()).unwrap();
         let hint = error["hint"].as_str().unwrap_or_default();
