@@ -1,5 +1,6 @@
 //! Sets up the confinement for a clone: for `--confine`, and for the line in `doctor`.
 
+use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -8,23 +9,31 @@ use crate::client::runtime::jobs::refuse_runner;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::confine::Confinement;
 use crate::doctor::{Finding, Status, Weight};
+use crate::project::test_variables::test_variables;
 use crate::repo::Repo;
-use crate::reviewer::isolation::secrets_of_clone;
+use crate::reviewer::isolation::{Host, secrets_of_clone};
 
 /// What to do where nothing holds.
 const USE_RUNNER: &str = "set quorum.runner to a command that starts its arguments in a container: git quorum try --help";
 
-/// Returns the confinement if `--confine` was given. `key` is the value of `--key`.
+/// Returns the confinement if `--confine` was given. The toolchains of `shell` stay readable. `key` is
+/// the value of `--key`.
 ///
 /// # Errors
 /// If this machine cannot protect the keys, or a runner is set.
-pub fn if_asked(is_asked: bool, repo: &Repo, key: Option<&Path>) -> Result<Option<Confinement>> {
+pub fn if_asked(
+    is_asked: bool,
+    shell: &Host,
+    repo: &Repo,
+    key: Option<&Path>,
+) -> Result<Option<Confinement>> {
     if !is_asked {
         return Ok(None);
     }
     refuse_runner(repo)?;
-    let why = match probe(secrets(repo, key)?, &std::env::temp_dir()) {
-        Ok(confinement) if confinement.holds().protects_files() => return Ok(Some(confinement)),
+    let of_tests = test_variables(shell, repo)?;
+    let why = match probe(secrets(repo, key)?, &std::env::temp_dir(), of_tests) {
+        Ok(it) if it.holds().protects_files() => return Ok(Some(it.only_restricting())),
         Ok(confinement) => confinement.holds().describe(),
         Err(error) => untried(&error),
     };
@@ -35,7 +44,7 @@ pub fn if_asked(is_asked: bool, repo: &Repo, key: Option<&Path>) -> Result<Optio
 
 /// Returns the finding of `doctor`. It is advice, because the gate holds without confinement.
 pub fn finding(repo: &Repo) -> Result<Finding> {
-    let (status, found) = match probe(secrets(repo, None)?, &std::env::temp_dir()) {
+    let (status, found) = match probe(secrets(repo, None)?, &std::env::temp_dir(), Vec::new()) {
         Ok(it) if it.holds().protects_files() => (Status::Proven, it.holds().describe()),
         Ok(it) => (Status::Missing, it.holds().describe()),
         Err(error) => (Status::NotTestable, untried(&error)),
@@ -56,15 +65,21 @@ pub fn finding(repo: &Repo) -> Result<Finding> {
 
 /// Returns whether this machine can keep a command from reading files. Tries that in `scratch`.
 pub fn protects_files(scratch: &Path) -> bool {
-    probe(Vec::new(), scratch).is_ok_and(|confinement| confinement.holds().protects_files())
+    probe(Vec::new(), scratch, Vec::new())
+        .is_ok_and(|confinement| confinement.holds().protects_files())
 }
 
 fn untried(error: &io::Error) -> String {
     format!("the confinement of commands could not be tried: {error}")
 }
 
-fn probe(secrets: Vec<PathBuf>, scratch: &Path) -> io::Result<Confinement> {
-    let variables: Vec<_> = std::env::vars_os().collect();
+/// The variables `of_tests` take the place of those of this process.
+fn probe(
+    secrets: Vec<PathBuf>,
+    scratch: &Path,
+    of_tests: Vec<(OsString, OsString)>,
+) -> io::Result<Confinement> {
+    let variables = Vec::from_iter(std::env::vars_os().chain(of_tests));
     Confinement::probe(environment::program()?, &variables, secrets, scratch)
 }
 

@@ -96,7 +96,7 @@ fn ask(key: &Path) -> io::Result<Option<Secret>> {
     if !has_terminal() {
         return Ok(None);
     }
-    // The members of `team watch` run in threads, and must ask one after another.
+    // The members of a watcher run in threads, and must ask one after another.
     let _turn = io::stdin().lock();
     super::progress::clear();
     let prompt = format!("Passphrase for {}: ", quote::path(key));

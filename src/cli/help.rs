@@ -132,7 +132,7 @@ pub const SETTINGS: &[Row] = &[
     ),
     (
         "quorum.landingAccount",
-        "true if only a landing account may push to protected refs. The output then suggests no `land`.",
+        "true if only a landing account may push to protected refs. `team watch` and waiting commands then land nothing, and the output suggests no `land`.",
     ),
     (
         "quorum.panel",

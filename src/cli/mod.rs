@@ -46,7 +46,7 @@ pub use crate::client::Exit;
 use crate::store::despite_damage;
 use crate::{confine, interrupt};
 pub use clean::clean;
-use commands::{Cli, Command, Global, HookArgs, command_line};
+use commands::{Cli, Command, Global, HookArgs, command_line, wait_for_clone};
 pub use compat::html_page;
 pub use output::{CommandResult, Failure, Reply};
 use table::Commands as _;
@@ -115,6 +115,11 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> ExitCode {
             prepare_terminal(&cli);
             logging::start(cli.global.verbose);
             let (name, json) = (cli.command.json_name(), cli.global.json);
+            if let Some(directory) = &cli.global.directory
+                && cli.command.is_detached_watcher()
+            {
+                wait_for_clone(directory);
+            }
             let moved = match &cli.global.directory {
                 Some(folder) => std::env::set_current_dir(folder),
                 None => Ok(()),

@@ -313,8 +313,8 @@ fn sentences(note: &Note) -> String {
                 .to_owned()
         }
         Note::NeedsGate => {
-            "Nothing is protected before the server has the gate. Its operator runs in the server's \
-             repository: git --git-dir=. quorum install --server"
+            "Nothing is protected before a hosted forge lets only a landing account push, or your \
+             server has the gate. Its operator runs in the server's repository: git --git-dir=. quorum install --server"
                 .to_owned()
         }
         Note::Install(text) | Note::ToDo(text) => text.clone(),

@@ -1,16 +1,18 @@
 //! The variables and time limits of commands that run on proposed files.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use std::time::Duration;
 
-use crate::client::Error;
 use crate::client::runtime::jobs::RunOptions;
+use crate::client::{Error, Result};
+use crate::project::test_variables::test_variables;
+use crate::repo::Repo;
 use crate::reviewer::isolation::Host;
 
 /// How many seconds a command may run by default.
 pub const TIMEOUT: u64 = 3600;
 
-/// Variables that a command gets without `--env`. None of them leads to a secret.
+/// Variables that every job gets. None of them leads to a secret.
 const ALWAYS_INHERITED: [&str; 9] = [
     "PATH",
     "LANG",
@@ -23,13 +25,26 @@ const ALWAYS_INHERITED: [&str; 9] = [
     "RUSTUP_HOME",
 ];
 
-/// How a check runs: with few variables, and those of `--env`.
-pub fn check_options(env_args: &[OsString], seconds: u64) -> RunOptions {
-    RunOptions {
-        environment: environment(env_args),
+/// How a member's check runs: with the variables for tests that `shell` has, and those of `--env`.
+/// Each of `env_args` is `NAME=VALUE`, or the name of a variable of this process.
+pub fn check_options(
+    shell: &Host,
+    repo: &Repo,
+    env_args: &[OsString],
+    seconds: u64,
+) -> Result<RunOptions> {
+    let mut environment = test_variables(shell, repo)?;
+    for text in env_args {
+        match text.to_str().and_then(|text| text.split_once('=')) {
+            Some((name, value)) => environment.push((name.into(), value.into())),
+            None => environment.extend(std::env::var_os(text).map(|it| (text.clone(), it))),
+        }
+    }
+    Ok(RunOptions {
+        environment,
         time_limit: Duration::from_secs(seconds),
         scratch: std::env::temp_dir(),
-    }
+    })
 }
 
 /// How `try` runs a command: with the user's variables, except `GIT_*`, which would lead to the
@@ -44,13 +59,22 @@ pub fn trial_options(seconds: u64) -> RunOptions {
     }
 }
 
-/// What this process provides to reviewer programs and to the checks of a panel.
-pub fn host(is_unconfined: bool) -> Result<Host, Error> {
+/// What this process provides to reviewer programs and to tests.
+pub fn host(is_unconfined: bool) -> Result<Host> {
+    host_with(std::env::vars_os().collect(), is_unconfined)
+}
+
+/// The same for a user who has these variables.
+pub fn host_with(environment: Vec<(OsString, OsString)>, is_unconfined: bool) -> Result<Host> {
     let program = super::environment::program();
     Ok(Host {
         program: program.map_err(|error| Error::file("git-quorum".as_ref(), error))?,
-        environment: std::env::vars_os().collect(),
-        options: check_options(&[], TIMEOUT),
+        options: RunOptions {
+            environment: always_inherited(&environment),
+            time_limit: Duration::from_secs(TIMEOUT),
+            scratch: std::env::temp_dir(),
+        },
+        environment,
         secrets: super::confining::secrets_of_user(),
         is_unconfined,
     })
@@ -64,29 +88,15 @@ fn home_directory() -> Option<std::path::PathBuf> {
     std::env::home_dir()
 }
 
-/// Returns the variables of a check. Each of `env_args` is `NAME` or `NAME=VALUE`.
-fn environment(env_args: &[OsString]) -> Vec<(OsString, OsString)> {
-    let mut variables: Vec<_> = ALWAYS_INHERITED
-        .iter()
-        .filter_map(|name| inherited(OsStr::new(name)))
-        .collect();
-    // The toolchains of rustup are in the home, which the command does not get.
+fn always_inherited(environment: &[(OsString, OsString)]) -> Vec<(OsString, OsString)> {
+    let mut variables = environment.to_vec();
+    variables.retain(|(name, _)| ALWAYS_INHERITED.iter().any(|it| name == it));
+    // The toolchains of rustup are in the home, which a job does not get.
     let toolchains = home_directory().map(|home| home.join(".rustup"));
     if let Some(directory) = toolchains.filter(|directory| directory.is_dir())
-        && std::env::var_os("RUSTUP_HOME").is_none()
+        && variables.iter().all(|(name, _)| name != "RUSTUP_HOME")
     {
         variables.push(("RUSTUP_HOME".into(), directory.into()));
     }
-    for text in env_args {
-        match text.to_str().and_then(|text| text.split_once('=')) {
-            Some((name, value)) => variables.push((name.into(), value.into())),
-            None => variables.extend(inherited(text)),
-        }
-    }
     variables
-}
-
-/// A variable of this process with its value. `None` if it is not set.
-fn inherited(name: &OsStr) -> Option<(OsString, OsString)> {
-    Some((name.to_owned(), std::env::var_os(name)?))
 }

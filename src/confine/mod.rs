@@ -48,6 +48,8 @@ pub(crate) struct Confinement {
     scratch: PathBuf,
     holds: Holds,
     has_namespaces: bool,
+    /// Whether a command gets the variables that lead to the toolchains, if it lacks them.
+    names_toolchains: bool,
 }
 
 impl Confinement {
@@ -72,6 +74,7 @@ impl Confinement {
             scratch: resolve(scratch),
             holds: Holds::default(),
             has_namespaces: false,
+            names_toolchains: true,
         };
         #[cfg(target_os = "linux")]
         {
@@ -85,6 +88,14 @@ impl Confinement {
         }
         #[cfg(not(target_os = "linux"))]
         Ok(untried)
+    }
+
+    /// Returns the same confinement for commands that bring the variables of their toolchains along.
+    pub fn only_restricting(self) -> Self {
+        Self {
+            names_toolchains: false,
+            ..self
+        }
     }
 
     pub fn holds(&self) -> Holds {
@@ -113,7 +124,10 @@ impl Confinement {
     /// Reads the file system anew for each job, because links and toolchains change.
     fn policy(&self, read: &[PathBuf], write: &[PathBuf]) -> Result<Restrictions, ConfineError> {
         let secrets = Secrets::resolve(&self.secrets);
-        let defaults = Defaults::find(&self.environment, &secrets, &self.scratch);
+        let mut defaults = Defaults::find(&self.environment, &secrets, &self.scratch);
+        if !self.names_toolchains {
+            defaults.variables.clear();
+        }
         secrets.admit_all(&[read, write].concat())?;
         // The helper resolves the links again. It must see which ones a job could have made.
         let absolute = |paths: &[PathBuf]| paths.iter().map(|path| absolute(path)).collect();
@@ -173,6 +187,7 @@ mod tests {
             scratch: path("scratch"),
             holds: Holds::default(),
             has_namespaces: false,
+            names_toolchains: true,
         };
         for name in [
             "",

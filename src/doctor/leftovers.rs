@@ -91,7 +91,8 @@ pub(super) fn examine_stray_files(repo: &Repo, findings: &mut Findings) {
 /// which only take space.
 pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     let git_dir = repo.git_dir();
-    let git_processes = git_processes_in(git_dir);
+    let git_processes = git_processes_in(&[git_dir.to_owned()])
+        .map(|all| Vec::from_iter(all.iter().map(|process| process.id)));
     let wording = Wording {
         holds: "no stale lock file blocks pushes",
         missing: "lock files hold up pushes",

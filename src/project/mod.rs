@@ -7,4 +7,5 @@ pub(crate) mod ecosystems;
 pub(crate) mod files;
 pub(crate) mod links;
 pub(crate) mod patterns;
+pub(crate) mod test_variables;
 pub(crate) mod tool_settings;

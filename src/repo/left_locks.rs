@@ -1,12 +1,15 @@
-//! Finds the lock files that a killed Git has left, and says how long to wait for a lock.
+//! Removes the lock files that a killed Git has left, and says how long to wait for a lock.
+//!
+//! A lock is *stale* if it is old, and no Git process that is older than the lock still runs in the
+//! repository. A younger process cannot have made it (ADR 0050).
 
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::{Duration, SystemTime};
 
+use super::git_processes::{GitProcess, git_processes_in};
 use super::{Repo, RepoError, list_directory};
-use crate::interrupt::running;
 
 /// The setting that says how long Git waits for the one lock of all refs in tables.
 pub(crate) const TABLE_TIMEOUT_KEY: &str = "reftable.lockTimeout";
@@ -24,32 +27,53 @@ const DEFAULT_REF_TIMEOUT: &str = "100";
 /// would add up.
 const OVERDUE_AFTER: Duration = Duration::from_secs(5);
 
-/// The age at which a lock is stale, unless a git process may hold it.
-const STALE_AFTER: Duration = Duration::from_secs(20);
+/// The age at which a lock is old. This protects a Git that we cannot see, as in another container.
+const OLD_AFTER: Duration = Duration::from_secs(20);
 
 /// The directories of the refs that a sync moves. No person commits to them.
-const SYNCED_REFS: [&str; 3] = ["refs/git-quorum-fetch", "refs/quorum", "refs/remotes"];
+const SYNCED_REFS: [&str; 4] = [
+    "refs/git-quorum-fetch",
+    "refs/quorum",
+    "refs/remotes",
+    "refs/worktree/git-quorum-push",
+];
+
+/// The locks that all refs share. Git creates the new list of packed refs as it creates a lock, and
+/// fails if it exists.
+const SHARED_LOCKS: [&str; 3] = [
+    "packed-refs.new",
+    "packed-refs.lock",
+    "reftable/tables.list.lock",
+];
 
 impl Repo {
-    /// Removes the locks that a sync has left in a person's clone, when the power failed or the clone
-    /// was moved. Returns whether there were any. Does nothing where processes cannot be seen.
-    pub(crate) fn remove_stale_sync_locks(&self) -> Result<bool, RepoError> {
+    /// Removes the stale locks that would stop a sync in a person's clone. Returns whether there were
+    /// any. Does nothing where processes cannot be seen.
+    pub(crate) fn remove_stale_locks(&self) -> bool {
+        // The command that meets such a lock names it.
+        self.try_removing_stale_locks().unwrap_or_else(|_| {
+            tracing::warn!("stale locks not removed");
+            false
+        })
+    }
+
+    fn try_removing_stale_locks(&self) -> Result<bool, RepoError> {
         let git_dir = self.git_dir();
-        let synced = SYNCED_REFS.map(|it| git_dir.join(it));
-        let mut locks = locks_in(git_dir)?;
-        locks.retain(|lock| is_old(lock) && synced.iter().any(|it| lock.starts_with(it)));
-        if locks.is_empty() || git_processes_in(git_dir).is_none() {
+        let mut locks = locks_below(SYNCED_REFS.map(|it| git_dir.join(it)).into())?;
+        locks.extend(SHARED_LOCKS.map(|it| git_dir.join(it)));
+        if !locks
+            .iter()
+            .any(|it| age(it, SystemTime::now()) >= OLD_AFTER)
+        {
             return Ok(false);
         }
-        for tree in self.working_tree_paths()? {
-            if !outlast_git_processes(&tree) {
-                return Ok(false);
-            }
+        let mut tops = self.working_tree_paths()?;
+        tops.push(git_dir.to_owned());
+        let now = time_of_files(git_dir);
+        match git_processes_in(&tops) {
+            Some(processes) => remove_if_stale(&locks, now, &processes),
+            None => Ok(false),
         }
-        // A transaction that deletes a ref holds these too. Alone, they may be anybody's.
-        locks.extend(["packed-refs.new", "packed-refs.lock"].map(|it| git_dir.join(it)));
-        remove_if_old(&locks)?;
-        Ok(true)
     }
 
     /// Returns the settings with which Git does not wait for an overdue lock of many refs. A timeout
@@ -79,24 +103,29 @@ impl Repo {
 }
 
 pub(super) fn is_overdue(lock: &Path) -> bool {
-    age(lock) >= OVERDUE_AFTER
+    age(lock, SystemTime::now()) >= OVERDUE_AFTER
 }
 
 /// Returns the locks of refs and settings in a git directory, whether or not somebody holds them.
 pub(crate) fn locks_in(git_dir: &Path) -> Result<Vec<PathBuf>, RepoError> {
-    let refs = git_dir.join("refs");
-    let mut directories = vec![git_dir.to_owned(), git_dir.join("reftable"), refs.clone()];
+    let mut locks = locks_below(vec![git_dir.join("refs"), git_dir.join("reftable")])?;
+    for entry in list_directory(git_dir)? {
+        let path = entry.path();
+        if is_lock(&path) || SHARED_LOCKS.iter().any(|it| entry.file_name() == *it) {
+            locks.push(path);
+        }
+    }
+    Ok(locks)
+}
+
+fn locks_below(mut directories: Vec<PathBuf>) -> Result<Vec<PathBuf>, RepoError> {
     let mut locks = Vec::new();
     while let Some(directory) = directories.pop() {
         for entry in list_directory(&directory)? {
             let path = entry.path();
-            // Git creates the new list of packed refs as it creates a lock, and fails if it exists.
-            if path.extension().is_some_and(|it| it == "lock")
-                || path == git_dir.join("packed-refs.new")
-            {
+            if is_lock(&path) {
                 locks.push(path);
-            } else if directory.starts_with(&refs) && entry.file_type().is_ok_and(|it| it.is_dir())
-            {
+            } else if entry.file_type().is_ok_and(|it| it.is_dir()) {
                 directories.push(path);
             }
         }
@@ -104,79 +133,88 @@ pub(crate) fn locks_in(git_dir: &Path) -> Result<Vec<PathBuf>, RepoError> {
     Ok(locks)
 }
 
-/// Removes the stale locks of a repository without linked worktrees, which no person uses.
-pub(crate) fn remove_stale_locks(git_dir: &Path) -> Result<(), RepoError> {
+fn is_lock(path: &Path) -> bool {
+    path.extension().is_some_and(|it| it == "lock")
+}
+
+/// Removes every stale lock of a repository without linked worktrees, which no person uses.
+pub(crate) fn remove_all_stale_locks(git_dir: &Path) -> Result<(), RepoError> {
+    let locks = locks_in(git_dir)?;
+    if locks.is_empty() {
+        return Ok(());
+    }
     let top = match git_dir.parent() {
         Some(parent) if git_dir.ends_with(".git") => parent,
         _ => git_dir,
     };
-    let mut locks = locks_in(git_dir)?;
-    locks.retain(|it| is_old(it));
-    if locks.is_empty() || !outlast_git_processes(top) {
-        return Ok(());
-    }
-    remove_if_old(&locks)
+    let now = time_of_files(git_dir);
+    // Where processes cannot be seen, the age decides alone.
+    let processes = git_processes_in(&[top.to_owned()]).unwrap_or_default();
+    remove_if_stale(&locks, now, &processes).map(drop)
 }
 
-fn is_old(lock: &Path) -> bool {
-    age(lock) >= STALE_AFTER
-}
-
-fn remove_if_old(locks: &[PathBuf]) -> Result<(), RepoError> {
-    // A new lock may have taken the name meanwhile.
-    for lock in locks.iter().filter(|it| is_old(it)) {
+/// Applies the rule, and returns whether it has removed a lock. Read `now` before you list the
+/// repository's `processes`, or a holder could look younger than its lock.
+fn remove_if_stale(
+    locks: &[PathBuf],
+    now: SystemTime,
+    processes: &[GitProcess],
+) -> Result<bool, RepoError> {
+    let mut has_removed = false;
+    for lock in locks {
+        let age = age(lock, now);
+        if age < OLD_AFTER || processes.iter().any(|it| it.age >= age) {
+            continue;
+        }
         match fs::remove_file(lock) {
             Ok(()) => tracing::info!(?lock, "removed a stale lock"),
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(error) => return Err(RepoError::io(lock)(error)),
         }
+        has_removed = true;
     }
-    Ok(())
+    Ok(has_removed)
 }
 
-/// Waits briefly for the git processes that now work in a directory, and returns whether all ended.
-///
-/// Later ones hold no old lock. They must not count, because authors who retry a failing push may
-/// never leave the repository idle.
-fn outlast_git_processes(top: &Path) -> bool {
-    let started = Instant::now();
-    let mut possible_holders = git_processes_in(top).unwrap_or_default();
-    while !possible_holders.is_empty() && started.elapsed() < OVERDUE_AFTER {
-        std::thread::sleep(Duration::from_millis(100));
-        let working = git_processes_in(top).unwrap_or_default();
-        possible_holders.retain(|it| working.contains(it));
-    }
-    possible_holders.is_empty()
+/// Returns the time that a new file gets. By our clock, a file server's new locks could look old.
+fn time_of_files(directory: &Path) -> SystemTime {
+    let time = tempfile::tempfile_in(directory).and_then(|file| file.metadata()?.modified());
+    // A full disk takes no file.
+    time.unwrap_or_else(|_| SystemTime::now())
 }
 
 /// A lock that is gone counts as new.
-fn age(lock: &Path) -> Duration {
+fn age(lock: &Path, now: SystemTime) -> Duration {
     let Ok(modified) = lock.metadata().and_then(|it| it.modified()) else {
         return Duration::ZERO;
     };
     // After a power cut, the clock may be behind.
-    modified.elapsed().unwrap_or_else(|ahead| ahead.duration())
+    now.duration_since(modified)
+        .unwrap_or_else(|ahead| ahead.duration())
 }
 
-/// Returns the git processes that work in a directory, without those that have started this one.
-///
-/// Git goes to the git directory when it receives a push. Processes of other users are not seen, and
-/// whoever examines a server does it as the user that receives pushes. Returns `None` if the system
-/// does not show processes as files.
-pub(crate) fn git_processes_in(top: &Path) -> Option<Vec<u32>> {
-    if !Path::new("/proc/self/cwd").exists() {
-        return None;
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lock_goes_if_it_is_old_and_older_than_every_git_process() {
+        let directory = tempfile::tempdir().unwrap();
+        let lock = directory.path().join("packed-refs.lock");
+        for (lock_age, process_ages, goes) in [
+            (600, &[][..], true),
+            (600, &[1, 300], true),
+            (600, &[1, 900], false),
+            (1, &[], false),
+        ] {
+            let made = SystemTime::now() - Duration::from_secs(lock_age);
+            fs::File::create(&lock).unwrap().set_modified(made).unwrap();
+            let processes = Vec::from_iter(process_ages.iter().map(|seconds| GitProcess {
+                id: 1,
+                age: Duration::from_secs(*seconds),
+            }));
+            remove_if_stale(std::slice::from_ref(&lock), SystemTime::now(), &processes).unwrap();
+            assert_eq!(!lock.exists(), goes, "{lock_age}, {process_ages:?}");
+        }
     }
-    let top = top.canonicalize().ok()?;
-    let mut others = running();
-    let mut own = std::process::id();
-    while let Some(index) = others.iter().position(|it| it.id == own) {
-        own = others.remove(index).parent;
-    }
-    others.retain(|process| {
-        // A process that cannot be read has ended, or belongs to another user.
-        let directory = fs::read_link(format!("/proc/{}/cwd", process.id));
-        process.name.starts_with("git") && directory.is_ok_and(|it| it.starts_with(&top))
-    });
-    Some(others.iter().map(|process| process.id).collect())
 }

@@ -14,6 +14,7 @@ mod damage;
 mod directory;
 mod discover;
 mod error;
+mod git_processes;
 mod hook_repository;
 mod hosting;
 mod left_locks;
@@ -43,12 +44,13 @@ pub(crate) use clone_lock::CloneLock;
 pub(crate) use damage::Damage;
 pub(crate) use directory::{is_same_directory, list_directory};
 pub use error::RepoError;
+pub(crate) use git_processes::git_processes_in;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
 pub(crate) use hosting::{GitService, HttpCall};
 pub(crate) use left_locks::{
-    REF_TIMEOUT, REF_TIMEOUT_KEY, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, git_processes_in, locks_in,
-    remove_stale_locks,
+    REF_TIMEOUT, REF_TIMEOUT_KEY, TABLE_TIMEOUT, TABLE_TIMEOUT_KEY, locks_in,
+    remove_all_stale_locks,
 };
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};

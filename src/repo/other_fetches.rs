@@ -8,6 +8,8 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use super::git_processes::{arguments_of, subcommand};
+
 const POLL: Duration = Duration::from_millis(20);
 
 /// The fetches of a repository and its worktrees that this program has not started.
@@ -40,7 +42,7 @@ impl OtherFetches {
             // A process that cannot be read has ended, or belongs to another user.
             if !others.contains(&id)
                 && is_git(id)
-                && let Ok(arguments) = fs::read(format!("/proc/{id}/cmdline"))
+                && let Some(arguments) = arguments_of(id)
                 && is_plain_fetch(&arguments)
                 && let Ok(git_dir) = git_dir_of(id)
                 && (git_dir == self.git_dir || git_dir.starts_with(self.git_dir.join("worktrees")))
@@ -87,9 +89,8 @@ fn is_git(process: u32) -> bool {
 }
 
 /// `git pull` starts a `git fetch`. Our own fetches have `--refmap=`.
-fn is_plain_fetch(arguments: &[u8]) -> bool {
-    let has = |wanted: &[u8]| arguments.split(|byte| *byte == 0).any(|it| it == wanted);
-    has(b"fetch") && !has(b"--refmap=")
+fn is_plain_fetch(arguments: &[String]) -> bool {
+    subcommand(arguments) == Some("fetch") && !arguments.iter().any(|it| it == "--refmap=")
 }
 
 /// Git changes to the top of its working tree, where `.git` is the git directory or names it.

@@ -15,7 +15,7 @@ use super::process::git::{self, GitCommand, parse_oid};
 use super::process::time_limit::Deadline;
 use super::process::watch::Watcher;
 use super::refs::lookup::{name_of_revision, refs_meant_by};
-use super::remotes::last_listing::PollMemory;
+use super::remotes::poll_memory::PollMemory;
 use super::settings::cache::SettingsCache;
 use super::text::clean_text;
 use crate::id::{ObjectFormat, Oid};
@@ -38,7 +38,7 @@ pub struct Repo {
     pub(super) watcher: Watcher,
     /// A temporary directory for new objects (`scratch.rs`). `None` if they go into the repository.
     pub(super) scratch: Option<Arc<TempDir>>,
-    /// What remotes showed last (`remotes/poll.rs`). `None` unless the repository polls.
+    /// What polls have found (`remotes/poll.rs`). `None` unless the repository polls.
     pub(super) polls: Option<PollMemory>,
     /// The user's fetches (`yielding.rs`). `None` unless the repository yields to them.
     pub(super) yields_to: Option<Arc<OtherFetches>>,

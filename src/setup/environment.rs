@@ -5,18 +5,9 @@ use std::path::{Path, PathBuf};
 use super::request::Site;
 use crate::client::file::directory_of;
 use crate::confine::MANAGERS;
-use crate::reviewer::network::{NETWORK, is_proxy, without_login};
+use crate::project::test_variables::{TOOLS, tool_variables};
+use crate::reviewer::network::NETWORK;
 use crate::reviewer::toolchains::manager_roots;
-
-/// The variables that lead jobs to their toolchains, and choose the encoding of file names.
-const TOOLS: [&str; 6] = [
-    "PATH",
-    "RUSTUP_HOME",
-    "JAVA_HOME",
-    "LANG",
-    "LC_ALL",
-    "LC_CTYPE",
-];
 
 /// Returns the variables that lead to her version managers from another home.
 pub(super) fn managers(site: &Site<'_>) -> Vec<(&'static str, String)> {
@@ -30,39 +21,14 @@ pub(super) fn is_recorded(name: &str) -> bool {
     TOOLS.contains(&name) || NETWORK.contains(&name) || MANAGERS.iter().any(|it| it.0 == name)
 }
 
-/// Returns the variables to record.
+/// Returns the variables to record. A panel runs no program that an author could have written.
 pub(super) fn variables(site: &Site<'_>) -> Vec<(&'static str, String)> {
-    let mut variables = Vec::new();
-    for name in TOOLS.into_iter().chain(NETWORK) {
-        let Some(text) = site.host.variable(name).and_then(|it| it.to_str()) else {
-            continue;
-        };
-        if name == "PATH" {
-            let directories = text.split(':').map(Path::new);
-            let outside = directories.filter(|it| it.is_absolute() && !is_in_clone(site, it));
-            let lasting = Vec::from_iter(outside.map(|it| lasting(site, it)));
-            variables.push((name, lasting.join(":")));
-        } else if is_proxy(name) {
-            // Tests get these too, and unread code must not get a password.
-            variables.push((name, without_login(text)));
-        } else {
-            variables.push((name, text.to_owned()));
-        }
+    let mut variables = tool_variables(site.host);
+    if let Some((_, path)) = variables.iter_mut().find(|(name, _)| *name == "PATH") {
+        let is_outside = |it: &&str| it.starts_with('/') && !is_in_clone(site, Path::new(it));
+        *path = Vec::from_iter(path.split(':').filter(is_outside)).join(":");
     }
     variables
-}
-
-/// Resolves the links of a directory that ends with the login. Other links stay, because Nix,
-/// Homebrew and SDKMAN move theirs at an update.
-fn lasting(site: &Site<'_>, directory: &Path) -> String {
-    let runtime = site.host.variable("XDG_RUNTIME_DIR").map(Path::new);
-    let is_temporary = runtime.is_some_and(|it| it.is_absolute() && directory.starts_with(it))
-        || directory.starts_with(&site.host.options.scratch)
-        || directory.iter().any(|part| part == "fnm_multishells");
-    match directory.canonicalize() {
-        Ok(real) if is_temporary => real.display().to_string(),
-        _ => directory.display().to_string(),
-    }
 }
 
 /// Resolves all of a path but its last part. The `python` of a venv is a link, and must stay one.

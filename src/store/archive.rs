@@ -16,6 +16,12 @@ const COMMITS_PER_LINK: usize = 64;
 /// The early date keeps the links out of Git's walks, which take the latest commits first.
 const IDENTITY: &str = "git-quorum <archive@git-quorum.invalid> 1000000000 +0000";
 
+/// The first link of a chain, and the commits that its other links keep.
+struct Chain {
+    root: Oid,
+    commits: BTreeSet<Oid>,
+}
+
 impl Loaded {
     /// Replaces the refs of these proposals by links in the archive, if they fill at least one.
     pub(crate) fn archive(&self, proposals: &[EntryId]) -> Result<(), RefError> {
@@ -39,13 +45,18 @@ impl Loaded {
             Some(link) => link,
             None => self.write_link(&[])?,
         };
+        // An earlier run may have stopped before its deletions. Nothing is added until those work.
+        let kept = self.read_chain(base)?.commits;
+        let (left_over, moving): (BTreeMap<_, _>, BTreeMap<_, _>) =
+            moving.into_iter().partition(|(_, it)| kept.contains(it));
+        repo.transaction(&deletions(left_over))?;
+        if !Self::fills_a_link(moving.len()) {
+            return Ok(());
+        }
         let new = self.add_links(base, moving.values().copied().collect())?;
         // A transaction that is killed can take effect in part, so the archive has its own.
         repo.transaction(&[RefEdit::change(self.refs.archive(), old, Some(new))])?;
-        let deletions = moving
-            .into_iter()
-            .map(|(name, it)| RefEdit::delete(name, it));
-        repo.transaction(&Vec::from_iter(deletions))
+        repo.transaction(&deletions(moving))
     }
 
     /// Returns whether so many refs are worth archiving.
@@ -64,12 +75,7 @@ impl Loaded {
         let Some(old) = repo.read(&self.refs.archive())? else {
             return Ok(());
         };
-        let mut commits = BTreeSet::new();
-        let mut root = old;
-        while let [before, kept @ ..] = self.objects.parents(root)?.as_slice() {
-            commits.extend(kept);
-            root = *before;
-        }
+        let Chain { root, mut commits } = self.read_chain(old)?;
         let count = commits.len();
         let is_gone = |other| {
             tally.first_version(other) == tally.first_version(id) || tally.is_withdrawn(other)
@@ -89,6 +95,16 @@ impl Loaded {
         repo.transaction(&[RefEdit::change(self.refs.archive(), Some(old), Some(new))])
     }
 
+    fn read_chain(&self, end: Oid) -> Result<Chain, RepoError> {
+        let mut commits = BTreeSet::new();
+        let mut root = end;
+        while let [before, kept @ ..] = self.objects.parents(root)?.as_slice() {
+            commits.extend(kept);
+            root = *before;
+        }
+        Ok(Chain { root, commits })
+    }
+
     /// Extends a chain, and returns its new end.
     fn add_links(&self, mut end: Oid, commits: BTreeSet<Oid>) -> Result<Oid, RepoError> {
         for some in Vec::from_iter(commits).chunks(COMMITS_PER_LINK) {
@@ -105,4 +121,8 @@ impl Loaded {
         raw += &format!("author {IDENTITY}\ncommitter {IDENTITY}\n\nKeep settled proposals\n");
         self.objects.write_commit(raw.as_bytes())
     }
+}
+
+fn deletions(refs: BTreeMap<String, Oid>) -> Vec<RefEdit> {
+    Vec::from_iter(refs.into_iter().map(|(name, it)| RefEdit::delete(name, it)))
 }

@@ -10,7 +10,7 @@ use crate::charter::MemberName;
 use crate::cli::output::note_if_possible;
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::{never, reply};
-use crate::cli::run_options::{TIMEOUT, check_options};
+use crate::cli::run_options::{TIMEOUT, check_options, host};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
@@ -187,7 +187,12 @@ pub fn run(args: CheckArgs) -> CommandResult {
     // The writer holds the lock of the key, which others need while the command runs.
     drop(writer);
     let session = shell::open_session(&context)?;
-    let confinement = confining::if_asked(args.confine, &session.repo, options.key.as_deref())?;
+    let confinement = confining::if_asked(
+        args.confine,
+        &host(false)?,
+        &session.repo,
+        options.key.as_deref(),
+    )?;
     if let Err(error) = run_command(&args, &session, confinement.as_ref(), &mut report) {
         if args.command.is_empty() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
             let mut writer = Writer::open(session, &context, &options)?;
@@ -229,7 +234,12 @@ fn run_command(
     confinement: Option<&Confinement>,
     report: &mut CheckReport,
 ) -> Result<(), Error> {
-    let options = check_options(&args.environment, args.timeout);
+    let options = check_options(
+        &host(false)?,
+        &session.repo,
+        &args.environment,
+        args.timeout,
+    )?;
     let is_of_charter = args.command.is_empty();
     let unconfined = if is_of_charter {
         charter_command(session, report.proposal, &report.name, &options)?

@@ -72,6 +72,18 @@ use clap::{CommandFactory as _, Parser};
 use super::table::{Commands as _, command_table};
 use super::{help, style};
 pub use hook::HookArgs;
+pub(super) use watch::wait_for_clone;
+
+impl Command {
+    /// Returns whether this is the watcher that `--background` has started.
+    pub(super) fn is_detached_watcher(&self) -> bool {
+        match self {
+            Self::Watch(args) => args.options.detached,
+            Self::Team(args) => args.is_detached_watcher(),
+            _ => false,
+        }
+    }
+}
 
 // The help lists the commands of a group in this order.
 command_table! {

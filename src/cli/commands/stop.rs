@@ -7,17 +7,18 @@ use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, environment, shell};
+use crate::client::session::watch_report::forget_end;
 use crate::client::{Answer, Result, pinned_ledger};
 use crate::quote;
 use crate::repo::Repo;
-use crate::service::daemon::{BackgroundWatcher, Service};
+use crate::service::daemon::{BackgroundWatcher, Service, WatchCommand};
 use crate::service::state::home::Home;
 use crate::setup::{Stopped, export, remove, stop};
 use crate::wording::with_and;
 
 /// End the watcher or the service, or undo `start`
 ///
-/// In a clone with `git quorum team watch --background`, it ends only that watcher.
+/// In a clone with a watcher in the background, it ends only that watcher.
 ///
 /// Otherwise it ends the service, which runs the panels of all your repositories. While the service
 /// is down, nothing lands there. `git quorum start` in any of them starts it again.
@@ -69,12 +70,15 @@ pub fn run(args: StopArgs) -> CommandResult {
     // Outside of a repository, the command is about the service.
     if let Ok(repo) = shell::open_repo() {
         let watcher = BackgroundWatcher::last_of(&repo, service.home, service.host);
-        if watcher.is_known() && !has_own_panel(&repo, service.home)? {
+        if watcher.runs() || (watcher.is_known() && !has_own_panel(&repo, service.home)?) {
             let view = Stopped {
                 ended: watcher.stop()?,
                 ..Stopped::default()
             };
-            return reply(Answer::yes(view), watcher_stopped, never);
+            forget_end(&repo);
+            // With damaged options, either command says what to do.
+            let command = watcher.remembered_options().unwrap_or_default().command;
+            return reply(Answer::yes(view), |it| watcher_stopped(it, command), never);
         }
     }
     reply(stop(&service)?, stopped, never)
@@ -85,14 +89,14 @@ fn has_own_panel(repo: &Repo, home: &Home) -> Result<bool> {
     Ok(pinned_ledger(repo)?.is_some_and(|it| home.panel(it).0.exists()))
 }
 
-fn watcher_stopped(view: &Stopped) -> String {
+fn watcher_stopped(view: &Stopped, command: WatchCommand) -> String {
     let state = if view.ended {
         "has ended"
     } else {
         "was not running"
     };
     format!(
-        "The watcher of this clone {state}. To start it with the same options: git quorum team watch --background"
+        "The watcher of this clone {state}. To start it with the same options: {command} --background"
     )
 }
 

@@ -40,8 +40,9 @@ pub fn run(args: SyncArgs) -> CommandResult {
     let synced = sync_ledger(&mut participant)?;
     // Moving a branch runs the owner's hooks, so the key is released first.
     let session = participant.into_session();
-    let answer = synced.notes(session.follow_landings()?);
-    session.do_upkeep();
+    let answer = synced
+        .notes(session.follow_landings()?)
+        .notes(session.do_upkeep());
     record_owed(&session, &*context.clock, &answer.view.proposals.shown);
     let is_alone = session.is_author_of_panel();
     let lost = texts::proposal::lost(&session, &answer.view.lost, is_alone)?;

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::reply;
-use crate::cli::run_options::{TIMEOUT, check_options, trial_options};
+use crate::cli::run_options::{TIMEOUT, check_options, host, trial_options};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, confining, shell};
 use crate::client::runtime::jobs::{Trial, Tried, try_confined, try_proposal};
@@ -67,10 +67,11 @@ pub fn run(args: TryArgs) -> CommandResult {
     let (id, mut trial) = (session.change(&args.id)?, args.trial.of(args.run));
     let mut output = QuotedOutput::default();
     let print = &mut |piece: &[u8]| output.print(piece);
-    let answer = match confining::if_asked(args.confine, &session.repo, None)? {
+    let host = host(false)?;
+    let answer = match confining::if_asked(args.confine, &host, &session.repo, None)? {
         Some(confinement) => {
             // The user's variables may hold secrets, and name directories outside.
-            trial.options = check_options(&[], args.trial.timeout);
+            trial.options = check_options(&host, &session.repo, &[], args.trial.timeout)?;
             try_confined(&session, id, &trial, &confinement, print)?
         }
         None => try_proposal(&session, id, &trial, print)?,

@@ -124,7 +124,7 @@ pub(crate) fn await_news(
     };
     let mut member = CloneNode::open(repo, context, options, plan)?;
     let name = Identity::resolve(repo, options)?.member;
-    member.plan.lander = member.session.may_land().then(Lander::default);
+    member.plan.lander = Some(Lander::of_member());
     member.plan.yields_to_watch_of = Some(name.clone());
     let open_at_start = member.session.open_ids()?;
     let mut memory = InboxMemory::read(&member.session, &name);
@@ -231,7 +231,7 @@ fn new_tasks(
     let agenda = Agenda { tasks, ..all };
     Ok(Answer::yes(Inbox { agenda, state })
         .next(next)
-        .notes(session.daily_notes(Some(member))))
+        .notes(step.member.daily_notes(Some(member))))
 }
 
 /// Returns a digest that stays the same while a task asks for the same judgement, also across

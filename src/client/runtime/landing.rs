@@ -1,14 +1,19 @@
-//! The landing step of a tick.
+//! The landing step of a tick, and the turns in which watchers take it (ADR 0050).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::error::Error as _;
 use std::time::Duration;
 
+use crate::backoff::time_left;
+use crate::charter::MemberName;
 use crate::client::changes::landing::land::land;
 use crate::client::error::{Error, Result};
 use crate::client::session::participant::Participant;
-use crate::client::{Code, Outcome};
+use crate::client::session::remote::LandingForbidden;
+use crate::client::{Code, Note, Outcome};
+use crate::consensus::Tally;
 use crate::gate::RefusalCode;
-use crate::id::EntryId;
+use crate::id::{Digest, EntryId};
 use crate::ledger::LaneRef;
 use crate::ledger::limits::RENEWAL_DISTANCE;
 use crate::store::{
@@ -21,34 +26,113 @@ const MAX_DELETIONS: usize = 100;
 /// For how long a live lock or a race can explain that landings fail.
 const PASSING_TROUBLE: Duration = Duration::from_secs(5);
 
-/// Lands decisions without anybody beside it.
+/// How long the first member has to land a decision. That is enough for a poll, a fetch and a push
+/// over ssh, at 100 ms a round trip.
+const TURN: Duration = Duration::from_secs(5);
+
+/// Lands decisions without anybody beside it. By default it does so at once.
 #[derive(Default)]
 pub(crate) struct Lander {
+    /// Whether a member leaves each decision to the one whose turn comes first.
+    takes_turns: bool,
+    /// Whether it lands only while the clone's settings leave that to nobody else.
+    obeys_settings: bool,
+    /// Since when each ref has waited for another member, by its first decision that has not landed.
+    waiting_since: BTreeMap<EntryId, i64>,
+    /// How much longer the last call has left a decision to that member.
+    pub time_until_turn: Option<Duration>,
+    /// Whether the host has refused a landing of this member.
+    was_forbidden: bool,
     /// Whether the remote has refused to delete proposal refs.
     keeps_proposals: bool,
 }
 
 impl Lander {
-    /// Lands everything that can land. Fails if some decision did not.
-    pub fn land(&mut self, participant: &mut Participant) -> Result<()> {
-        let tally = &participant.session().loaded.tally;
-        let mut is_behind = false;
-        for name in tally.proposed_refs() {
-            let progress = tally.ref_progress(name, participant.current(name.as_str())?);
-            // A decision that only deletes a ref waits for `land`.
-            is_behind |= progress.is_some_and(|it| it.moves.iter().any(|next| next.to.is_some()));
+    /// Returns a lander that stands back for a landing account, or for a panel elsewhere.
+    pub fn of_member() -> Self {
+        Self {
+            obeys_settings: true,
+            ..Self::default()
         }
-        if !is_behind {
-            self.delete_spent_proposals(participant);
+    }
+
+    /// Returns the same lander, for a watcher that runs beside those of the other members.
+    pub fn in_turns(self) -> Self {
+        Self {
+            takes_turns: true,
+            ..self
+        }
+    }
+
+    /// Lands everything that can land, if it is time. Fails if some decision did not.
+    pub fn land(&mut self, participant: &mut Participant, now: i64) -> Result<()> {
+        self.time_until_turn = None;
+        if self.obeys_settings && !participant.session().may_land() {
             return Ok(());
         }
-        let answer = land(participant, None)?;
+        let Some(wait) = self.wait_for_turn(participant, now)? else {
+            self.delete_spent_proposals(participant);
+            return Ok(());
+        };
+        if !wait.is_zero() {
+            self.time_until_turn = Some(wait);
+            return Ok(());
+        }
+        let answer = land(participant, None).inspect_err(|error| {
+            let is_forbidden = error.source().is_some_and(|it| it.is::<LandingForbidden>());
+            self.was_forbidden |= is_forbidden && participant.member().is_some();
+        })?;
         if let (Outcome::No(code), Some(stuck)) = (answer.outcome, answer.view.stuck.first()) {
             let name = &stuck.name;
             let message = format!("No decision can move {name}. `git quorum verify` says why.");
             return Err(Error::new(code, message));
         }
         Ok(())
+    }
+
+    /// Returns what a member should know once the host has refused her landing.
+    pub fn advice(&self) -> Option<Note> {
+        self.was_forbidden
+            .then(|| Note::ToDo(LandingForbidden.to_string()))
+    }
+
+    /// Starts the timers of new decisions. Returns how long it takes until it is time to land one, or
+    /// `None` if no ref is behind.
+    fn wait_for_turn(&mut self, participant: &Participant, now: i64) -> Result<Option<Duration>> {
+        let tally = &participant.session().loaded.tally;
+        let mut waiting_since = BTreeMap::new();
+        for name in tally.proposed_refs() {
+            // A decision that only deletes a ref waits for `land`.
+            if let Some(progress) = tally.ref_progress(name, participant.current(name.as_str())?)
+                && progress.moves.iter().any(|next| next.to.is_some())
+                && let Some(&decision) = progress.ahead.first()
+            {
+                let since = self.waiting_since.get(&decision).copied();
+                waiting_since.insert(decision, since.unwrap_or(now));
+            }
+        }
+        self.waiting_since = waiting_since;
+        let waits = self.waiting_since.iter().map(|(decision, since)| {
+            if self.lands_at_once(participant, *decision) {
+                Duration::ZERO
+            } else {
+                time_left(Some(*since), TURN, now)
+            }
+        });
+        Ok(waits.min())
+    }
+
+    fn lands_at_once(&self, participant: &Participant, decision: EntryId) -> bool {
+        // An observer is the landing account.
+        let Some(member) = participant.member() else {
+            return true;
+        };
+        // Without a remote, an attempt costs no connection.
+        if !self.takes_turns || !participant.has_remote() {
+            return true;
+        }
+        let tally = &participant.session().loaded.tally;
+        !self.was_forbidden && first_to_land(tally, decision).as_ref() == Some(member)
     }
 
     /// Deletes proposal refs that have no more use, which only a gate with `proc-receive` does by
@@ -80,6 +164,13 @@ impl Lander {
             self.keeps_proposals = matches!(outcome, Ok(PushOutcome::Refused { .. }));
         }
     }
+}
+
+/// Chooses among the members whose precommits made a decision, because they were there a moment ago.
+/// The choice changes with each decision, so a member who never lands delays only some of them.
+fn first_to_land(tally: &Tally, decision: EntryId) -> Option<MemberName> {
+    let members = tally.decision(decision)?.precommits.into_keys();
+    members.min_by_key(|member| Digest::of(format!("{decision} {member}").as_bytes()))
 }
 
 /// Returns whether landings that have failed for so long need a repair, because of a stale lock or

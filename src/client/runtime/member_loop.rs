@@ -26,7 +26,9 @@ use crate::client::session::participant::Participant;
 use crate::client::session::service::with_limits_for;
 use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
 use crate::client::session::{Session, choose_remote, configured_member};
-use crate::client::{Code, Context, GitRemote, Identity, MemberClone, Retry, WriteOptions, Writer};
+use crate::client::{
+    Code, Context, GitRemote, Identity, MemberClone, Note, Retry, WriteOptions, Writer,
+};
 use crate::consensus::{Slot, Tally, Waiting};
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
@@ -127,9 +129,19 @@ pub(crate) struct CloneNode<'a> {
     subscription: Subscription,
 }
 
+/// What an idle loop finds at the start of a tick.
+enum Poll {
+    /// Neither the remote nor this clone has changed since the last tick.
+    Unchanged,
+    /// The remote has just listed these refs, which differ from those of the last tick.
+    Changed(BTreeMap<String, Oid>),
+    SyncIsDue,
+}
+
 /// What a command sees after each tick.
 pub(crate) struct AfterTick<'s, 'a> {
     pub member: &'s mut CloneNode<'a>,
+    pub ticker: &'s mut Ticker,
     pub tick: Tick,
     pub outage: Option<Outage>,
     /// Why the last landing failed.
@@ -229,7 +241,7 @@ impl<'a> CloneNode<'a> {
                 until_tick = self.pause_after(&tick).max(rest);
             }
             let is_last = time_left().is_some_and(|left| left.is_zero());
-            if let ControlFlow::Break(result) = after_tick(self.step(&ticker, tick, is_last))? {
+            if let ControlFlow::Break(result) = after_tick(self.step(&mut ticker, tick, is_last))? {
                 return Ok(result);
             }
             if std::mem::take(&mut self.plan.ticks_at_once) {
@@ -263,7 +275,8 @@ impl<'a> CloneNode<'a> {
         self.has_worked |= ticker.outage.is_none();
         self.adopt(participant, tick.failure.is_some());
         if !tick.is_skipped && tick.failure.is_none() {
-            self.session.do_upkeep();
+            let note = self.session.do_upkeep();
+            self.session.notes.extend(note);
         }
         self.has_unsent_entries = tick.failure.is_some()
             && self
@@ -311,13 +324,11 @@ impl<'a> CloneNode<'a> {
         Ok(())
     }
 
-    /// Removes the locks that a dead sync has left. The next tick then syncs, even without news.
-    pub fn remove_stale_locks(&mut self) -> Result<()> {
-        let has_removed = self.repo.remove_stale_sync_locks()?;
-        if has_removed {
-            self.shown = None;
-        }
-        Ok(())
+    /// Returns the notes of the last tick, and the advice after a landing that the host has refused.
+    pub fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {
+        let mut notes = self.session.daily_notes(member);
+        notes.extend(self.plan.lander.as_ref().and_then(Lander::advice));
+        notes
     }
 
     /// Reads the settings again, because somebody may have cured a failure there. Keeps the old ones
@@ -340,7 +351,12 @@ impl<'a> CloneNode<'a> {
         Writer::open(session, self.context, options)
     }
 
-    fn step(&mut self, ticker: &Ticker, tick: Tick, is_last: bool) -> AfterTick<'_, 'a> {
+    fn step<'s>(
+        &'s mut self,
+        ticker: &'s mut Ticker,
+        tick: Tick,
+        is_last: bool,
+    ) -> AfterTick<'s, 'a> {
         let landing_needs_repair = match (&tick.failure, &ticker.landing) {
             (Some(error), Some(landing)) if ticker.outage.is_none() => {
                 needs_repair(error, time_between(landing.since, self.context.clock.now()))
@@ -357,6 +373,7 @@ impl<'a> CloneNode<'a> {
             not_landed: ticker.landing.as_ref().map(|it| it.message.clone()),
             landing_needs_repair,
             is_last,
+            ticker,
         }
     }
 
@@ -469,17 +486,45 @@ impl<'a> CloneNode<'a> {
         )
     }
 
-    /// Returns whether neither the remote nor this clone has changed since the last tick.
-    fn is_unchanged(&mut self) -> Result<bool> {
+    /// Polls the remote, unless a sync is due anyway.
+    fn poll(&mut self) -> Result<Poll> {
         let (Some(remote), Some(shown)) = (&self.remote, &self.shown) else {
-            return Ok(false);
+            return Ok(Poll::SyncIsDue);
         };
         if self.repo.has_postponed_tracking() || self.session.has_moved()? {
-            return Ok(false);
+            return Ok(Poll::SyncIsDue);
+        }
+        // The last sync may have left a ref out for a lock that was not stale yet.
+        if self.session.has_notes_on_fetch() && self.repo.remove_stale_locks() {
+            return Ok(Poll::SyncIsDue);
         }
         let repo = with_limits_for(&self.repo, remote);
-        let list = || Ok(shown_refs(&repo, &self.session.loaded, remote)?);
-        Ok(self.plan.polls.get_or_list(&repo, remote, list)? == *shown)
+        let mut is_own = false;
+        let listing = self.plan.polls.get_or_list(&repo, remote, || {
+            is_own = true;
+            Ok(shown_refs(&repo, &self.session.loaded, remote)?)
+        })?;
+        Ok(if listing == *shown {
+            Poll::Unchanged
+        } else if is_own {
+            Poll::Changed(listing)
+        } else {
+            // Another member's listing can be older than what this clone has fetched.
+            Poll::SyncIsDue
+        })
+    }
+
+    /// Reads the ledger for a sync, which lists the remote's refs unless a poll has just done so.
+    fn open_session(&self, listing: Option<BTreeMap<String, Oid>>) -> Result<Session> {
+        let Some(listing) = listing else {
+            return Session::open(self.repo.clone(), self.context);
+        };
+        let session = Session::open(self.repo.with_listing(listing), self.context)?;
+        // Another command has synced during the poll, and may have seen later values.
+        if self.session.has_moved()? {
+            session.repo.forget_listing();
+        }
+        Ok(session)
     }
 
     /// Returns whether a watcher tries again after a failure that would end another command.
@@ -545,10 +590,15 @@ impl Node for CloneNode<'_> {
             self.shown = None;
             return Ok(self.session.reload_if_moved()? || !may_skip);
         }
-        if may_skip && self.is_unchanged()? {
-            return Ok(false);
+        let mut listing = None;
+        if may_skip {
+            match self.poll()? {
+                Poll::Unchanged => return Ok(false),
+                Poll::Changed(refs) => listing = Some(refs),
+                Poll::SyncIsDue => {}
+            }
         }
-        let session = Session::open(self.repo.clone(), self.context)?;
+        let session = self.open_session(listing)?;
         self.participant = Some(if self.plan.is_observer {
             Participant::observe(session, &self.options)?
         } else {
@@ -588,9 +638,13 @@ impl Node for CloneNode<'_> {
         };
         participant.fetch_landings()?;
         match &mut self.plan.lander {
-            Some(lander) => lander.land(participant),
+            Some(lander) => lander.land(participant, self.context.clock.now()),
             None => Ok(()),
         }
+    }
+
+    fn time_until_landing(&self) -> Option<Duration> {
+        self.plan.lander.as_ref()?.time_until_turn
     }
 
     fn may_pass(&self, error: &Error) -> bool {

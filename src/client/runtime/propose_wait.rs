@@ -271,8 +271,8 @@ fn follow(
     report: &mut impl FnMut(&Progress, Option<&str>) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let mut member = CloneNode::open(repo, context, write, plan)?;
-    if member.session.may_land() && !has_service(repo) {
-        member.plan.lander = Some(Lander::default());
+    if !has_service(repo) {
+        member.plan.lander = Some(Lander::of_member());
     }
     let report_interval = report_interval(&member.session);
     let mut known = None;
@@ -335,7 +335,7 @@ fn follow(
             Some(code) => Answer::no(code, view),
             None => Answer::yes(view),
         };
-        notes.extend(session.daily_notes(step.member.name.as_ref()));
+        notes.extend(step.member.daily_notes(step.member.name.as_ref()));
         if let Some(why) = &step.not_landed {
             notes.push(Note::ToDo(format!(
                 "A landing has failed: {}",

@@ -69,8 +69,10 @@ pub struct Synced {
 /// The result is negative when something could not be synced. Everything else was done then.
 pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
     let answer = sync_ledger(participant)?;
-    participant.session().do_upkeep();
-    Ok(answer.notes(participant.session().follow_landings()?))
+    let session = participant.session();
+    Ok(answer
+        .notes(session.do_upkeep())
+        .notes(session.follow_landings()?))
 }
 
 /// The same, but leaves the local branches where they are.

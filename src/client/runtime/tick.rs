@@ -67,6 +67,11 @@ pub trait Node {
         Ok(())
     }
 
+    /// Returns how long the last [`Node::land`] has left a decision to another member, if it has.
+    fn time_until_landing(&self) -> Option<Duration> {
+        None
+    }
+
     /// Returns whether a failure can pass without a change of settings or members.
     fn may_pass(&self, error: &Error) -> bool {
         error.retry() != Retry::Never
@@ -100,6 +105,15 @@ pub(crate) struct Trouble {
     backoff: Backoff,
 }
 
+/// A part of a member's work that can fail by itself.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Stage {
+    Sync,
+    Landing,
+    /// Reading what has happened, which a watcher does after the tick.
+    Events,
+}
+
 /// What one tick leaves to the next one.
 #[derive(Debug, Default)]
 pub struct Ticker {
@@ -109,6 +123,7 @@ pub struct Ticker {
     pub(crate) longest_backoff: Option<Duration>,
     pub(crate) outage: Option<Trouble>,
     pub(crate) landing: Option<Trouble>,
+    pub(super) events: Option<Trouble>,
     entries: usize,
     /// When the last entry arrived or was signed.
     last_news: i64,
@@ -136,19 +151,13 @@ impl Ticker {
         let timer = match do_duties(node, may_skip, &mut tick) {
             Ok(timer) => timer,
             Err(error) if node.may_pass(&error) => {
-                tick.pause = record_failure(
-                    &mut self.outage,
-                    error,
-                    now,
-                    self.longest_backoff,
-                    &mut tick,
-                );
+                tick.pause = self.record_failure(Stage::Sync, error, now, &mut tick);
                 tick.timer = Some(tick.pause);
                 return Ok(tick);
             }
             Err(error) => return Err(error),
         };
-        record_success(&mut self.outage, &mut tick);
+        self.record_success(Stage::Sync, &mut tick);
         let retry = self.land(node, now, &mut tick);
 
         let tally = node.tally();
@@ -185,17 +194,80 @@ impl Ticker {
         }
         match node.land() {
             Ok(()) => {
-                record_success(&mut self.landing, tick);
-                None
+                self.record_success(Stage::Landing, tick);
+                node.time_until_landing()
             }
-            Err(error) => Some(record_failure(
-                &mut self.landing,
-                error,
-                now,
-                self.longest_backoff,
-                tick,
-            )),
+            Err(error) => Some(self.record_failure(Stage::Landing, error, now, tick)),
         }
+    }
+
+    /// Reports a failure unless the stage's last one had the same cause, or another stage has reported
+    /// it. Returns the pause after it.
+    pub(super) fn record_failure(
+        &mut self,
+        stage: Stage,
+        error: Error,
+        now: i64,
+        tick: &mut Tick,
+    ) -> Duration {
+        let last = self.trouble_of(stage).take();
+        let since = last.as_ref().map_or(now, |it| it.since);
+        let is_rate_limit = error.code == Code::RateLimited;
+        // One outage shows in many ways. A refusal or a rate limit is news beside it.
+        let is_refusal = matches!(
+            error.code,
+            Code::Refused | Code::Agent | Code::CannotLand | Code::AgreementBroken
+        );
+        let earlier = last.filter(|it| it.code == error.code || !(is_rate_limit || is_refusal));
+        let mut message = error.message.clone();
+        if is_past_deadline(&error) {
+            message += ". Nothing is lost: run `git quorum sync`, or wait with a longer --timeout";
+        }
+        if earlier.is_none() && !self.has_trouble(&message) {
+            tick.events
+                .push(Event::of_remote(EventKind::Failed, error.to_string()));
+        }
+        let mut backoff = earlier.map_or_else(Backoff::default, |earlier| earlier.backoff);
+        let (first, longest) = if is_rate_limit {
+            RATE_LIMIT_BACKOFF
+        } else {
+            (BACKOFF.0, self.longest_backoff.unwrap_or(BACKOFF.1))
+        };
+        backoff.fail(now, first, longest);
+        *self.trouble_of(stage) = Some(Trouble {
+            message,
+            since,
+            code: error.code,
+            backoff,
+        });
+        tick.failure = Some(error);
+        backoff.left(now)
+    }
+
+    /// Reports the end of a stage's trouble, unless another stage still has the same one.
+    pub(super) fn record_success(&mut self, stage: Stage, tick: &mut Tick) {
+        if let Some(ended) = self.trouble_of(stage).take()
+            && !self.has_trouble(&ended.message)
+        {
+            tick.events
+                .push(Event::of_remote(EventKind::Recovered, String::new()));
+        }
+    }
+
+    fn trouble_of(&mut self, stage: Stage) -> &mut Option<Trouble> {
+        match stage {
+            Stage::Sync => &mut self.outage,
+            Stage::Landing => &mut self.landing,
+            Stage::Events => &mut self.events,
+        }
+    }
+
+    fn has_trouble(&self, message: &str) -> bool {
+        let troubles = [&self.outage, &self.landing, &self.events];
+        troubles
+            .into_iter()
+            .flatten()
+            .any(|it| it.message == message)
     }
 
     /// The pause grows with the time since the last news: it doubles from poll to poll while no
@@ -237,53 +309,31 @@ fn do_duties(node: &mut impl Node, may_skip: bool, tick: &mut Tick) -> Result<Op
     Ok(timer)
 }
 
-/// Reports a failure unless the one before had the same cause. Returns the pause after it.
-pub(super) fn record_failure(
-    trouble: &mut Option<Trouble>,
-    error: Error,
-    now: i64,
-    longest_backoff: Option<Duration>,
-    tick: &mut Tick,
-) -> Duration {
-    let is_rate_limit = error.code == Code::RateLimited;
-    let since = trouble.as_ref().map_or(now, |earlier| earlier.since);
-    // One outage shows in many ways. A refusal or a rate limit is news beside it.
-    let is_refusal = matches!(
-        error.code,
-        Code::Refused | Code::Agent | Code::CannotLand | Code::AgreementBroken
-    );
-    let earlier = trouble
-        .take()
-        .filter(|earlier| earlier.code == error.code || !(is_rate_limit || is_refusal));
-    if earlier.is_none() {
-        tick.events
-            .push(Event::of_remote(EventKind::Failed, error.to_string()));
-    }
-    let mut backoff = earlier.map_or_else(Backoff::default, |earlier| earlier.backoff);
-    let (first, longest) = if is_rate_limit {
-        RATE_LIMIT_BACKOFF
-    } else {
-        (BACKOFF.0, longest_backoff.unwrap_or(BACKOFF.1))
-    };
-    backoff.fail(now, first, longest);
-    let mut message = error.message.clone();
-    if is_past_deadline(&error) {
-        message += ". Nothing is lost: run `git quorum sync`, or wait with a longer --timeout";
-    }
-    *trouble = Some(Trouble {
-        message,
-        since,
-        code: error.code,
-        backoff,
-    });
-    tick.failure = Some(error);
-    backoff.left(now)
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-/// Reports the end of a trouble, if there was one.
-pub(super) fn record_success(trouble: &mut Option<Trouble>, tick: &mut Tick) {
-    if trouble.take().is_some() {
-        tick.events
-            .push(Event::of_remote(EventKind::Recovered, String::new()));
+    #[test]
+    fn one_fault_of_two_stages_is_reported_once_in_whatever_order_it_begins_and_ends() {
+        let orders = [
+            [Stage::Landing, Stage::Events],
+            [Stage::Events, Stage::Landing],
+        ];
+        for beginning in orders {
+            for ending in orders {
+                let mut ticker = Ticker::default();
+                let mut tick = Tick::default();
+                for stage in beginning.repeat(2) {
+                    let error = Error::new(Code::Git, "The branch cannot be read.");
+                    ticker.record_failure(stage, error, 0, &mut tick);
+                }
+                for stage in ending {
+                    assert_eq!(tick.events.len(), 1, "{beginning:?}, {ending:?}");
+                    ticker.record_success(stage, &mut tick);
+                }
+                let kinds = Vec::from_iter(tick.events.iter().map(|it| it.kind));
+                assert_eq!(kinds, [EventKind::Failed, EventKind::Recovered]);
+            }
+        }
     }
 }

@@ -1,28 +1,45 @@
 //! Keeps the refs and the files of a clone few. Removes no object, and makes none unreachable.
 
-use crate::client::Result;
 use crate::client::changes::proposing::stack_files::StackFiles;
 use crate::client::session::Session;
+use crate::client::{Code, Error, Note, Result};
 use crate::ledger::LaneRef;
+use crate::quote;
 use crate::store::{Loaded, Purpose, purpose_of_ref};
 
 impl Session {
-    /// Does the upkeep that is due, unless another process is at it. A failure is only logged,
-    /// because no result depends on this work.
-    pub(crate) fn do_upkeep(&self) {
+    /// Does the upkeep that is due, unless another process is at it. No result depends on this work,
+    /// so a failure is only a note, and is not repeated until the upkeep has worked again.
+    pub(crate) fn do_upkeep(&self) -> Option<Note> {
         let mut lock = self.repo.clone_lock("upkeep");
         lock.acquire_unless(|_| true);
         if !lock.is_held() {
-            return;
+            return None;
         }
-        if let Err(error) = self.archive_settled() {
-            tracing::warn!(code = %error.code, "settled proposals not archived");
-        }
-        if let Err(error) = StackFiles::of(self).retire_branches() {
-            tracing::warn!(code = %error.code, "records of old branches not retired");
-        }
-        if self.repo.pack_if_due().is_err() {
-            tracing::warn!("objects not packed");
+        let results = [
+            self.archive_settled(),
+            StackFiles::of(self).retire_branches(),
+            self.repo.pack_if_due().map_err(Error::from),
+        ];
+        // Whoever has moved a ref meanwhile has not stopped the next attempt.
+        let mut failures = results.into_iter().filter_map(Result::err);
+        let failure = failures.find(|it| it.code != Code::RefMoved);
+        let mark = self.repo.git_dir().join("quorum").join("upkeep-failed");
+        match failure {
+            None => {
+                // The mark is nearly always absent. One that stays only hides a note.
+                let _ = std::fs::remove_file(mark);
+                None
+            }
+            Some(_) if mark.exists() => None,
+            Some(error) => {
+                self.repo.write_cache(&mark, b"");
+                Some(Note::ToDo(format!(
+                    "The upkeep of this clone cannot finish, so commands may get slower. Later syncs \
+                     try again. The cause: {}",
+                    quote::continued(&error.message)
+                )))
+            }
         }
     }
 
@@ -51,6 +68,7 @@ impl Session {
                 Some(Purpose::Deciding | Purpose::Renewing | Purpose::Keeping(_)) | None => false,
             },
         );
+        self.repo.remove_stale_locks();
         Ok(loaded.archive(&settled)?)
     }
 }

@@ -13,7 +13,7 @@ use super::jobs::Checker;
 use super::landing::Lander;
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::shared_polls::SharedPolls;
-use super::tick::{Node, Trouble, record_failure, record_success};
+use super::tick::{Node, Stage};
 use crate::client::answer::Answer;
 use crate::client::changes::forge::request::Requests;
 use crate::client::changes::state::pending::record_owed;
@@ -79,16 +79,25 @@ pub fn watch_and_check(
     checker: Option<Checker>,
     mut report: impl FnMut(News) -> ControlFlow<()>,
 ) -> Result<Answer<Watched>> {
-    let polls = SharedPolls::default();
-    watch_with_requests(
-        repo,
-        context,
-        options,
-        request,
+    let duties = Duties {
+        interval: request.interval,
+        once: request.once,
+        lander: request.land.then(Lander::default),
         checker,
-        polls,
-        |news, _| report(news),
-    )
+        polls: SharedPolls::default(),
+    };
+    watch_with_requests(repo, context, options, duties, |news, _| report(news))
+}
+
+/// What a watcher does beside voting, and how often.
+pub(crate) struct Duties {
+    /// The longest pause between two polls of the remote.
+    pub interval: Duration,
+    pub once: bool,
+    pub lander: Option<Lander>,
+    pub checker: Option<Checker>,
+    /// The polls of the other members that this process watches for.
+    pub polls: SharedPolls,
 }
 
 /// The same as [`watch_and_check`], and `report` also gets the pull requests that events are about.
@@ -96,11 +105,16 @@ pub(crate) fn watch_with_requests(
     repo: &Repo,
     context: &Context,
     options: &WriteOptions,
-    request: Watch,
-    checker: Option<Checker>,
-    polls: SharedPolls,
+    duties: Duties,
     mut report: impl FnMut(News, &Requests) -> ControlFlow<()>,
 ) -> Result<Answer<Watched>> {
+    let Duties {
+        interval,
+        once,
+        mut lander,
+        checker,
+        polls,
+    } = duties;
     if checker.is_some() {
         // An observer would wait for ever.
         Identity::resolve(repo, options)?;
@@ -110,61 +124,62 @@ pub(crate) fn watch_with_requests(
         passphrase: Arc::new(context.passphrase.asking_once()),
         ..context.clone()
     };
+    // An observer has no name.
+    let signer = Identity::resolve(repo, options).ok().map(|it| it.member);
     let mut marks = Vec::new();
-    if !request.once {
-        marks.extend(mark_watching(repo, options, Mark::Runs));
-        marks.extend(mark_watching(repo, options, Mark::Exchanges));
-        if checker.is_some() {
-            marks.extend(mark_watching(repo, options, Mark::Checks));
+    if !once {
+        let mark = |mark| mark_watching(repo, signer.as_ref(), mark);
+        marks.extend(mark(Mark::Runs));
+        // With `--local` or `--remote`, it might not sync with the default remote.
+        if signer.is_some() && !options.local && options.remote.is_none() {
+            marks.extend(mark(Mark::Exchanges));
+            if checker.is_some() {
+                marks.extend(mark(Mark::Checks));
+            }
         }
+        lander = lander.map(Lander::in_turns);
     }
     let plan = LoopOptions {
-        interval: request.interval,
-        lander: request.land.then(Lander::default),
+        interval,
+        lander,
         checker: checker.map(|it| it.on_machine(context)),
-        persists: !request.once,
+        persists: !once,
         polls,
         ..LoopOptions::default()
     };
     let member = CloneNode::open(&repo.yielding_to_fetches(), context, options, plan)?;
-    // An observer has no name, and publishes no report.
-    let signer = Identity::resolve(repo, options).ok().map(|it| it.member);
     let mut moment = Moment::of(&member.session)?;
     let (mut noted, mut count, mut was_away) = (Vec::new(), 0, false);
-    // Why the events of a tick could not be read. Votes and landings go on without them.
-    let mut unread: Option<Trouble> = None;
     member.run(|mut step| {
-        if !request.once
-            && let Some(name) = &signer
-        {
-            report_of(&step).publish(repo, name);
-        }
-        if !request.once {
-            // The tick's own failure is reported, and the next tick tries this again.
-            let _ = prepare_retry(&mut step);
+        if !once {
+            report_of(&step).publish(repo, signer.as_ref());
+            if step.tick.failure.is_some() {
+                // The tick's own failure is reported, and the next tick tries this again.
+                let _ = step.member.reread_settings();
+            }
         }
         let session = &step.member.session;
         // A ref that no decision can move is for `verify`, and no failure of this command.
         let mut failure = step.tick.failure.take().filter(|error| {
-            request.once && !matches!(error.code, Code::CannotLand | Code::AgreementBroken)
+            once && !matches!(error.code, Code::CannotLand | Code::AgreementBroken)
         });
         if step.outage.is_some()
             && let Some(error) = failure.take()
         {
             return Err(error);
         }
-        if (unread.is_some() || !step.tick.is_skipped) && step.outage.is_none() {
+        if (step.ticker.events.is_some() || !step.tick.is_skipped) && step.outage.is_none() {
             match moment.advance(session, step.member.name.as_ref()) {
                 Ok(news) => {
-                    record_success(&mut unread, &mut step.tick);
+                    step.ticker.record_success(Stage::Events, &mut step.tick);
                     step.tick.events.extend(news);
                 }
-                Err(error) if request.once || !step.member.may_pass(&error) => return Err(error),
-                // The landing has reported this, and no tick is skipped until it works.
-                Err(error) if step.not_landed.as_ref() == Some(&error.message) => {}
+                Err(error) if once || !step.member.may_pass(&error) => return Err(error),
+                // Votes and landings go on without the events.
                 Err(error) => {
                     let now = context.clock.now();
-                    record_failure(&mut unread, error, now, None, &mut step.tick);
+                    step.ticker
+                        .record_failure(Stage::Events, error, now, &mut step.tick);
                 }
             }
             record_owed(session, &*context.clock, moment.open.values());
@@ -182,7 +197,7 @@ pub(crate) fn watch_with_requests(
         let mut notes = if step.tick.is_skipped {
             session.notes.clone()
         } else {
-            session.daily_notes(step.member.name.as_ref())
+            step.member.daily_notes(step.member.name.as_ref())
         };
         notes.retain(|note| !noted.contains(note));
         noted.extend(notes.iter().cloned());
@@ -204,23 +219,11 @@ pub(crate) fn watch_with_requests(
             .is_some_and(Checker::is_busy);
         match failure {
             Some(error) => Err(error),
-            None if request.once && !is_checking => Ok(ControlFlow::Break(())),
+            None if once && !is_checking => Ok(ControlFlow::Break(())),
             None => Ok(ControlFlow::Continue(())),
         }
     })?;
     Ok(Answer::yes(Watched { events: count }))
-}
-
-/// Removes the causes of a failure that waiting would not end: stale locks, and outdated settings.
-fn prepare_retry(step: &mut AfterTick<'_, '_>) -> Result<()> {
-    let has_failed = step.tick.failure.is_some();
-    if has_failed || step.member.session.has_notes_on_fetch() {
-        step.member.remove_stale_locks()?;
-    }
-    if has_failed {
-        step.member.reread_settings()?;
-    }
-    Ok(())
 }
 
 /// Returns what other commands of this clone should know after a tick.

@@ -98,6 +98,7 @@ impl Session {
 
     /// Syncs with a remote. Notes changes in how this clone sees its remotes.
     pub(crate) fn exchange_with(&mut self, remote: &str) -> Result<Exchange> {
+        self.repo.remove_stale_locks();
         let exchanged = self.exchange_and_watch(remote);
         let mut found = exchanged.map_err(|error| self.or_service_down(remote, error))?;
         let resettled = std::mem::take(&mut found.resettled).into_iter();

@@ -282,6 +282,14 @@ pub(super) fn lane_blocked(
     error
 }
 
+/// The usual cause when a host, and not a gate, refuses a decided move.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "If the server reserves the branch for a landing account, keep `git quorum watch --land` running \
+     in that account's clone, and leave landing to it: git config quorum.landingAccount true"
+)]
+pub(crate) struct LandingForbidden;
+
 /// What a remote said when it did not take a push.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PushReply {
@@ -324,7 +332,9 @@ impl PushReply {
         }
         let advice = "the decision stays, and an account that may push there must land it; with a \
                       landing account, set: git config quorum.landingAccount true";
-        self.refused(remote).next(NextStep::Do(advice.to_owned()))
+        self.refused(remote)
+            .next(NextStep::Do(advice.to_owned()))
+            .caused_by(LandingForbidden)
     }
 
     fn error(self, code: Code, what: &str) -> Error {

@@ -2,10 +2,9 @@
 //! it ends with its process. Without the mark, `next --wait` repeats the sync that `watch` does.
 
 use std::fs::{File, TryLockError};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::charter::MemberName;
-use crate::client::{Identity, WriteOptions};
 use crate::id::EntryId;
 use crate::repo::Repo;
 
@@ -18,49 +17,56 @@ pub(crate) enum Mark {
     Checks,
 }
 
-fn path(repo: &Repo, member: &MemberName, mark: Mark) -> PathBuf {
+/// Returns the path of a file about the watcher of a member, or of an observer.
+pub(super) fn file_of(repo: &Repo, stem: &str, member: Option<&MemberName>) -> PathBuf {
+    let name = match member {
+        Some(member) => format!("{stem}-{member}"),
+        None => format!("{stem}_observer"),
+    };
+    repo.git_dir().join("quorum").join(name)
+}
+
+fn path(repo: &Repo, member: Option<&MemberName>, mark: Mark) -> PathBuf {
     let doing = match mark {
         Mark::Runs => "running",
         Mark::Exchanges => "watching",
         Mark::Checks => "checking",
     };
-    repo.git_dir()
-        .join("quorum")
-        .join(format!("{doing}-{member}"))
+    file_of(repo, doing, member)
 }
 
-/// Sets the mark until the file is dropped. Returns `None` for an observer, and where files cannot be
-/// locked. With `--local` or `--remote`, a watch might not sync with the default remote, so it only
-/// shows that it runs.
-pub(crate) fn mark_watching(repo: &Repo, options: &WriteOptions, mark: Mark) -> Option<File> {
-    if !matches!(mark, Mark::Runs) && (options.local || options.remote.is_some()) {
-        return None;
-    }
-    // Without the mark, other commands only sync by themselves.
-    let member = Identity::resolve(repo, options).ok()?.member;
-    let file = repo.sharing().ok()?.open(&path(repo, &member, mark)).ok()?;
+/// Sets the mark of a member or an observer until the file is dropped. Returns `None` where files
+/// cannot be locked. Without the mark, other commands only sync by themselves.
+pub(crate) fn mark_watching(repo: &Repo, member: Option<&MemberName>, mark: Mark) -> Option<File> {
+    let file = repo.sharing().ok()?.open(&path(repo, member, mark)).ok()?;
     file.lock_shared().ok()?;
     Some(file)
 }
 
 /// Returns whether a `watch` of this member has set this mark in this clone.
 pub(crate) fn is_watching(repo: &Repo, member: &MemberName, mark: Mark) -> bool {
-    File::open(path(repo, member, mark))
-        .is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
+    is_locked(&path(repo, Some(member), mark))
+}
+
+/// Returns whether a `watch` without a member runs in this clone.
+pub(super) fn is_observing(repo: &Repo) -> bool {
+    is_locked(&path(repo, None, Mark::Runs))
+}
+
+fn is_locked(path: &Path) -> bool {
+    File::open(path).is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
 }
 
 /// Returns whether a `watch` of this member has ever run in this clone.
 pub(super) fn has_watched(repo: &Repo, member: &MemberName) -> bool {
-    path(repo, member, Mark::Runs).exists()
+    path(repo, Some(member), Mark::Runs).exists()
 }
 
 /// A proposal, and the name of a check on it.
 pub(crate) type CheckOf = (EntryId, MemberName);
 
 pub(crate) fn given_up_path(repo: &Repo, member: &MemberName) -> PathBuf {
-    repo.git_dir()
-        .join("quorum")
-        .join(format!("unchecked-{member}"))
+    file_of(repo, "unchecked", Some(member))
 }
 
 /// Shows which checks the member's `watch` could not run. Ignores failures: the next look tries again.

@@ -1,12 +1,12 @@
 //! What a member's `watch` is doing, for the other commands of its clone. A report counts only while
-//! its `watch` runs.
+//! its `watch` runs. Nobody sees a watcher in the background end, so that one also leaves its reason.
 
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
 use super::Session;
-use super::watch_mark::{Mark, has_watched, is_watching};
+use super::watch_mark::{Mark, file_of, has_watched, is_observing, is_watching};
 use crate::charter::MemberName;
 use crate::client::note::Note;
 use crate::consensus::State;
@@ -33,21 +33,36 @@ pub(crate) struct RunningCheck {
     pub since: i64,
 }
 
-fn path(repo: &Repo, member: &MemberName) -> PathBuf {
-    repo.git_dir()
-        .join("quorum")
-        .join(format!("watch-{member}.json"))
+fn path(repo: &Repo, member: Option<&MemberName>) -> PathBuf {
+    let mut name = file_of(repo, "watch", member).into_os_string();
+    name.push(".json");
+    name.into()
+}
+
+fn path_of_end(repo: &Repo) -> PathBuf {
+    repo.git_dir().join("quorum").join("watcher-ended")
+}
+
+/// Records why the clone's watcher in the background has ended.
+pub(crate) fn record_end(repo: &Repo, why: &str) {
+    repo.write_cache(&path_of_end(repo), why.as_bytes());
+}
+
+/// Removes that record, because the watcher runs again or its user has stopped it.
+pub(crate) fn forget_end(repo: &Repo) {
+    // The record is nearly always absent. One that stays only causes a note.
+    let _ = std::fs::remove_file(path_of_end(repo));
 }
 
 impl WatchReport {
     /// A file that is missing or damaged reports nothing, until the next tick writes it again.
-    fn read(repo: &Repo, member: &MemberName) -> Self {
+    fn read(repo: &Repo, member: Option<&MemberName>) -> Self {
         let bytes = std::fs::read(path(repo, member)).unwrap_or_default();
         serde_json::from_slice(&bytes).unwrap_or_default()
     }
 
     /// Ignores failures, because a full disk must not end the watcher. The next tick tries again.
-    pub fn publish(&self, repo: &Repo, member: &MemberName) {
+    pub fn publish(&self, repo: &Repo, member: Option<&MemberName>) {
         if *self != Self::read(repo, member)
             && let Ok(sharing) = repo.sharing()
             && let Ok(bytes) = serde_json::to_vec(self)
@@ -56,7 +71,8 @@ impl WatchReport {
         }
     }
 
-    fn sentences(self, member: &MemberName) -> Vec<String> {
+    /// `member` says whose watcher it is.
+    fn sentences(self, member: &str) -> Vec<String> {
         let mut sentences = Vec::new();
         if let Some(failure) = self.failure {
             let failure = quote::line(&failure);
@@ -91,10 +107,18 @@ impl Session {
             return Vec::new();
         };
         let mut sentences = Vec::new();
+        if let Ok(why) = std::fs::read_to_string(path_of_end(&self.repo)) {
+            let why = quote::continued(&why);
+            sentences.push(format!("The watcher in the background has ended: {why}"));
+        }
+        if is_observing(&self.repo) {
+            sentences.extend(WatchReport::read(&self.repo, None).sentences("this clone"));
+        }
         for member in charter.members() {
             let name = &member.name;
             if is_watching(&self.repo, name, Mark::Runs) {
-                sentences.extend(WatchReport::read(&self.repo, name).sentences(name));
+                sentences
+                    .extend(WatchReport::read(&self.repo, Some(name)).sentences(name.as_str()));
             } else if own.as_ref() == Some(name) && member.vote && self.lacks_watcher(name) {
                 sentences.push(format!(
                     "An approved change is waiting, and no watcher runs for {name} in this clone. \

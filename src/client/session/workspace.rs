@@ -242,7 +242,12 @@ fn lock_key(session: &mut Session, root: &Path, key: &PublicKey) -> Result<SignS
         }
         opened => opened?,
     };
-    session.reload_if_moved()?;
+    let has_moved = session.reload_if_moved()?;
+    let dag = session.loaded.tally.dag();
+    if has_moved || state.last().is_some_and(|last| dag.find(last.id).is_none()) {
+        // The last holder of the key may have synced after our poll.
+        session.repo.forget_listing();
+    }
     session.notes.extend(state.repair().map(Note::Repaired));
     Ok(state)
 }

@@ -70,6 +70,10 @@ impl Writer {
         let identity = Identity::resolve(&session.repo, options)?;
         let (mut workspace, timers) = MemberClone::open(session, context, &identity)?;
         let remote = workspace.session.exchange_remote(options)?;
+        if remote.is_none() {
+            // With a remote, the fetch does this.
+            workspace.session.repo.remove_stale_locks();
+        }
         let reaches_home = workspace.session.reaches_home(remote.as_deref())?;
         let remote = remote.map(GitRemote::new);
         let clock = context.clock.clone();

@@ -75,12 +75,13 @@ impl Repo {
     }
 
     /// A geometric repack keeps every object, also one that no ref reaches, and locks no ref. It
-    /// rewrites only the small packs. So pushes and fetches go on beside it.
+    /// rewrites only the small packs. So pushes and fetches go on beside it. Without `-l`, it would copy
+    /// the objects that the repository borrows.
     fn repack(&self, git_dir: &Path) -> Result<(), RepoError> {
         self.git_in(git_dir, "repack")
             .config("repack.writeBitmaps", "false")
             .config("pack.threads", "1")
-            .args(["--geometric=2", "-d", "-n", "-q"])
+            .args(["--geometric=2", "-d", "-l", "-n", "-q"])
             .run()?;
         Ok(())
     }

@@ -28,6 +28,13 @@ pub fn full_names_that_find(name: &str) -> impl Iterator<Item = &str> {
     names_that_find(name).filter(|other| other.starts_with("refs/"))
 }
 
+/// Returns the names of the refs that Git can take for the ref `name`, apart from its own name.
+pub(in crate::repo) fn names_taken_for(name: &str) -> impl Iterator<Item = String> {
+    RULES
+        .iter()
+        .map(move |(before, after)| format!("{before}{name}{after}"))
+}
+
 /// Returns the name at the start of a revision: `v1` for `v1~2`.
 pub(in crate::repo) fn name_of_revision(revision: &str) -> &str {
     let before_braces = revision.split("@{").next().unwrap_or_default();

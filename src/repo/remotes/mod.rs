@@ -5,10 +5,10 @@
 pub(super) mod configured;
 pub(super) mod deadline;
 pub(super) mod error;
-pub(super) mod last_listing;
 pub(super) mod lfs;
 mod listener;
 mod poll;
+pub(super) mod poll_memory;
 pub(super) mod push;
 pub(super) mod push_report;
 pub(super) mod service_request;

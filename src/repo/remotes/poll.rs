@@ -10,9 +10,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::last_listing::{LastListing, PollMemory, Polls};
+use super::poll_memory::{PollMemory, Polls};
 use super::transport::{checked, fetch_options, is_rate_limited};
 use crate::id::Oid;
+use crate::repo::refs::lookup::names_taken_for;
 use crate::repo::{Repo, RepoError, TransportError};
 
 /// How a trace shows the packet that ends a list.
@@ -28,12 +29,28 @@ enum Probe {
 }
 
 impl Repo {
-    /// Returns the same repository, except that [`Repo::poll_remote`] remembers its last listing.
+    /// Returns the same repository, except that [`Repo::poll_remote`] asks only for some refs.
     #[must_use]
     pub fn polling(&self) -> Repo {
         Repo {
             polls: Some(PollMemory::default()),
             ..self.clone()
+        }
+    }
+
+    /// Returns the same repository, except that the next poll opens no connection and returns this
+    /// listing. The caller has just got it from a poll with the same remote and patterns.
+    pub(crate) fn with_listing(&self, listing: BTreeMap<String, Oid>) -> Repo {
+        Repo {
+            polls: self.polls.as_ref().map(|it| it.with_listing(listing)),
+            ..self.clone()
+        }
+    }
+
+    /// Undoes [`Repo::with_listing`], because the remote may have moved on.
+    pub(crate) fn forget_listing(&self) {
+        if let Some(memory) = &self.polls {
+            memory.take_listing();
         }
     }
 
@@ -66,8 +83,8 @@ impl Repo {
     /// Lists refs as [`Repo::ls_remote`] does. Each pattern is a full name, or the start of one
     /// with a `*` behind it.
     ///
-    /// After [`Repo::polling`], returns the last listing again while the refs that the patterns
-    /// name are unchanged. A ref that only ends like a pattern shows with the next change then.
+    /// After [`Repo::polling`], leaves out a ref that only ends like a pattern, unless Git can take
+    /// it for one that the pattern names.
     pub fn poll_remote(
         &self,
         remote: &str,
@@ -86,26 +103,17 @@ impl Repo {
         let Some(memory) = &self.polls else {
             return self.ls_remote(remote, patterns);
         };
-        let mut polls = memory.lock();
-        // While a remote fails, each poll tries only one connection.
-        let earlier = polls.last.take();
-        if let Some(last) = earlier
-            && last.remote == remote
-            && last.patterns == patterns
-            // The user's own service has no other refs, so a probe would save nothing.
-            && !self.is_service(remote)?
-            && let Some(now) = self.list_by_probe(&mut polls, remote, patterns)?
-            && named(&now, patterns).eq(named(&last.refs, patterns))
-        {
-            return Ok(polls.last.insert(last).refs.clone());
+        // The user's own service has no other refs, so a probe would save nothing.
+        if self.is_service(remote)? {
+            return self.ls_remote(remote, patterns);
         }
-        let refs = self.ls_remote(remote, patterns)?;
-        polls.last = Some(LastListing {
-            remote: remote.to_owned(),
-            patterns: patterns.iter().map(ToString::to_string).collect(),
-            refs: refs.clone(),
-        });
-        Ok(refs)
+        if let Some(listing) = memory.take_listing() {
+            return Ok(listing);
+        }
+        let misleading = Vec::from_iter(patterns.iter().flat_map(|it| names_taken_for(it)));
+        let mut all = patterns.to_vec();
+        all.extend(misleading.iter().map(String::as_str));
+        self.list_by_prefix(remote, &all)
     }
 
     /// Lists the refs that the patterns name from their first byte on, and no others.
@@ -292,11 +300,12 @@ mod tests {
     }
 
     #[test]
-    fn only_a_change_of_a_named_ref_causes_another_listing() {
+    fn each_poll_opens_one_connection_also_after_a_change() {
         let poller = Poller::new();
         assert_eq!(poller.poll(), [0, 1]);
         let other = poller.sandbox.commit_text(&poller.there, &[], &[]);
-        let changes: [&[&str]; 5] = [
+        let changes: [&[&str]; 6] = [
+            &["update-ref", "refs/tags/refs/heads/größe", "main"],
             &["branch", "größe", "main"],
             &["tag", "--annotate", "--message=x", "v1/é7", "main"],
             &["update-ref", "refs/heads/main", &other.to_string()],
@@ -307,10 +316,18 @@ mod tests {
             poller.change(&["branch", &format!("main-{number}"), "main"]);
             assert_eq!(poller.poll(), [1, 0], "before {change:?}");
             poller.change(change);
-            assert_eq!(poller.poll(), [1, 1], "{change:?}");
+            assert_eq!(poller.poll(), [1, 0], "{change:?}");
         }
         assert!(poller.here.list(&[]).unwrap().is_empty());
         assert!(!poller.here.objects().unwrap().contains(other).unwrap());
+    }
+
+    #[test]
+    fn a_given_listing_answers_one_poll_of_one_copy() {
+        let poller = Poller::new();
+        let poll = |repo: &Repo| repo.poll_remote("origin", &PATTERNS).unwrap().len();
+        let given = poller.here.with_listing(BTreeMap::new());
+        assert_eq!([&poller.here, &given, &given].map(poll), [1, 0, 1]);
     }
 
     #[test]

@@ -25,6 +25,11 @@ pub(super) fn has_home(account: &str, home: &Path) -> bool {
     field.is_some_and(|it| is_same_directory(Path::new(it), home))
 }
 
+/// Returns whether launchd has made a socket, such as that of the system's ssh-agent.
+pub(super) fn is_own_socket(path: &str) -> bool {
+    path.contains("/com.apple.launchd.")
+}
+
 /// Loads the agent, and returns whether launchd has accepted it within `limit`. launchd refuses it
 /// for some seconds after a `bootout`.
 pub(super) fn bootstrap(

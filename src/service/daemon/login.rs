@@ -41,14 +41,18 @@ pub(super) fn user_id() -> u32 {
 
 /// Returns whether the output of `systemctl show-environment` names this home.
 pub(super) fn has_home(variables: &str, home: &Path) -> bool {
-    let mut values = variables.lines().filter_map(|it| it.strip_prefix("HOME="));
-    values.any(|value| {
-        // systemd writes a value with spaces as `$'...'`.
-        let quoted = value
-            .strip_prefix("$'")
-            .and_then(|it| it.strip_suffix('\''));
-        is_same_directory(Path::new(quoted.unwrap_or(value)), home)
-    })
+    value_in(variables, "HOME").is_some_and(|it| is_same_directory(Path::new(it), home))
+}
+
+/// Finds a variable in the output of `systemctl show-environment`.
+pub(super) fn value_in<'a>(variables: &'a str, name: &str) -> Option<&'a str> {
+    let mut lines = variables.lines();
+    let value = lines.find_map(|it| it.strip_prefix(name)?.strip_prefix('='))?;
+    // systemd writes a value with spaces as `$'...'`.
+    let quoted = value
+        .strip_prefix("$'")
+        .and_then(|it| it.strip_suffix('\''));
+    Some(quoted.unwrap_or(value))
 }
 
 /// Returns the command that keeps this user's systemd running. It names the user, so that root can

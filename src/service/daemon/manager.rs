@@ -124,12 +124,13 @@ impl Daemon for Service<'_> {
         Unit {
             name: "git-quorum".to_owned(),
             label: "git-quorum.serve".to_owned(),
-            origin: "git quorum start",
+            origin: "git quorum start".to_owned(),
             description: "reviews, tests and lands changes",
             program: self.home.program().display().to_string(),
             arguments: vec!["serve".to_owned()],
             variables: passed_variables(self.host, &[]),
             log: self.home.log().display().to_string(),
+            logs_output: false,
             restart_seconds: 2,
             final_statuses: &[],
         }

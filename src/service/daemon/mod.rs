@@ -16,4 +16,4 @@ pub(crate) use login::linger_command;
 pub(crate) use manager::Service;
 pub(crate) use registration::Manager;
 pub(crate) use run::run_service;
-pub(crate) use watcher::{BackgroundWatcher, WatcherOptions};
+pub(crate) use watcher::{BackgroundWatcher, WatchCommand, WatcherOptions};

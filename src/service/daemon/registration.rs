@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::launchd;
 use super::login::{self, user_id};
 use super::process::{Daemon, response_time, silent_command, wait_for};
-use super::units::{self, Unit};
+use super::units::{self, AGENT_SOCKET, Unit};
 use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
 use crate::client::{Code, Error, Note, Result};
 use crate::reviewer::isolation::Host;
@@ -134,12 +134,16 @@ impl<'a> Registration<'a> {
         Ok(self.output("systemctl", &args)? == Some(format!("{process}\n")))
     }
 
-    /// Returns whether a user manager responds, and reads its units from this home. The home of a
-    /// demo or a test must not control the user's real service.
     fn reaches_systemd(&self) -> Result<bool> {
+        Ok(self.variables_of_systemd()?.is_some())
+    }
+
+    /// Returns the variables of the user's manager. `None` unless it responds, and reads its units from
+    /// this home. The home of a demo or a test must not control the user's real service.
+    fn variables_of_systemd(&self) -> Result<Option<String>> {
         let variables = self.output("systemctl", &["--user", "show-environment"])?;
         let home = Path::new(self.host.variable("HOME").unwrap_or_default());
-        Ok(variables.is_some_and(|it| login::has_home(&it, home)))
+        Ok(variables.filter(|it| login::has_home(it, home)))
     }
 
     /// Returns the manager and its file, if that exists.
@@ -186,14 +190,18 @@ impl<'a> Registration<'a> {
     }
 
     fn hand_to_systemd(&self, file: &Path) -> Result<bool> {
-        if !self.reaches_systemd()? {
+        let Some(variables) = self.variables_of_systemd()? else {
             return Ok(false);
-        }
+        };
         let is_supervised = self.is_run_by_systemd()?;
         if is_supervised && is_whole(file) {
             return Ok(true);
         }
-        write_file(file, &units::systemd(&self.unit))?;
+        let provided = login::value_in(&variables, AGENT_SOCKET);
+        let unit = self
+            .unit
+            .leaving_agent_to_manager(|it| provided == Some(it));
+        write_file(file, &units::systemd(&unit))?;
         if !self.systemctl(&["daemon-reload"])?
             || !self.systemctl(&["enable", &self.unit.systemd_name()])?
         {
@@ -215,7 +223,8 @@ impl<'a> Registration<'a> {
         if is_served && is_whole(file) {
             return Ok(true);
         }
-        write_file(file, &units::launchd(&self.unit))?;
+        let unit = self.unit.leaving_agent_to_manager(launchd::is_own_socket);
+        write_file(file, &units::launchd(&unit))?;
         if is_served {
             return Ok(true);
         }

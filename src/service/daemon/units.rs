@@ -2,28 +2,46 @@
 
 use maud::html;
 
+pub(super) const AGENT_SOCKET: &str = "SSH_AUTH_SOCK";
+
 /// A process for a service manager to run.
+#[derive(Clone)]
 pub(super) struct Unit {
     /// Its name for systemd, without `.service`.
     pub name: String,
     /// Its name for launchd.
     pub label: String,
     /// The command that writes the unit.
-    pub origin: &'static str,
+    pub origin: String,
     pub description: &'static str,
     pub program: String,
     pub arguments: Vec<String>,
     pub variables: Vec<(String, String)>,
     /// Where launchd puts the standard error. systemd has its journal.
     pub log: String,
+    /// Whether launchd puts the standard output there too.
+    pub logs_output: bool,
     pub restart_seconds: u32,
-    /// The exit statuses after which systemd does not start it again.
+    /// The exit statuses after which its manager does not start it again.
     pub final_statuses: &'static [u8],
 }
 
 impl Unit {
     pub fn systemd_name(&self) -> String {
         format!("{}.service", self.name)
+    }
+
+    /// Returns the unit without its ssh-agent, if the manager provides that one. The socket will have
+    /// another path after the next login, which the manager knows.
+    pub fn leaving_agent_to_manager(&self, is_provided: impl Fn(&str) -> bool) -> Self {
+        let mut unit = self.clone();
+        unit.variables
+            .retain(|(name, value)| name != AGENT_SOCKET || !is_provided(value));
+        unit
+    }
+
+    fn final_statuses_with(&self, separator: &str) -> String {
+        Vec::from_iter(self.final_statuses.iter().map(u8::to_string)).join(separator)
     }
 }
 
@@ -50,8 +68,10 @@ pub(super) fn systemd(unit: &Unit) -> String {
         settings += &format!("Environment={}\n", quoted(&format!("{name}={value}")));
     }
     if !unit.final_statuses.is_empty() {
-        let statuses = Vec::from_iter(unit.final_statuses.iter().map(u8::to_string));
-        settings += &format!("RestartPreventExitStatus={}\n", statuses.join(" "));
+        settings += &format!(
+            "RestartPreventExitStatus={}\n",
+            unit.final_statuses_with(" ")
+        );
     }
     format!(
         "# Written by `{origin}`.\n\
@@ -84,8 +104,7 @@ pub(super) fn launchd(unit: &Unit) -> String {
         plist version="1.0" { dict {
             key { "Label" } string { (unit.label) }
             key { "ProgramArguments" } array {
-                string { (unit.program) }
-                @for argument in &unit.arguments { string { (argument) } }
+                @for word in launchd_command(unit) { string { (word) } }
             }
             key { "EnvironmentVariables" } dict {
                 @for (name, value) in &unit.variables { key { (name) } string { (value) } }
@@ -94,11 +113,27 @@ pub(super) fn launchd(unit: &Unit) -> String {
             key { "ProcessType" } string { "Interactive" }
             key { "RunAtLoad" } (maud::PreEscaped("<true/>"))
             key { "KeepAlive" } dict { key { "SuccessfulExit" } (maud::PreEscaped("<false/>")) }
+            @if unit.logs_output { key { "StandardOutPath" } string { (unit.log) } }
             key { "StandardErrorPath" } string { (unit.log) }
         } }
     };
     let body = list.into_string().replace("<key>", "\n<key>");
     format!("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n{body}\n")
+}
+
+/// launchd starts a program again after every status but 0, so a shell turns final ones into that.
+fn launchd_command(unit: &Unit) -> Vec<String> {
+    let mut words = Vec::new();
+    if !unit.final_statuses.is_empty() {
+        let statuses = unit.final_statuses_with("|");
+        let script = format!(
+            r#"trap 'kill $!' TERM; "$0" "$@" & wait $!; s=$?; case $s in {statuses}) s=0; esac; exit $s"#
+        );
+        words.extend(["/bin/sh".to_owned(), "-c".to_owned(), script]);
+    }
+    words.push(unit.program.clone());
+    words.extend_from_slice(&unit.arguments);
+    words
 }
 
 #[cfg(test)]
@@ -115,12 +150,13 @@ mod tests {
         Unit {
             name: "git-quorum".to_owned(),
             label: "git-quorum.serve".to_owned(),
-            origin: "git quorum start",
+            origin: "git quorum start".to_owned(),
             description: "a test",
             program: ODD.to_owned(),
             arguments: vec!["serve".to_owned()],
             variables: vec![("PATH".to_owned(), ODD.to_owned())],
             log: "/log".to_owned(),
+            logs_output: true,
             restart_seconds: 2,
             final_statuses: &[6, 7],
         }
@@ -130,6 +166,19 @@ mod tests {
     fn a_file_that_is_cut_short_is_not_whole() {
         for text in [systemd(&odd_unit()), launchd(&odd_unit())] {
             assert!(is_whole(&text) && !is_whole(&text[..text.len() - 2]));
+        }
+    }
+
+    #[test]
+    fn launchd_takes_only_a_final_status_for_a_success() {
+        for (status, expected) in [(0, 0), (1, 1), (6, 0), (7, 0), (67, 67)] {
+            let words = launchd_command(&Unit {
+                program: "/bin/sh".to_owned(),
+                arguments: vec!["-c".to_owned(), format!("exit {status}")],
+                ..odd_unit()
+            });
+            let ended = Command::new(&words[0]).args(&words[1..]).status().unwrap();
+            assert_eq!(ended.code(), Some(expected), "{status}");
         }
     }
 
@@ -166,7 +215,9 @@ mod tests {
             "import json, plistlib, sys; print(json.dumps(plistlib.loads(sys.argv[1].encode())))";
         let output = Command::new("python3").args(["-c", read, &list]).output();
         let found: serde_json::Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
-        assert_eq!(found["ProgramArguments"], serde_json::json!([ODD, "serve"]));
+        let words = found["ProgramArguments"].as_array().unwrap();
+        assert_eq!(words[3..], [ODD, "serve"]);
+        assert_eq!(found["StandardOutPath"], "/log");
         assert_eq!(found["EnvironmentVariables"]["PATH"], ODD);
         assert_eq!(found["ProcessType"], "Interactive");
         assert_eq!(found["KeepAlive"]["SuccessfulExit"], false);

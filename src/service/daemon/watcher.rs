@@ -1,5 +1,7 @@
-//! Starts and ends the `team watch` of one clone in the background, and remembers its options.
+//! Starts and ends the watcher of one clone in the background, and remembers its options.
 
+use std::collections::BTreeMap;
+use std::fmt;
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -11,7 +13,7 @@ use super::process::{
     Daemon, START_TIME, passed_variables, silent_command, spawn_detached, wait_for,
 };
 use super::registration::{Manager, Registration};
-use super::units::Unit;
+use super::units::{AGENT_SOCKET, Unit};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, json_line, remove_if_present, replace};
 use crate::client::{Code, Error, Exit, NextStep, Note, Result};
@@ -25,7 +27,7 @@ use crate::service::state::lock;
 const OF_MEMBER: [&str; 5] = [
     PASSPHRASE_FILE,
     "GIT_QUORUM_STATE",
-    "SSH_AUTH_SOCK",
+    AGENT_SOCKET,
     "XDG_CACHE_HOME",
     "XDG_STATE_HOME",
 ];
@@ -59,13 +61,47 @@ const FINAL_STATUSES: [u8; 4] = [
     Exit::Unverified as u8,
 ];
 
-/// What a watcher is started with.
+/// The two commands that start a watcher.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum WatchCommand {
+    /// Watches for all members whose keys the clone has.
+    #[default]
+    TeamWatch,
+    /// Watches in one working tree, for its member or as an observer.
+    Watch,
+}
+
+impl WatchCommand {
+    fn words(self) -> &'static [&'static str] {
+        match self {
+            Self::TeamWatch => &["team", "watch"],
+            Self::Watch => &["watch"],
+        }
+    }
+}
+
+impl fmt::Display for WatchCommand {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::TeamWatch => "git quorum team watch",
+            Self::Watch => "git quorum watch",
+        })
+    }
+}
+
+/// What a watcher is started with. Version 0.8.0 wrote only `arguments` and `variables`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct WatcherOptions {
-    /// The options of `team watch`.
+    #[serde(default)]
+    pub command: WatchCommand,
+    /// The options of that command.
     pub arguments: Vec<String>,
-    /// The variables that these options pass to checks.
+    /// The variables that these options pass to checks. The unit has their values.
     pub variables: Vec<String>,
+    /// What tests got in the shell that started the watcher.
+    #[serde(default)]
+    pub test_variables: Option<BTreeMap<String, String>>,
 }
 
 /// The watcher of a clone and its worktrees.
@@ -116,6 +152,10 @@ impl<'a> BackgroundWatcher<'a> {
     /// Returns whether this clone has ever had a watcher in the background.
     pub fn is_known(&self) -> bool {
         self.directory.exists()
+    }
+
+    pub fn runs(&self) -> bool {
+        self.is_running()
     }
 
     /// Returns the options of the last start. Without one, there are none.
@@ -231,7 +271,10 @@ impl<'a> BackgroundWatcher<'a> {
             message = format!("{}\noutput: {}", message.trim_end(), self.output(manager));
         }
         // The options may be those of an earlier start, which only --background reuses.
-        let mut next = "to see why, run it without --background: git quorum team watch".to_owned();
+        let mut next = format!(
+            "to see why, run it without --background: {}",
+            self.options.command
+        );
         for argument in &self.options.arguments {
             next += &format!(" {}", shell_word(argument));
         }
@@ -245,17 +288,21 @@ impl Daemon for BackgroundWatcher<'_> {
     }
 
     fn unit(&self) -> Unit {
-        let tree = self.tree.display().to_string();
-        let command = ["-C", &tree, "team", "watch", "--detached"].map(str::to_owned);
+        let command = self.options.command;
+        let mut arguments = vec!["-C".to_owned(), self.tree.display().to_string()];
+        arguments.extend(command.words().iter().map(ToString::to_string));
+        arguments.push("--detached".to_owned());
+        arguments.extend_from_slice(&self.options.arguments);
         Unit {
             name: self.unit_name(),
             label: format!("git-quorum.team.{}", self.id),
-            origin: "git quorum team watch --background",
+            origin: format!("{command} --background"),
             description: "tests, votes and lands for a team",
             program: self.host.program.display().to_string(),
-            arguments: [&command[..], &self.options.arguments].concat(),
+            arguments,
             variables: self.variables(),
             log: self.log().display().to_string(),
+            logs_output: true,
             restart_seconds: 30,
             final_statuses: &FINAL_STATUSES,
         }

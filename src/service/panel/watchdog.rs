@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime};
 use crate::client::Result;
 use crate::install::incomplete_gate_file;
 use crate::quote;
-use crate::repo::{Damage, Repo, remove_stale_locks};
+use crate::repo::{Damage, Repo, remove_all_stale_locks};
 use crate::service::state::PanelHome;
 use crate::store::find_ledgers;
 
@@ -112,7 +112,7 @@ fn incomplete_file(gate: &Repo) -> Result<Option<String>> {
 pub(crate) fn unlock_repositories(panel: &PanelHome) -> Result<()> {
     Ok(own_git_dirs(panel)
         .iter()
-        .try_for_each(|it| remove_stale_locks(it))?)
+        .try_for_each(|it| remove_all_stale_locks(it))?)
 }
 
 /// The clone of a panel that `serve` runs from a file is the user's.

@@ -5,8 +5,13 @@ use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
-use serde_json::Value;
-use testutils::world::{Seat, Team};
+use git_quorum_forge::testing::Gitea;
+use serde_json::{Value, json};
+use testutils::fixtures::team::{Watcher, soon};
+use testutils::session::page;
+use testutils::world::{Seat, Team, World};
+
+use super::watchers::Stop;
 
 /// A running `watch --land`, and the kinds of its events.
 struct Watching(Child, Receiver<Value>);
@@ -113,6 +118,135 @@ fn members_are_not_told_to_land_and_the_account_deletes_landed_proposals() {
     assert!(account.git(&["ls-remote", "origin"]).contains("/proposal/"));
     account.ok(&["watch", "--land", "--once"]);
     assert!(!account.git(&["ls-remote", "origin"]).contains("/proposal/"));
+}
+
+#[test]
+fn a_refused_member_hears_of_the_landing_account_once_and_then_leaves_landing_to_it() {
+    let (team, account) = with_account();
+    let alice = &team.seats[0];
+    let reserve = r#"grep -q refs/heads/main && [ -z "$IS_ACCOUNT" ] || exit 0
+        echo >>~/refusals; echo protected branch; exit 1"#;
+    team.world.script("server.git/hooks/pre-receive", reserve);
+    let account = account.with("IS_ACCOUNT", "yes");
+    let watcher = Watcher::start(alice, &[]);
+    for (title, recoveries) in [("one", 1), ("two", 2)] {
+        alice.works(": >~/refusals");
+        alice.propose(title);
+        soon(
+            || !alice.works("cat ~/refusals").is_empty(),
+            || watcher.output(),
+        );
+        account.ok(&["land"]);
+        let has_recovered = || watcher.output().matches("works again").count() == recoveries;
+        soon(has_recovered, || watcher.output());
+    }
+    let output = watcher.output();
+    assert_eq!(
+        output.matches("quorum.landingAccount").count(),
+        1,
+        "{output}"
+    );
+    drop(watcher);
+
+    alice.works(": >~/refusals");
+    let proposal = alice.propose("three");
+    for options in ["--no-land", "", "--land"] {
+        alice.works(&format!("git quorum team watch --once {options}"));
+    }
+    assert_eq!(alice.state(&proposal), "decided");
+    assert_eq!(alice.works("cat ~/refusals"), "");
+}
+
+#[test]
+fn the_landing_account_runs_in_the_background_and_its_status_shows_a_refusal() {
+    let team = Team::new(&["alice"]);
+    let alice = &team.seats[0];
+    let proposal = alice.propose("one");
+    let hook = "server.git/hooks/pre-receive";
+    team.world.script(hook, "echo closed; exit 1");
+    let account = team.world.seat("account", team.server.to_str().unwrap());
+    let _stop = Stop(&account);
+    let ledger = alice.git(&["config", "quorum.ledger"]);
+    account.ok(&["watch", "--land", "--genesis", &ledger, "--background"]);
+    let status = || account.run(&["status"]).err;
+    soon(|| status().contains("cannot land"), status);
+
+    assert!(
+        account
+            .run(&["stop"])
+            .out
+            .contains("git quorum watch --background")
+    );
+    std::fs::remove_file(team.world.path(hook)).unwrap();
+    account.ok(&["watch", "--background"]);
+    soon(|| account.state(&proposal) == "landed", status);
+}
+
+/// Returns the commands of the guide's recipe that begin with this prompt.
+fn recipe(prompt: &str) -> String {
+    let guide = page("docs/guides/forges.md");
+    let lines = guide.lines().filter_map(|it| it.strip_prefix(prompt));
+    let commands = Vec::from_iter(lines).join("\n");
+    assert!(!commands.is_empty(), "{prompt}");
+    if cfg!(has_landlock) {
+        format!("set -e\n{commands}")
+    } else {
+        format!("set -e\n{}", commands.replace("--confine", ""))
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_gitea), ignore = "needs gitea")]
+fn the_recipe_of_the_guide_lands_a_change_for_an_ordinary_owner_on_gitea() {
+    let gitea = Gitea::shared("");
+    let project = gitea.user("ann").create_numbered_project("app");
+    let world = World::new();
+    let [bob, carol, dave, lander] = ["bob", "carol", "dave", "lander"].map(|name| {
+        let user = gitea.user(name);
+        project.add_collaborator(&user, "write");
+        project.clone_url(&user)
+    });
+    let alice = world.seat("alice", &project.clone_url(&project.owner));
+    let others = [("bob", bob), ("carol", carol), ("dave", dave)]
+        .map(|(name, url)| (name, world.seat(name, &url)));
+    let rule = json!({
+        "rule_name": "main",
+        "enable_push": true,
+        "enable_push_whitelist": true,
+        "push_whitelist_usernames": ["lander"],
+        "enable_merge_whitelist": true,
+    });
+    let rules = project.path("/branch_protections");
+    project.owner.api("POST", &rules, rule);
+
+    let mut create = recipe("alice$").replace("make test", "true");
+    for (name, seat) in &others {
+        let line = seat.sh(&recipe("bob$").replace("bob", name)).out;
+        create = create.replace(&format!("{name}=…"), line.lines().last().unwrap());
+    }
+    alice.works(&create);
+    let ledger = alice.git(&["config", "quorum.ledger"]);
+    let account = alice.at(world.path("project"));
+    let [(_, bob), (_, carol), (_, dave)] = &others;
+    let _stop = [&account, &alice, bob, carol, dave].map(Stop);
+    let start = recipe("lander$").replace("ID", &ledger);
+    alice
+        .at(world.path(""))
+        .works(&start.replace("URL", &lander));
+    for seat in [&alice, bob, carol, dave] {
+        seat.works(&recipe("each$").replace("ID", &ledger));
+    }
+
+    alice.git(&["switch", "-qc", "hello"]);
+    let commit = alice.commit("hello", "Hello");
+    assert_ne!(alice.sh("git push --no-verify origin HEAD:main").code, 0);
+    let proposal = testutils::world::id(&alice.ok(&["propose", "--onto", "main"]));
+    for seat in [bob, carol] {
+        seat.approve(&proposal);
+    }
+    let logs = || alice.works("cat ~/.local/share/git-quorum/watchers/*/watch.log");
+    soon(|| project.tip("main").as_ref() == Some(&commit), logs);
+    assert!(!logs().contains("refused"), "{}", logs());
 }
 
 #[test]

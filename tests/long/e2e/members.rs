@@ -113,7 +113,10 @@ fn the_command_for_members_elsewhere_lasts_and_confines_tests_if_there_are_any()
             "git quorum team new alice bob={}.pub {check}",
             key.display()
         ));
-        let command = said.lines().find(|it| it.contains("--genesis")).unwrap();
+        let mut lines = said.lines();
+        let command = lines
+            .find(|it| it.contains("team watch --genesis"))
+            .unwrap();
         assert!(command.ends_with(" --background"), "{command}");
         assert_eq!(command.contains(" --confine "), has_tests, "{command}");
     }

@@ -75,6 +75,8 @@ mod timeouts;
 mod upgrade;
 mod values;
 mod watcher_and_git;
+mod watcher_environment;
+mod watcher_kills;
 mod watcher_outages;
 mod watchers;
 mod weakened_rules;

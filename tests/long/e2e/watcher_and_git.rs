@@ -131,6 +131,47 @@ fn a_watcher_removes_the_locks_of_a_dead_sync_and_no_others() {
 }
 
 #[test]
+fn a_sync_removes_each_stale_lock_of_its_refs_with_and_without_a_server() {
+    let [_, alice, bob] = team(&["--clones"]);
+    let proposal = alice.propose("one");
+    bob.approve(&proposal);
+    for (lock, options) in [
+        ("packed-refs.lock", ""),
+        ("packed-refs.new", ""),
+        ("refs/remotes/origin/main.lock", ""),
+        ("$(echo refs/quorum/*/lane*/bob).lock", "--local"),
+    ] {
+        bob.works(&format!(
+            "cd .git && mkdir -p refs/remotes/origin && lock={lock} && touch -t 202001010000 $lock &&
+             git -C .. quorum sync {options} && test ! -e $lock"
+        ));
+    }
+}
+
+#[test]
+fn an_older_git_keeps_a_lock_and_our_own_waiting_commands_do_not() {
+    let [_, _, bob] = team(&["--clones"]);
+    // Each of them runs as long as its input is open.
+    let start = |line: &str| {
+        let mut command = bob.world.command("sh", &bob.dir);
+        command.env("PATH", bob.world.path_with_program());
+        command.args(["-c", line]).stdin(Stdio::piped());
+        command.stderr(Stdio::null()).spawn().unwrap()
+    };
+    let mut git = start("exec git cat-file --batch");
+    let mut ours = start("exec git quorum check-proof /dev/stdin");
+    bob.works("sleep 1; touch .git/packed-refs.lock; sleep 21");
+    bob.run(&["sync"]);
+    let lock = bob.dir.join(".git/packed-refs.lock");
+    assert!(lock.exists());
+
+    git.wait().unwrap();
+    bob.sync();
+    assert!(!lock.exists() && ours.try_wait().unwrap().is_none());
+    ours.wait().unwrap();
+}
+
+#[test]
 fn a_hook_that_needs_the_upstream_branch_lets_a_landing_pass() {
     let [app, alice, bob] = team(&[]);
     app.ok(&["uninstall"]);

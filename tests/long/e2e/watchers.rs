@@ -274,6 +274,62 @@ fn the_idle_members_of_a_clone_poll_as_one() {
 }
 
 #[test]
+fn a_watcher_needs_one_poll_and_one_fetch_for_a_new_entry() {
+    let [app, alice, bob] = team(&["--clones"]);
+    let proposal = alice.propose("one");
+    let lane = "$(git -C ../server.git rev-parse --glob='refs/quorum/*/lane*/alice')";
+    let serve = format!(
+        "unset GIT_DIR; cd '{}'; git cat-file -e {lane} 2>/dev/null; echo $? >>~/connections\n\
+         exec git upload-pack ../server.git",
+        bob.dir.display()
+    );
+    app.world.script("serve", &serve);
+    bob.sync();
+    // The watcher must not see the server's files, which would wake it without a poll.
+    bob.git(&["config", "remote.origin.url", "../elsewhere"]);
+    let program = app.world.path("serve");
+    bob.git(&[
+        "config",
+        "remote.origin.uploadpack",
+        program.to_str().unwrap(),
+    ]);
+    bob.works("touch ~/connections");
+    let watcher = Watcher::start(&bob, &[]);
+    let count = |pattern: &str| -> usize {
+        let found = bob.sh(&format!("grep -c '{pattern}' ~/connections"));
+        found.out.trim().parse().unwrap()
+    };
+    soon(|| count("^0") >= 4, || watcher.output());
+    alice.ok(&["comment", &proposal, "-m", "Please look."]);
+    watcher.wait_for("Please look.");
+    // The entry may arrive just after a poll was counted.
+    let before_arrival = count("^[^0]");
+    assert!(before_arrival <= 2, "{before_arrival}");
+}
+
+#[test]
+fn one_member_lands_a_decision_at_once_and_the_other_one_after_that_turn() {
+    let [app, alice, bob] = team(&["--clones"]);
+    approved_change(&alice, &bob, "one");
+    for seat in [&alice, &bob, &alice, &bob] {
+        seat.sync();
+    }
+    // A watcher replaces this report after its first tick, so the hook sees in which tick it pushes.
+    let hook = "grep -q refs/heads/main || exit 0\n\
+                cat ../*/.git/quorum/watch-*.json | grep -c old >>~/attempts; exit 1";
+    app.world.script("server.git/hooks/pre-receive", hook);
+    let mut first_ticks = [("alice", &alice), ("bob", &bob)].map(|(name, seat)| {
+        seat.works(&format!(
+            r#"echo '{{"failure":"old"}}' >.git/quorum/watch-{name}.json; : >~/attempts"#
+        ));
+        Watcher::start(seat, &[]).wait_for("refused the push");
+        seat.works("head -n 1 ~/attempts")
+    });
+    first_ticks.sort();
+    assert_eq!(first_ticks, ["0\n", "1\n"]);
+}
+
+#[test]
 fn a_watcher_follows_a_renamed_remote_and_ends_with_its_clone() {
     let [_, alice, bob] = team(&["--clones"]);
     let mut watcher = Watcher::start(&bob, &[]);
@@ -295,7 +351,7 @@ fn a_watcher_follows_a_renamed_remote_and_ends_with_its_clone() {
 }
 
 /// Ends a watcher in the background, also when the test fails.
-struct Stop<'a>(&'a Seat);
+pub struct Stop<'a>(pub &'a Seat);
 
 impl Drop for Stop<'_> {
     fn drop(&mut self) {
@@ -355,7 +411,7 @@ fn a_moved_clone_still_controls_its_watcher_and_a_copy_does_not() {
 const SYSTEMCTL: &str = r#"
 echo "$*" >>"$HOME/calls"
 case $2 in
-show-environment) echo "HOME=$HOME" ;;
+show-environment) echo "HOME=$HOME"; echo SSH_AUTH_SOCK=/of/this/login ;;
 show) cat "$HOME/main-pid" ;;
 start)
     line=$(sed -n 's/[$][$]/$/g; s/^ExecStart=//p' "$HOME/.config/systemd/user/$3")
@@ -380,6 +436,7 @@ fn systemd_gets_the_unit_of_the_manual_and_stop_takes_it_away() {
     let app = app
         .with("PATH", &path)
         .with("GIT_SSH_COMMAND", "ssh -i work")
+        .with("SSH_AUTH_SOCK", "/of/this/login")
         .with("GIT_QUORUM_PASSPHRASE_FILE", "secret");
     let _stop = Stop(&app);
     assert_eq!(
@@ -412,6 +469,10 @@ fn systemd_gets_the_unit_of_the_manual_and_stop_takes_it_away() {
         of_alice,
         include_str!("../../../docs/server/git-quorum-team.service")
     );
+
+    app.with("SSH_AUTH_SOCK", "/her/own")
+        .ok(&["team", "watch", "--background"]);
+    assert!(fs::read_to_string(&file).unwrap().contains("/her/own"));
 
     assert_eq!(app.ok(&["stop"])["ended"], true);
     assert!(!file.exists());

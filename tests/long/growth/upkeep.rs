@@ -70,6 +70,46 @@ fn settled_refs_are_archived_and_no_commit_is_lost_wherever_a_sync_is_killed() {
 }
 
 #[test]
+fn upkeep_that_cannot_finish_says_so_once_and_adds_nothing() {
+    let [team] = team_after(Shape::Format2, [60]);
+    let alice = &team.seats[0];
+    let hook = "clone/.git/hooks/reference-transaction";
+    alice.works("mkdir -p .git/hooks");
+    let refuse = r#"[ "$1" != prepared ] || ! grep -q ' refs/quorum/[0-9a-f]*/proposal/'"#;
+    alice.world.script(hook, refuse);
+    let archive = || alice.git(&["rev-parse", &team.refs.archive()]);
+    let is_told = || alice.noted(&["sync"]).1.contains("upkeep");
+    assert!(is_told());
+    let first = archive();
+    assert!(!is_told());
+
+    fs::remove_file(alice.world.path(hook)).unwrap();
+    assert!(!is_told());
+    let proposals = format!("{}proposal/", team.refs.prefix());
+    assert_eq!(alice.git(&["for-each-ref", &proposals]).lines().count(), 6);
+    assert_eq!(archive(), first);
+}
+
+#[test]
+fn packing_copies_no_borrowed_object() {
+    let [team] = team_after(Shape::Format3, [10]);
+    let alice = &team.seats[0];
+    alice.works(
+        "mkdir -p ../lender && mv .git/objects/pack ../lender && mkdir .git/objects/pack &&
+         echo $PWD/../lender >.git/objects/info/alternates &&
+         git rev-list --objects -n 1 HEAD | git pack-objects -q ../lender/pack/pack &&
+         git rev-list --objects -n 2 HEAD | git pack-objects -q ../lender/pack/pack &&
+         for n in $(seq 200); do echo $n >../blob-$n; done && git hash-object -w ../blob-* &&
+         git config maintenance.auto true && git config gc.auto 1",
+    );
+    let borrowed = alice.git(&["rev-parse", "HEAD"]);
+    assert_eq!(alice.noted(&["sync"]).1, "");
+    let packed = alice.works("for it in .git/objects/pack/*.idx; do git show-index <$it; done");
+    assert!(packed.lines().count() >= 200 && !packed.contains(&borrowed));
+    alice.works("git fsck");
+}
+
+#[test]
 fn a_watcher_packs_its_objects_unless_maintenance_is_off() {
     let [team] = team_after(Shape::Format3, [10]);
     let alice = &team.seats[0];

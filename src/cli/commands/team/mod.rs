@@ -1,10 +1,8 @@
 //! `git quorum team`: makes a team, runs it, and removes its members.
 
-mod background;
 mod member_args;
 mod new;
 mod remove;
-mod supervisor;
 mod test_advice;
 mod watch;
 
@@ -16,6 +14,12 @@ use crate::cli::table::{Commands as _, Data, Examples, command_table};
 pub struct TeamArgs {
     #[command(subcommand)]
     command: TeamCommand,
+}
+
+impl TeamArgs {
+    pub(super) fn is_detached_watcher(&self) -> bool {
+        matches!(&self.command, TeamCommand::Watch(args) if args.options.detached)
+    }
 }
 
 command_table! {

@@ -38,8 +38,10 @@ use crate::wording::{counted, with_and};
 /// --lines-except adds exceptions, and '**' turns merging off. With --lines or --lists, only those
 /// paths are merged.
 ///
-/// Then run `git --git-dir=. quorum install --server` in the bare repository on the server, and keep
-/// `git quorum team watch` running. A team in worktrees also works without a server.
+/// Then protect the branch, and keep `git quorum team watch` running. On your own server, run
+/// `git --git-dir=. quorum install --server` in the bare repository. On a hosted forge, let only a
+/// landing account push, which runs `git quorum watch --land`. A team in worktrees also works without
+/// a server.
 ///
 /// After a failure, run the same command again: it keeps what exists. To restore a deleted
 /// worktree, name only its member.
@@ -225,10 +227,23 @@ fn text(team: &Team, charter: &Charter, steps: &[String]) -> String {
     lines.join("\n")
 }
 
+/// Names the two ways to protect a branch.
+fn protection(team: &Team) -> String {
+    let ledger = team.founded.ledger;
+    [
+        "Make the server refuse other changes. On your own server, run in its repository:",
+        "  git --git-dir=. quorum install --server",
+        "On a hosted forge, let only one landing account push to protected branches, and add",
+        "--no-land to each `team watch`. Run in that account's clone:",
+        &format!("  git quorum watch --land --genesis {ledger} --background"),
+    ]
+    .join("\n     ")
+}
+
 fn steps(made: &MadeTeam, repo: &Repo, needs_gate: bool) -> Vec<String> {
     let mut steps = Vec::new();
     if needs_gate {
-        steps.push("Make the server refuse other changes. In its repository, run: git --git-dir=. quorum install --server".to_owned());
+        steps.push(protection(&made.team));
     }
     if !made.elsewhere.is_empty() {
         let confine = if made.team.checks { " --confine" } else { "" };

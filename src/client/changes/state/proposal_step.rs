@@ -10,7 +10,7 @@ use crate::client::{NextStep, Repeat, Replacement, Result};
 use crate::id::Oid;
 
 /// The setting that says that a landing account moves protected refs.
-const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
+pub(crate) const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
 
 impl Session {
     /// Returns the next step for a proposal. `member` is who asks, or `None` for an observer.

@@ -6,47 +6,39 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread;
 use std::time::Duration;
 
-use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::event::{TeamEvent, WatchedEvent};
+use super::options::WatchOptions;
+use super::subject::Subject;
 use crate::backoff::Backoff;
-use crate::charter::MemberName;
-use crate::cli::commands::watch::{LoopArgs, WatchedEvent};
 use crate::cli::output::{note_if_possible, print_one};
 use crate::cli::texts::event::goes_on;
 use crate::cli::{Failure, Reply, hints, notes, shell};
 use crate::client::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
 use crate::client::runtime::shared_polls::SharedPolls;
-use crate::client::runtime::watch::{EventKind, News, Watched, watch_with_requests};
+use crate::client::runtime::watch::{Duties, EventKind, News, Watched, watch_with_requests};
 use crate::client::setup::team::MemberDirectory;
-use crate::client::{Code, Error, Note, WriteOptions};
+use crate::client::{Code, Error, Note};
 use crate::interrupt;
 use crate::repo::Repo;
+use crate::reviewer::isolation::Host;
 use crate::service::panel::Notifier;
 use crate::store::lazily_despite_damage;
 
 /// The first pause before a member's watcher starts again.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 
-/// Something that happened in a team.
-#[derive(Debug, Serialize, JsonSchema)]
-pub(super) struct TeamEvent {
-    #[serde(flatten)]
-    seen: WatchedEvent,
-    /// The member whose watch reports it.
-    watcher: MemberName,
-}
-
-/// What the thread of a member sends to the thread that prints.
+/// What the thread of a watcher sends to the thread that prints.
 enum Report {
-    Event(Box<TeamEvent>),
+    Event(Subject, Box<WatchedEvent>),
     Note(Box<Note>),
-    Ended(MemberName, Option<Box<Error>>),
+    Ended(Subject, Option<Box<Error>>),
 }
 
-/// The watcher of one member.
+/// The watcher of one subject.
 struct Watcher {
-    directory: MemberDirectory,
+    subject: Subject,
     is_running: bool,
     backoff: Backoff,
     /// The last failure that was printed.
@@ -54,9 +46,9 @@ struct Watcher {
 }
 
 pub(super) struct Supervisor<'a> {
-    pub each: &'a LoopArgs,
-    /// The options of all members, without a name.
-    pub options: WriteOptions,
+    pub options: &'a WatchOptions,
+    /// The shell whose variables the tests get.
+    pub shell: &'a Host,
     pub polls: SharedPolls,
 }
 
@@ -65,14 +57,14 @@ impl Supervisor<'_> {
     pub fn run(
         &self,
         repo: &Repo,
-        directories: Vec<MemberDirectory>,
+        subjects: Vec<Subject>,
         notifier: Option<Notifier>,
     ) -> Result<Watched, Failure> {
         let clock = shell::context().clock;
         let mut team = Team {
             repo: repo.clone(),
-            watchers: Vec::from_iter(directories.into_iter().map(Watcher::new)),
-            once: self.each.once,
+            watchers: Vec::from_iter(subjects.into_iter().map(Watcher::new)),
+            once: self.options.once,
             has_followed: false,
             notifier,
             noted: Vec::new(),
@@ -89,10 +81,10 @@ impl Supervisor<'_> {
                 for watcher in &mut team.watchers {
                     if !watcher.is_running && watcher.backoff.left(clock.now()).is_zero() {
                         watcher.is_running = true;
-                        let directory = watcher.directory.clone();
+                        let subject = watcher.subject.clone();
                         let repo = team.repo.clone();
                         let sender = sender.clone();
-                        scope.spawn(move || self.run_member(&directory, &repo, &sender));
+                        scope.spawn(move || self.run_one(&subject, &repo, &sender));
                     }
                 }
                 if let Ok(report) = reports.recv_timeout(FIRST_PAUSE)
@@ -116,43 +108,46 @@ impl Supervisor<'_> {
         team.failure.map_or(Ok(watched), |error| Err(error.into()))
     }
 
-    fn run_member(&self, directory: &MemberDirectory, repo: &Repo, sender: &Sender<Report>) {
-        let failure = lazily_despite_damage(|| self.watch_for(directory, repo, sender)).err();
+    fn run_one(&self, subject: &Subject, repo: &Repo, sender: &Sender<Report>) {
+        let failure = lazily_despite_damage(|| self.watch_for(subject, repo, sender)).err();
         // This fails only if the command is ending anyway.
         let _ = sender.send(Report::Ended(
-            directory.member.clone(),
-            failure.map(|error| Box::new(directory.with_hint_for_here(error, repo))),
+            subject.clone(),
+            failure.map(|error| Box::new(subject.with_hint_for_here(error, repo))),
         ));
     }
 
     fn watch_for(
         &self,
-        directory: &MemberDirectory,
+        subject: &Subject,
         repo: &Repo,
         sender: &Sender<Report>,
     ) -> Result<(), Error> {
-        let tree = directory.open(repo)?;
-        let options = WriteOptions {
-            member: Some(directory.member.to_string()),
-            ..self.options.clone()
+        let options = self.options;
+        let tree = subject.open(repo)?;
+        let mut duties = Duties {
+            interval: options.interval(),
+            once: options.once,
+            lander: subject.lander(options),
+            checker: None,
+            polls: self.polls.clone(),
         };
-        let checker = Some(self.each.checker(&tree, options.key.as_deref())?);
-        let request = self.each.request(true);
-        let context = shell::context();
+        if subject.runs_checks(options) {
+            duties.checker = Some(options.checker(self.shell, &tree)?);
+        }
+        let write = subject.write_options(options);
         watch_with_requests(
             &tree,
-            &context,
-            &options,
-            request,
-            checker,
-            self.polls.clone(),
+            &shell::context(),
+            &write,
+            duties,
             |news, requests| {
                 let report = match news {
                     News::Note(note) => Report::Note(Box::new(note)),
-                    News::Event(event) => Report::Event(Box::new(TeamEvent {
-                        seen: WatchedEvent::new(event, requests),
-                        watcher: directory.member.clone(),
-                    })),
+                    News::Event(event) => Report::Event(
+                        subject.clone(),
+                        Box::new(WatchedEvent::new(event, requests)),
+                    ),
                 };
                 match sender.send(report) {
                     Ok(()) => ControlFlow::Continue(()),
@@ -165,9 +160,9 @@ impl Supervisor<'_> {
 }
 
 impl Watcher {
-    fn new(directory: MemberDirectory) -> Self {
+    fn new(subject: Subject) -> Self {
         Self {
-            directory,
+            subject,
             is_running: false,
             backoff: Backoff::default(),
             failure: None,
@@ -213,10 +208,10 @@ impl Team {
                 note_if_possible(notes::describe(&note));
                 self.noted.push(*note);
             }
-            Report::Event(event) => self.print(&event),
-            Report::Ended(member, error) => {
+            Report::Event(subject, event) => self.report_event(&subject, *event),
+            Report::Ended(subject, error) => {
                 let mut all = self.watchers.iter();
-                let Some(index) = all.position(|it| it.directory.member == member) else {
+                let Some(index) = all.position(|it| it.subject == subject) else {
                     return;
                 };
                 let watcher = self.watchers.remove(index);
@@ -228,15 +223,24 @@ impl Team {
         }
     }
 
-    fn print(&mut self, event: &TeamEvent) {
+    fn report_event(&mut self, subject: &Subject, seen: WatchedEvent) {
+        let Some(member) = subject.member() else {
+            return self.print("watch", &seen, seen.text());
+        };
         let speaker = self.watchers.iter().find(|it| it.is_running);
-        let text = if !is_seen_by_all(event.seen.event.kind) {
-            format!("{}: {}", event.watcher, event.seen.text())
-        } else if speaker.is_some_and(|it| it.directory.member == event.watcher) {
-            event.seen.text()
+        let text = if !is_seen_by_all(seen.event.kind) {
+            format!("{member}: {}", seen.text())
+        } else if speaker.is_some_and(|it| it.subject == *subject) {
+            seen.text()
         } else {
             return;
         };
+        let watcher = member.clone();
+        self.print("team", &TeamEvent { seen, watcher }, text);
+    }
+
+    /// `command` is its name in the JSON envelope.
+    fn print(&mut self, command: &str, event: &impl Serialize, text: String) {
         self.events += 1;
         // An event always has a form in JSON.
         let Ok(reply) = Reply::new(event, text) else {
@@ -247,24 +251,28 @@ impl Team {
         {
             notifier.send(line);
         }
-        if goes_on(print_one("team", &reply, shell::is_json())).is_break() && !self.once {
+        if goes_on(print_one(command, &reply, shell::is_json())).is_break() && !self.once {
             interrupt::ask_to_end();
         }
     }
 
     /// Reports a failure, and returns the watcher that takes the place of this one, if any does.
     fn after_failure(&mut self, mut watcher: Watcher, error: Error, now: i64) -> Option<Watcher> {
-        let member = watcher.directory.member.clone();
+        let Subject::Member(directory) = watcher.subject.clone() else {
+            self.failure = Some(error);
+            return None;
+        };
+        let member = &directory.member;
         if !self.once
-            && let Some(found) = self.find_elsewhere(&watcher.directory)
+            && let Some(found) = self.find_elsewhere(&directory)
         {
-            note_if_possible(if found.member == member {
+            note_if_possible(if found.member == *member {
                 format!("The directory of {member} has moved, and the watcher follows it.")
             } else {
                 format!("Watching for {}, who has replaced {member}.", found.member)
             });
             self.has_followed = true;
-            return Some(Watcher::new(found));
+            return Some(Watcher::new(Subject::Member(found)));
         }
         let is_final = self.once || ends_watching(&error);
         let is_alone = self.watchers.is_empty() && self.failure.is_none();
@@ -302,7 +310,7 @@ impl Team {
         let is_watched = self
             .watchers
             .iter()
-            .any(|it| it.directory.member == found.member);
+            .any(|it| it.subject.member() == Some(&found.member));
         (found != *directory && !is_watched).then_some(found)
     }
 }

@@ -1,0 +1,197 @@
+//! `--background`: hands the watcher to a service manager, and says what runs. Also has the steps that
+//! only the watcher in the background takes.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::options::WatchOptions;
+use super::subject::{Subject, describe};
+use crate::cli::output::note_if_possible;
+use crate::cli::reply::{never, reply};
+use crate::cli::run_options::{host, host_with};
+use crate::cli::{CommandResult, environment, shell};
+use crate::client::runtime::watch::Watched;
+use crate::client::session::configured_member;
+use crate::client::session::watch_report::forget_end;
+use crate::client::{Answer, Code, Identity, Note, Result, Session};
+use crate::project::test_variables::test_variables;
+use crate::quote;
+use crate::repo::Repo;
+use crate::reviewer::isolation::Host;
+use crate::service::daemon::{
+    BackgroundWatcher, Manager, WatchCommand, WatcherOptions, linger_command,
+};
+use crate::signer::PassphraseSource;
+
+/// How often a watcher looks for a clone that is missing.
+const CLONE_POLL: Duration = Duration::from_secs(1);
+
+/// What a watcher prints at its end.
+#[derive(Serialize, JsonSchema)]
+pub(in crate::cli::commands) struct Summary {
+    #[serde(flatten)]
+    watched: Watched,
+    /// What keeps the watcher running. Absent without `--background`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    service: Option<Manager>,
+}
+
+/// `exposure` says what tests can reach under these `options`.
+pub(super) fn start(
+    command: WatchCommand,
+    options: &WatchOptions,
+    repo: &Repo,
+    subjects: &[Subject],
+    exposure: Option<String>,
+) -> CommandResult {
+    let session = Session::open(repo.clone(), &shell::context())?;
+    for subject in subjects {
+        check_key(&session, subject, options)?;
+    }
+    let host = host(false)?;
+    let home = environment::home()?;
+    let last = BackgroundWatcher::last_of(repo, &home, &host);
+    let mut watcher = BackgroundWatcher::of(repo, &home, &host);
+    watcher.options = options.for_background(command);
+    let is_given_alone = watcher.options.arguments.is_empty();
+    let mut notes = Vec::new();
+    match last.remembered_options() {
+        Ok(earlier) if earlier.command != command && last.is_known() => {
+            notes.push(Note::ToDo(format!(
+                "A clone has one watcher in the background, so this one replaces `{}`.",
+                earlier.command
+            )));
+        }
+        earlier if is_given_alone => {
+            watcher.options = WatcherOptions {
+                command,
+                ..earlier?
+            };
+        }
+        _ => {}
+    }
+    watcher.options.test_variables = Some(variables_to_record(&host, repo)?);
+    if is_given_alone && !watcher.options.arguments.is_empty() {
+        notes.push(note_on_options(&watcher.options));
+    } else {
+        notes.extend(exposure.map(Note::ToDo));
+    }
+    let manager = watcher.start(&last, &mut notes)?;
+    let linger = watcher
+        .lacks_lingering(manager)
+        .then(|| linger_command(&host));
+    notes.extend(note_on_reboots(command, manager, linger));
+    let text = format!(
+        "{} in the background, until you run `git quorum stop` here.\noutput: {}",
+        describe(subjects),
+        watcher.output(manager)
+    );
+    let summary = Summary {
+        watched: Watched { events: 0 },
+        service: Some(manager),
+    };
+    reply(Answer::yes(summary).notes(notes), |_| text, never)
+}
+
+/// Returns what tests get in this shell, without the values that are no text.
+fn variables_to_record(host: &Host, repo: &Repo) -> Result<BTreeMap<String, String>> {
+    let mut recorded = BTreeMap::new();
+    for (name, value) in test_variables(host, repo)? {
+        if let (Ok(name), Ok(value)) = (name.into_string(), value.into_string()) {
+            recorded.insert(name, value);
+        }
+    }
+    Ok(recorded)
+}
+
+/// Returns the shell that has started the watcher in the background, as far as tests see it.
+pub(super) fn recorded_shell(repo: &Repo) -> Result<Host> {
+    let own = host(false)?;
+    let watcher = BackgroundWatcher::of(repo, &environment::home()?, &own);
+    // The unit has all options. An earlier release recorded no variables, and passed some of its own.
+    match watcher.remembered_options().map(|it| it.test_variables) {
+        Ok(Some(recorded)) => {
+            let variables = recorded.into_iter().map(|it| (it.0.into(), it.1.into()));
+            host_with(variables.collect(), false)
+        }
+        Ok(None) | Err(_) => Ok(own),
+    }
+}
+
+/// Makes this process the clone's watcher in the background, until the file is dropped.
+pub(super) fn claim(repo: &Repo) -> Result<File> {
+    let file = BackgroundWatcher::of(repo, &environment::home()?, &host(false)?).claim()?;
+    forget_end(repo);
+    Ok(file)
+}
+
+/// Waits until a directory has a repository. At boot, its disk may come later than the unit.
+pub(in crate::cli) fn wait_for_clone(directory: &Path) {
+    let is_there = || Repo::is_working_tree(directory) || directory.join("HEAD").is_file();
+    if !is_there() {
+        note_if_possible(format!(
+            "Waiting for the clone in {}.",
+            quote::path(directory)
+        ));
+    }
+    while !is_there() {
+        std::thread::sleep(CLONE_POLL);
+    }
+}
+
+/// Fails if the member's key would not sign in the background, where nobody types a passphrase.
+fn check_key(session: &Session, subject: &Subject, options: &WatchOptions) -> Result<()> {
+    let tree = subject.open(&session.repo)?;
+    let write = subject.write_options(options);
+    let is_observer = write.member.is_none() && configured_member(&tree)?.is_none();
+    if is_observer && !subject.runs_checks(options) {
+        return Ok(());
+    }
+    let mut context = shell::context();
+    let file = environment::passphrase_file();
+    context.passphrase =
+        Arc::new(file.map_or_else(PassphraseSource::none, |it| PassphraseSource::file(&it)));
+    let identity = Identity::resolve(&tree, &write)?;
+    match identity.signer(session, &context) {
+        Ok(_) => Ok(()),
+        Err(error) if error.code == Code::Passphrase => {
+            let remedy = "in the background, load the key into an ssh-agent with `ssh-add FILE`, or \
+                          let GIT_QUORUM_PASSPHRASE_FILE name a file with the passphrase";
+            Err(error.remedied(Some(remedy.to_owned())))
+        }
+        Err(error) => Err(subject.with_hint_for_here(error, &session.repo)),
+    }
+}
+
+fn note_on_options(remembered: &WatcherOptions) -> Note {
+    let words = Vec::from_iter(remembered.arguments.iter().map(|it| quote::shell_word(it)));
+    Note::ToDo(format!(
+        "It has the options of the last time: {}",
+        words.join(" ")
+    ))
+}
+
+/// Says when the watcher will not be running. `linger` is the command that changes that.
+fn note_on_reboots(watch: WatchCommand, manager: Manager, linger: Option<String>) -> Option<Note> {
+    Some(Note::ToDo(match (manager, linger) {
+        (Manager::Detached, Some(command)) => format!(
+            "The watcher will not survive a reboot, because systemd runs nothing for this user. Run \
+             `{command}` as root, and then this command again."
+        ),
+        (Manager::Detached, None) => format!(
+            "The watcher will not survive a reboot, because no service manager runs it. After one, \
+             run: {watch} --background"
+        ),
+        (_, Some(command)) => format!(
+            "The watcher ends when you log out. To keep it, run this, as root if it is refused: \
+             {command}"
+        ),
+        (_, None) => return None,
+    }))
+}

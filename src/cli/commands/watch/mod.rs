@@ -1,0 +1,171 @@
+//! `git quorum watch`: does what `git quorum sync` does, again and again, and prints a line for
+//! each thing that happens. `git quorum team watch` runs the same code with other defaults.
+
+mod background;
+mod event;
+mod joining;
+mod options;
+mod subject;
+mod supervisor;
+
+use crate::cli::output::note_if_possible;
+use crate::cli::run_options::host;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, Reply, shell};
+use crate::client::changes::state::proposal_step::LANDING_ACCOUNT_KEY;
+use crate::client::runtime::shared_polls::SharedPolls;
+use crate::client::session::watch_report::record_end;
+use crate::client::{Code, Result, Session};
+use crate::interrupt;
+use crate::repo::Repo;
+use crate::service::daemon::WatchCommand;
+pub(super) use background::Summary;
+pub(in crate::cli) use background::wait_for_clone;
+pub(super) use event::TeamEvent;
+use event::WatchedEvent;
+pub(super) use options::WatchOptions;
+use subject::describe;
+use supervisor::Supervisor;
+
+/// Sync and vote in a loop, and print what happens.
+///
+/// One line for each proposal, review, comment, question, decision and landing, and for your
+/// superseded work. With --json, each line is an envelope. The command casts the votes that are
+/// due, and never judges a proposal. If the remote is unreachable or the disk is full, it says so
+/// once and tries again. SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0, also in the
+/// background of a script. Under nohup, SIGHUP does not.
+///
+/// It works in this directory only, and needs no member. `git quorum team watch` has the same options,
+/// but works for all members of the clone, and tests and lands by default.
+#[derive(Debug, clap::Args)]
+#[command(
+    group = clap::ArgGroup::new("for_checks").multiple(true).requires("checks").args(["confine", "environment", "check_timeout"]),
+    mut_arg("members", |it| it
+        .action(clap::ArgAction::Set)
+        .env("GIT_QUORUM_MEMBER")
+        .help("The member to write as [default: quorum.member of this clone]")),
+)]
+pub struct WatchArgs {
+    #[command(flatten)]
+    pub(super) options: WatchOptions,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum watch",
+        "Vote as soon as votes are due, and see what happens.",
+    ),
+    (
+        "git quorum watch --land --json",
+        "The same for a program, and land what is decided.",
+    ),
+    (
+        "git quorum watch --land --genesis ID --background",
+        "Be the landing account on a hosted forge, also after a reboot.",
+    ),
+    (
+        "git quorum watch --once",
+        "What is new since the last sync.",
+    ),
+];
+
+pub const DATA: Data = Data::either::<WatchedEvent, Summary>();
+
+pub fn run(args: WatchArgs) -> CommandResult {
+    run_as(WatchCommand::Watch, args.options)
+}
+
+pub(super) fn run_as(command: WatchCommand, options: WatchOptions) -> CommandResult {
+    if !options.once && !options.background {
+        expect_signal();
+    }
+    let repo = shell::open_repo()?;
+    if !options.detached {
+        return watch(command, options, &repo);
+    }
+    interrupt::leave_session();
+    let result = watch(command, options, &repo);
+    // After a signal, the failure is only that of interrupted work.
+    interrupt::end_if_asked();
+    // If the lock of the clone's watcher is taken, another process still is that watcher.
+    if let Err(failure) = &result
+        && failure.code != Code::Locked.as_str()
+    {
+        let why = format!(
+            "{} To start it again: {command} --background",
+            failure.message
+        );
+        record_end(&repo, &why);
+    }
+    result
+}
+
+fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> CommandResult {
+    options.key = options.key.as_deref().map(shell::absolute).transpose()?;
+    let notifier = options.notifier(repo)?;
+    let subjects = joining::join_and_find(command, &options, repo)?;
+    if !subjects.iter().all(|it| it.is_in(repo)) {
+        options.key = None;
+    }
+    if options.no_land {
+        for subject in &subjects {
+            subject
+                .open(repo)?
+                .set_config(LANDING_ACCOUNT_KEY, "true")?;
+        }
+    }
+    let shell = if options.detached {
+        background::recorded_shell(repo)?
+    } else {
+        host(false)?
+    };
+    let is_team = command == WatchCommand::TeamWatch;
+    let mut exposure = None;
+    if (is_team || (options.checks && options.background)) && !shell::is_json() && has_checks(repo)?
+    {
+        exposure = Some(options.checker(&shell, repo)?.exposure(repo)?);
+    }
+    if options.background {
+        return background::start(command, &options, repo, &subjects, exposure);
+    }
+    if let Some(exposure) = exposure {
+        note_if_possible(exposure);
+    }
+    let _claim = if options.detached {
+        Some(background::claim(repo)?)
+    } else {
+        None
+    };
+    if is_team && !options.once && !options.detached && !shell::is_json() {
+        note_if_possible(format!(
+            "{} until you press Ctrl-C. This approves nothing: `git quorum next` lists what to review.",
+            describe(&subjects)
+        ));
+    }
+    let supervisor = Supervisor {
+        options: &options,
+        shell: &shell,
+        polls: SharedPolls::default(),
+    };
+    let watched = supervisor.run(repo, subjects, notifier)?;
+    let text = if watched.events == 0 {
+        "nothing new"
+    } else {
+        ""
+    };
+    Reply::new(&watched, text)
+}
+
+fn has_checks(repo: &Repo) -> Result<bool> {
+    let session = Session::open(repo.clone(), &shell::context())?;
+    Ok(!session.charter()?.1.rules().checks.is_empty())
+}
+
+/// Makes a signal the usual end of the command.
+fn expect_signal() {
+    let ignores_hangup = interrupt::expect_end();
+    if ignores_hangup {
+        let text = "SIGHUP does not end this command, because it was started so. SIGTERM ends it.";
+        note_if_possible(text.to_owned());
+    }
+}

@@ -1,0 +1,164 @@
+//! The options of `watch` and `team watch`. Only their defaults differ.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::cli::run_options::{TIMEOUT, check_options, host};
+use crate::cli::{Failure, confining};
+use crate::client::runtime::jobs::Checker;
+use crate::client::{Code, Result, WriteOptions};
+use crate::repo::Repo;
+use crate::reviewer::isolation::Host;
+use crate::reviewer::settings::Words;
+use crate::service::daemon::{WatchCommand, WatcherOptions};
+use crate::service::panel::Notifier;
+
+/// The longest pause between two syncs unless an option sets it, in seconds.
+const INTERVAL: u64 = 10;
+
+/// Where `--help` lists the options that choose them.
+const MEMBER: &str = "Member and remote";
+
+#[derive(Debug, clap::Args)]
+pub(in crate::cli::commands) struct WatchOptions {
+    /// The ledger id, as a member gave it to you. You need it only the first time.
+    #[arg(long, value_name = "ID")]
+    pub genesis: Option<String>,
+    /// Run in the background, and start again after a reboot. Given alone, it reuses your earlier
+    /// options. `git quorum stop` ends it.
+    #[arg(long, conflicts_with = "once")]
+    pub background: bool,
+    /// Be the watcher that --background has started.
+    #[arg(long, hide = true, conflicts_with_all = ["background", "once"])]
+    pub detached: bool,
+    /// A command that gets each event as JSON on standard input.
+    #[arg(long, value_name = "COMMAND")]
+    notify: Option<String>,
+    /// Move protected refs to the decided commits. Needs no member, and goes on after a refusal.
+    #[arg(long)]
+    pub land: bool,
+    /// Leave landing to a landing account. This sets quorum.landingAccount, so it lasts, and your
+    /// other commands obey it too.
+    #[arg(long, conflicts_with = "land")]
+    pub no_land: bool,
+    /// Run the commands that the charter names for checks, in turns with the other members, and
+    /// report them. Without quorum.runner or --confine, only on changes that a quorum has approved.
+    #[arg(long)]
+    pub checks: bool,
+    /// The longest pause between two syncs, in seconds. After news, pauses are shorter.
+    #[arg(long, value_name = "S", default_value_t = INTERVAL, value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    interval: u64,
+    /// Sync once, print what is new, and exit.
+    #[arg(long)]
+    pub once: bool,
+    /// Confine the checks, as in `git quorum check`. Unapproved changes run only if the kernel
+    /// blocks socket files too (Linux 7.1).
+    #[arg(long)]
+    confine: bool,
+    /// A variable for the checks, as in `git quorum check`. Repeat for each.
+    #[arg(long = "env", value_name = "NAME[=VALUE]")]
+    environment: Vec<OsString>,
+    /// How many seconds each check may run.
+    #[arg(long, value_name = "SECONDS", default_value_t = TIMEOUT)]
+    check_timeout: u64,
+    /// Watch only for this member. Repeat for each.
+    #[arg(long = "as", value_name = "NAME", help_heading = MEMBER)]
+    pub members: Vec<String>,
+    /// The private key file of this clone's only member, or its public key file if an ssh-agent holds
+    /// the private one [default: the one that it has made or joined with].
+    #[arg(long, value_name = "FILE", env = "GIT_QUORUM_KEY", help_heading = MEMBER)]
+    pub key: Option<PathBuf>,
+    /// Sign with the ssh-agent at SSH_AUTH_SOCK.
+    #[arg(long, help_heading = MEMBER)]
+    agent: bool,
+    /// The remote to sync with [default: quorum.remote, or origin, or the only one].
+    #[arg(long, value_name = "NAME", conflicts_with = "local", help_heading = MEMBER)]
+    remote: Option<String>,
+    /// Use no network: neither fetch nor push.
+    #[arg(long, help_heading = MEMBER)]
+    local: bool,
+}
+
+impl WatchOptions {
+    pub(super) fn interval(&self) -> Duration {
+        Duration::from_secs(self.interval)
+    }
+
+    /// Returns the options with which the first named member, or else that of the clone, syncs.
+    pub(super) fn write_options(&self) -> WriteOptions {
+        WriteOptions {
+            member: self.members.first().cloned(),
+            key: self.key.clone(),
+            agent: self.agent,
+            remote: self.remote.clone(),
+            local: self.local,
+        }
+    }
+
+    /// Returns what runs the checks of the member in `repo`, with the variables of `shell`.
+    pub(super) fn checker(&self, shell: &Host, repo: &Repo) -> Result<Checker> {
+        let options = check_options(shell, repo, &self.environment, self.check_timeout)?;
+        let confinement = confining::if_asked(self.confine, shell, repo, self.key.as_deref())?;
+        let checker = Checker::new(options).confined(confinement);
+        if self.environment.is_empty() {
+            Ok(checker)
+        } else {
+            Ok(checker.only_approved())
+        }
+    }
+
+    /// Starts the thread for `--notify`. The command runs at the top of the working tree.
+    pub(super) fn notifier(&self, repo: &Repo) -> std::result::Result<Option<Notifier>, Failure> {
+        let Some(line) = &self.notify else {
+            return Ok(None);
+        };
+        let words: Words = line.parse().map_err(|why| {
+            Failure::of_code(Code::Usage, format!("--notify: {why}.")).hint("correct the command")
+        })?;
+        let directory = repo.work_dir().to_owned();
+        Ok(Some(Notifier::start(&words, directory, &host(false)?)?))
+    }
+
+    /// Returns the options that differ from their defaults, for a watcher in the background. The
+    /// clone remembers `--genesis` and `--no-land` by then.
+    pub(super) fn for_background(&self, command: WatchCommand) -> WatcherOptions {
+        let is_plain = command == WatchCommand::Watch;
+        let flags = [
+            ("--land", self.land && is_plain),
+            ("--checks", self.checks && is_plain),
+            ("--confine", self.confine),
+            ("--agent", self.agent),
+            ("--local", self.local),
+        ];
+        let mut arguments = Vec::new();
+        for (flag, is_set) in flags {
+            if is_set {
+                arguments.push(flag.to_owned());
+            }
+        }
+        if self.interval != INTERVAL {
+            arguments.push(format!("--interval={}", self.interval));
+        }
+        if self.check_timeout != TIMEOUT {
+            arguments.push(format!("--check-timeout={}", self.check_timeout));
+        }
+        let mut variables = Vec::new();
+        for variable in self.environment.iter().map(|it| it.to_string_lossy()) {
+            arguments.push(format!("--env={variable}"));
+            if !variable.contains('=') {
+                variables.push(variable.into_owned());
+            }
+        }
+        arguments.extend(self.members.iter().map(|it| format!("--as={it}")));
+        arguments.extend(self.key.iter().map(|it| format!("--key={}", it.display())));
+        arguments.extend(self.notify.iter().map(|it| format!("--notify={it}")));
+        arguments.extend(self.remote.iter().map(|it| format!("--remote={it}")));
+        WatcherOptions {
+            command,
+            arguments,
+            variables,
+            test_variables: None,
+        }
+    }
+}

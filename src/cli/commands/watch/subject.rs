@@ -1,0 +1,76 @@
+//! Whom a watcher works for. This is where the defaults of `watch` and `team watch` differ.
+
+use super::options::WatchOptions;
+use crate::charter::MemberName;
+use crate::client::runtime::landing::Lander;
+use crate::client::setup::team::MemberDirectory;
+use crate::client::{Error, Result, WriteOptions};
+use crate::repo::Repo;
+use crate::wording::with_and;
+
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Subject {
+    /// The working tree of `watch`, with its member or without one.
+    Here,
+    /// One of the members of `team watch`.
+    Member(MemberDirectory),
+}
+
+impl Subject {
+    pub fn member(&self) -> Option<&MemberName> {
+        match self {
+            Self::Here => None,
+            Self::Member(directory) => Some(&directory.member),
+        }
+    }
+
+    /// Returns whether it works in the working tree of `repo`, where the command was started.
+    pub fn is_in(&self, repo: &Repo) -> bool {
+        match self {
+            Self::Here => true,
+            Self::Member(directory) => directory.is_tree_of(repo),
+        }
+    }
+
+    pub fn open(&self, repo: &Repo) -> Result<Repo> {
+        match self {
+            Self::Here => Ok(repo.clone()),
+            Self::Member(directory) => directory.open(repo),
+        }
+    }
+
+    pub fn with_hint_for_here(&self, error: Error, repo: &Repo) -> Error {
+        match self {
+            Self::Here => error,
+            Self::Member(directory) => directory.with_hint_for_here(error, repo),
+        }
+    }
+
+    pub fn write_options(&self, options: &WatchOptions) -> WriteOptions {
+        let mut write = options.write_options();
+        if let Some(member) = self.member() {
+            write.member = Some(member.to_string());
+        }
+        write
+    }
+
+    pub fn lander(&self, options: &WatchOptions) -> Option<Lander> {
+        match self {
+            Self::Here => options.land.then(Lander::default),
+            Self::Member(_) => Some(Lander::of_member()),
+        }
+    }
+
+    pub fn runs_checks(&self, options: &WatchOptions) -> bool {
+        options.checks || *self != Self::Here
+    }
+}
+
+/// Returns the start of a sentence, such as "Watching for alice and bob".
+pub(super) fn describe(subjects: &[Subject]) -> String {
+    let members = Vec::from_iter(subjects.iter().filter_map(Subject::member));
+    if members.is_empty() {
+        return "Watching this clone".to_owned();
+    }
+    format!("Watching for {}", with_and(members))
+}
