@@ -1,8 +1,10 @@
 //! Compares every decision with its commits. Reads entries and objects, no refs.
 
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 use std::sync::Arc;
 
+use super::in_parts;
 use crate::consensus::{Subject, Tally};
 use crate::id::EntryId;
 use crate::parallel;
@@ -30,7 +32,7 @@ pub struct DecisionAudit {
 }
 
 /// How many decisions of a long ledger are checked before the memory for them is freed.
-const DECISIONS_AT_ONCE: usize = 4096;
+pub(crate) const DECISIONS_AT_ONCE: usize = 4096;
 
 /// Checks every decision.
 ///
@@ -45,28 +47,16 @@ pub fn audit_decisions(
 ) -> Vec<DecisionAudit> {
     let ids = decisions(tally.reopened().as_ref().unwrap_or(tally), subjects);
     let hashing_once = objects.hashing_once();
-    map_decisions(tally, &ids, |tally, index, id| {
-        progress(index, ids.len());
-        audit_decision(tally, &hashing_once, *id)
-    })
-}
-
-/// Like [`parallel::map`], and frees what the tally has looked up from time to time.
-pub(crate) fn map_decisions<T: Sync, R: Send>(
-    tally: &Tally,
-    decisions: &[T],
-    work: impl Fn(&Tally, usize, &T) -> R + Sync,
-) -> Vec<R> {
-    let mut results = Vec::with_capacity(decisions.len());
-    for part in decisions.chunks(DECISIONS_AT_ONCE) {
-        let reopened = tally.reopened();
-        let tally = reopened.as_ref().unwrap_or(tally);
-        let before = results.len();
-        results.extend(parallel::map(part, |index, it| {
-            work(tally, before + index, it)
+    let mut audits = Vec::with_capacity(ids.len());
+    let Ok(()) = in_parts::<_, Infallible>(tally, &ids, DECISIONS_AT_ONCE, |tally, part| {
+        let done = audits.len();
+        audits.extend(parallel::map(part, |index, id| {
+            progress(done + index, ids.len());
+            audit_decision(tally, &hashing_once, *id)
         }));
-    }
-    results
+        Ok(())
+    });
+    audits
 }
 
 /// Returns all decisions in the order of [`audit_decisions`].

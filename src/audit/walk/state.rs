@@ -15,6 +15,7 @@ use super::news::{EntriesRead, News};
 use super::receipts::{CheckedProposal, CheckedReceipt, Checker, Comparison};
 use super::rewrite::Losses;
 use super::vetoes::{PlacedVeto, Vetoes};
+use crate::audit::in_parts;
 use crate::consensus::{Period, Tally};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Objects, RepoError};
@@ -258,7 +259,8 @@ impl State {
     ) -> Result<(), RepoError> {
         let bounds = self.bounds();
         let reach = Reach::of(sources.objects, self.line.value());
-        in_parts(sources.tally, Vec::from_iter(stale), |tally, &id| {
+        let ids = Vec::from_iter(stale.iter().copied());
+        in_parts(sources.tally, &ids, AT_ONCE, |tally, part| {
             let checker = Checker {
                 tally,
                 objects: sources.objects,
@@ -268,8 +270,10 @@ impl State {
                 vetoes,
                 reach: &reach,
             };
-            let checked = self.proposals.entry(id).or_default();
-            *checked = checker.check(id, checked)?;
+            for id in part {
+                let checked = self.proposals.entry(*id).or_default();
+                *checked = checker.check(*id, checked)?;
+            }
             Ok(())
         })
     }
@@ -342,27 +346,14 @@ fn added_to(old: &[Merge], new: Vec<Merge>) -> Option<Vec<Merge>> {
 }
 
 fn proposals_with_receipts(sources: Sources<'_>) -> Result<BTreeSet<EntryId>, RepoError> {
-    let ends = sources.tally.commits_of_receipts(sources.period).collect();
+    let ends = Vec::from_iter(sources.tally.commits_of_receipts(sources.period));
     let mut proposals = BTreeSet::new();
-    in_parts(sources.tally, ends, |tally, after| {
-        let receipts = tally.receipts_at(sources.period, after);
-        proposals.extend(receipts.iter().map(|it| it.statement.proposal));
-        Ok(())
-    })?;
-    Ok(proposals)
-}
-
-/// Visits each item with the tally, and frees what the tally has looked up from time to time.
-fn in_parts<T: Copy>(
-    tally: &Tally,
-    items: Vec<T>,
-    mut visit: impl FnMut(&Tally, T) -> Result<(), RepoError>,
-) -> Result<(), RepoError> {
-    for part in items.chunks(AT_ONCE) {
-        let reopened = tally.reopened();
-        for item in part {
-            visit(reopened.as_ref().unwrap_or(tally), *item)?;
+    in_parts(sources.tally, &ends, AT_ONCE, |tally, part| {
+        for after in part {
+            let receipts = tally.receipts_at(sources.period, *after);
+            proposals.extend(receipts.iter().map(|it| it.statement.proposal));
         }
-    }
-    Ok(())
+        Ok(())
+    })
+    .map(|()| proposals)
 }

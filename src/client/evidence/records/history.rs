@@ -8,11 +8,12 @@ use super::record::{ChangeRecord, ChangeState, ForgeCommit};
 use super::recorder::Recorder;
 use super::rejected::last_rejected_versions;
 use crate::audit::account::starts::Values;
-use crate::audit::{RefAudit, decisions_about, map_decisions};
+use crate::audit::{DECISIONS_AT_ONCE, RefAudit, decisions_about, in_parts};
 use crate::charter::RefName;
 use crate::client::Result;
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
+use crate::parallel;
 
 /// A ledger, with the known values of its refs in direct mode.
 pub(crate) struct LedgerFacts<'a> {
@@ -113,17 +114,17 @@ impl Records {
                 }
             }
         }
-        let records = map_decisions(tally, &changes, |tally, _, (id, state)| {
-            Recorder::new(tally, commits, name, value).of_proposal(*id, *state)
-        });
-        for made in records {
-            let record = made?;
-            match record.state {
-                ChangeState::Decided => self.waiting.push(record),
-                _ => self.records.push(record),
+        in_parts(tally, &changes, DECISIONS_AT_ONCE, |tally, part| {
+            let recorder = Recorder::new(tally, commits, name, value);
+            for made in parallel::map(part, |_, (id, state)| recorder.of_proposal(*id, *state)) {
+                let record = made?;
+                match record.state {
+                    ChangeState::Decided => self.waiting.push(record),
+                    _ => self.records.push(record),
+                }
             }
-        }
-        Ok(())
+            Ok(())
+        })
     }
 
     /// Returns the record of each proposal. Its merge takes precedence over a gap that names it.
